@@ -93,7 +93,7 @@ export async function lastingAttachments(
   return [...lines.map(attachmentLine), ...info?.hasHidden ? [hiddenText] : []];
 }
 
-/** The paused links and shares in a folder; none if the name is that of a file. */
+/** The paused access in a folder; none if the name is that of a file. */
 export async function readPaused(
   { client }: Command,
   folder: string,
@@ -101,7 +101,7 @@ export async function readPaused(
   return folder.endsWith("/") ? (await ifKnown(client.folders.info(folder)))?.paused ?? [] : [];
 }
 
-/** After a restore, reports which of the links and shares that were paused `before` it are back. */
+/** After a restore, reports which of the items that were paused `before` it are back. */
 export async function reportPaused(
   command: Command,
   folder: string,

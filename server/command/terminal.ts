@@ -6,7 +6,6 @@ import { isoTime, shownDate } from "../../shared/base/times.ts";
 import { jsonText } from "../../shared/base/well_formed.ts";
 import { withPriority } from "../platform/work/journal.ts";
 import { askLine } from "../platform/work/question.ts";
-import { wasTyped } from "./typed_command.ts";
 
 /** The reader of the output has gone, as in `ls | head`. The command ends without a message. */
 export class ReaderGone extends Error {
@@ -26,8 +25,6 @@ export interface Terminal {
   readonly errorIsTerminal: boolean;
   /** Whether standard output is a terminal, so that a person reads it and no script. */
   readonly outputIsTerminal: boolean;
-  /** Whether a person has typed the command, rather than a script running it. */
-  readonly wasTyped?: () => boolean;
   readonly columns: number;
   /** A line for people, made safe for the terminal; left out with --json. */
   say(line: string): void;
@@ -79,7 +76,6 @@ export function createTerminal(options: { json: boolean; quiet: boolean }): Term
     ...options,
     errorIsTerminal,
     outputIsTerminal,
-    wasTyped,
     columns: errorIsTerminal ? columnsOf() : columnsDefault,
     say,
     give,

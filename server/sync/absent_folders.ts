@@ -1,4 +1,4 @@
-// Pauses the links and shares of a folder that was deleted locally, once it has been absent for a
+// Pauses the access to a folder that was deleted locally, once it has been absent for a
 // while. The delay spares the folders that build tools and scripts delete and refill.
 
 import { isRefusal, messageOf } from "../../shared/base/errors.ts";
@@ -41,7 +41,7 @@ export async function recordAbsentFolders(
     if (items.length === 0) continue;
     remarks.add(
       `${root}${name} was deleted locally, but its access and settings remain: ` +
-        `${someOf(items.map(({ text }) => text))}. Sync pauses its links and shares once it has ` +
+        `${someOf(items.map(({ text }) => text))}. Sync pauses the access once it has ` +
         `been absent for ${graceMinutes} minutes`,
     );
   }
@@ -70,7 +70,7 @@ export async function pauseAbsentFolders(pass: Pass): Promise<void> {
     else {
       pass.remarks.add(
         `${pass.folder}/${absent.name} was created again within ${graceMinutes} minutes, so its ` +
-          "links and shares apply to the new files",
+          "access applies to the new files",
       );
     }
     state.absentFolders = state.absentFolders.filter((other) => other !== absent);
@@ -86,7 +86,7 @@ async function pauseInPool(pass: Pass, { name, since }: AbsentFolder): Promise<v
   const { context: { client: { folders } }, remarks } = pass;
   const folder = `${pass.folder}/${name}`;
   try {
-    // If a parent folder was renamed in the meantime, the links and shares have moved with it.
+    // If a parent folder was renamed in the meantime, the access has moved with it.
     const { to } = await folders.movedSince(folder, since);
     const paused = await folders.pauseAccess(to ?? folder);
     if (paused.length === 0) return;
@@ -95,9 +95,8 @@ async function pauseInPool(pass: Pass, { name, since }: AbsentFolder): Promise<v
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
     pass.context.emit({
       kind: "warning",
-      text:
-        `the links and shares of the deleted folder ${folder} were not paused, and apply to any ` +
-        `new folder with its name: ${messageOf(error)}`,
+      text: `access to the deleted folder ${folder} remains, and applies to any new folder with ` +
+        `its name: ${messageOf(error)}`,
     });
   }
 }

@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { answer, listOf, text, time } from "./fields.ts";
-import { keyGrantsField, madeByFields } from "./people_answers.ts";
+import { keyGrantsField, madeByFields, pausedInField } from "./people_answers.ts";
 
 /** A new key. Only this answer has its secret. */
 export const accessKeyAnswer = answer(
@@ -23,6 +23,7 @@ export const accessKeyListAnswer = answer(
     label: v.optional(text),
     usedAt: v.optional(time),
     grants: v.optional(keyGrantsField),
+    pausedIn: pausedInField,
     ...madeByFields,
   })),
 );

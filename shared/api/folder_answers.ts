@@ -24,7 +24,7 @@ const attachments = v.array(v.object({
 
 const paused = v.pipe(
   v.optional(attachments),
-  v.description("Links and permissions that grant nothing, because their folder was deleted"),
+  v.description("Access that grants nothing, because its folder was deleted"),
 );
 
 /** A folder with all that is attached to it, below it and above it. */
@@ -42,6 +42,10 @@ export const folderAnswer = answer(
       v.description(
         "Whether the folder or a subfolder has access or settings that only admins can see",
       ),
+    ),
+    accessOf: v.pipe(
+      v.optional(v.array(text)),
+      v.description("With `user` or `group`: each permission by which they reach the folder"),
     ),
     hiddenAccess: v.pipe(
       v.optional(text),
@@ -69,7 +73,7 @@ export type FolderView = Shaped<typeof folderAnswer>;
 /** What was ended on the name of a deleted folder. */
 export const detachedAnswer = answer("Detached", v.object({ ended: attachments }));
 
-/** The links and permissions that a request has paused or resumed. */
+/** The access that a request has paused or resumed. */
 export const changedAccessAnswer = answer("ChangedAccess", v.object({ changed: attachments }));
 
 /** The result of a deletion, or its progress. */

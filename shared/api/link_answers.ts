@@ -26,13 +26,21 @@ const linkShape = v.object({
   isFileDeleted: v.optional(
     v.pipe(
       v.boolean(),
-      v.description("Set if the link is inactive because the file that it follows is deleted"),
+      v.description("Set while the link is paused because its files are deleted"),
     ),
   ),
   isFolderDeleted: v.optional(
     v.pipe(
       v.boolean(),
       v.description("Set while the link is paused because its folder was deleted"),
+    ),
+  ),
+  lacksAccess: v.optional(
+    v.pipe(
+      v.boolean(),
+      v.description(
+        "Set while the link is paused because its creator is suspended or has no access",
+      ),
     ),
   ),
   hasPassword: v.boolean(),
@@ -50,7 +58,7 @@ const linkShape = v.object({
 /** A link that needs no login. */
 export const linkAnswer = answer("Link", linkShape);
 
-/** The links that work. */
+/** The links that work or are paused. */
 export const linkListAnswer = answer("LinkList", listOf(linkShape));
 
 /** What the sender of a file is told. */

@@ -1,6 +1,7 @@
 // The requests and answers about users, groups, their keys and the audit log.
 
 import * as v from "valibot";
+import type { KeyLimits } from "../access/people/key_grants.ts";
 import { keyGrantShape } from "../access/people/key_grants.ts";
 import { accessLevels, actions, callerKinds, type Maker, roles } from "../access/people/rights.ts";
 import { newQuota } from "../files/buckets/quota_values.ts";
@@ -211,6 +212,18 @@ export function madeByOf(maker: Maker | undefined): { madeBy?: string; madeWith?
   return { ...maker && { madeBy: maker.name }, ...maker?.key && { madeWith: maker.key } };
 }
 
+/** The field of a key that lists its paused folders. */
+export const pausedInField = v.optional(
+  v.pipe(v.array(text), v.description("The deleted folders in which the key's access is paused")),
+);
+
+/** The value of that field. */
+export function pausedInOf(
+  { pausedFolders }: Pick<KeyLimits, "pausedFolders">,
+): { pausedIn?: string[] } {
+  return pausedFolders ? { pausedIn: pausedFolders.map(({ folder }) => folder) } : {};
+}
+
 const key = {
   id: text,
   label: text,
@@ -223,6 +236,7 @@ const key = {
     v.pipe(v.picklist(["paused", "disabled"]), v.description("Set by a revocation")),
   ),
   grants: v.optional(keyGrantsField),
+  pausedIn: pausedInField,
   ...madeByFields,
 };
 const keyShape = v.object(key);

@@ -34,6 +34,12 @@ export const revocationFeature = "revocation";
 export const secondZoneFeature = "second-zone";
 
 /**
+ * The feature of keys and public access that a deletion pauses. A node of 0.10.0 would honor such a
+ * key, and it serves the links of deleted files.
+ */
+export const deletionPausesFeature = "deletion-pauses";
+
+/**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
  * A name that was released stays here for ever, because rosters and data folders record it.
@@ -56,6 +62,7 @@ export const knownFeatures: readonly string[] = [
   revocationFeature,
   "zero-quota",
   secondZoneFeature,
+  deletionPausesFeature,
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

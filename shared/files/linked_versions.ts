@@ -5,6 +5,9 @@ import type { Cid } from "../base/ids.ts";
 import type { FileEntry } from "./file_entry.ts";
 import type { ExpiringVersion } from "./file_record.ts";
 
+/** How much of a file's ID is in the key of a version. */
+const idLength = 12;
+
 /** The latest expiry of the links to a version of a file; 0 if it has none. */
 export type LinkedUntil = (
   version: { readonly name: string; readonly fileId: string; readonly cid: Cid },
@@ -41,5 +44,10 @@ export function withLinkedVersions(
 
 /** Builds a file version's index key. Without `cid`, returns the prefix common to all versions. */
 export function versionKey(fileId: string, cid = ""): string {
-  return fileId.slice(0, 12) + cid.slice(-6);
+  return fileId.slice(0, idLength) + cid.slice(-6);
+}
+
+/** The first characters of the IDs of the files whose version `cid` is among a link's keys. */
+export function linkedFileIds(keys: readonly string[], cid: Cid): string[] {
+  return keys.filter((key) => key === versionKey(key, cid)).map((key) => key.slice(0, idLength));
 }

@@ -1,15 +1,31 @@
 // Which features a pool must have switched on before it stores a record. It is one rule for every
 // way into a pool: a first write, the restore of a backup, and the offers of a pool that has ended.
 
-import { accountsFeature, erasureFeature, poolSettingsFeature } from "../base/version.ts";
+import {
+  accountsFeature,
+  deletionPausesFeature,
+  erasureFeature,
+  poolSettingsFeature,
+} from "../base/version.ts";
 import type { RecordKey, Value } from "../cluster/consensus/value.ts";
-import { accountFolder, policyFolder, settingsFolder } from "../names/own_names.ts";
-import { decodeEntry } from "./file_entry.ts";
+import {
+  accountFolder,
+  isOwnName,
+  policyFolder,
+  settingsFolder,
+  valueHeader,
+} from "../names/own_names.ts";
+import { decodeCurrent, decodeEntry } from "./file_entry.ts";
+import type { FileLabels } from "./file_record.ts";
+
+/** Inside a JSON string, the quotes would be escaped, so this matches only a field's name. */
+const pauseField = /[{,]"paused(Folders|Public)":/;
 
 /** The features without which the pool would ignore or mishandle this record. */
 export function featuresOfRecord(key: RecordKey, { body }: Pick<Value, "body">): readonly string[] {
   if (key.kind !== "file") return [];
-  return [...featuresOfOwnRecord(key.name), ...namesCode(body) ? [erasureFeature] : []];
+  const headers = isOwnName(key.name) ? decodeCurrent(body)?.headers : undefined;
+  return [...featuresOfOwnRecord(key.name, headers), ...namesCode(body) ? [erasureFeature] : []];
 }
 
 /** Whether any version of a file is stored as shards. */
@@ -23,9 +39,15 @@ function namesCode(body: Uint8Array): boolean {
     );
 }
 
-/** The features that an internal record with this name needs. */
-export function featuresOfOwnRecord(name: string): readonly string[] {
-  if (name.startsWith(accountFolder)) return [accountsFeature];
-  if (name.startsWith(policyFolder)) return [erasureFeature];
-  return name.startsWith(settingsFolder) ? [poolSettingsFeature] : [];
+/** The features that an internal record needs. Without headers, only its name counts. */
+export function featuresOfOwnRecord(
+  name: string,
+  headers?: FileLabels["headers"],
+): readonly string[] {
+  return [
+    ...name.startsWith(accountFolder) ? [accountsFeature] : [],
+    ...name.startsWith(policyFolder) ? [erasureFeature] : [],
+    ...name.startsWith(settingsFolder) ? [poolSettingsFeature] : [],
+    ...pauseField.test(headers?.[valueHeader] ?? "") ? [deletionPausesFeature] : [],
+  ];
 }

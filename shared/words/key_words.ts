@@ -25,6 +25,13 @@ export function keyRightsText(grants: readonly Grant[]): string {
   }).join("; ");
 }
 
+/** What follows the rights of a key whose folders were deleted; "" for any other key. */
+export function pausedText(
+  { pausedIn }: { readonly pausedIn?: readonly string[] | undefined },
+): string {
+  return pausedIn ? ` (paused in the deleted ${pausedIn.join(", ")})` : "";
+}
+
 /** Reads grants such as `list,read:media/`. @throws {SkyringError} bad_setting */
 function parseGrant(text: string): KeyGrant {
   const [, list = "", prefix] = /^([^:]*):(.*)$/s.exec(text.trim()) ?? [];

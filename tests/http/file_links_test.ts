@@ -38,7 +38,10 @@ Deno.test("a link follows its file through edits and renames, and no other file"
     });
     await move(anna, "team/offers/b/prices", "anna/mine");
     await put(bob, { "team/offers/b/prices": "another file" });
-    assert.deepEqual([await visit(office, link), await visit(office, ofAdmin)], ["ended", "ended"]);
+    assert.deepEqual([await visit(office, link), await visit(office, ofAdmin)], [
+      "paused",
+      "paused",
+    ]);
     assert.doesNotMatch((await bob("GET /api/links")).text, /anna\/mine/);
   }));
 
@@ -69,8 +72,11 @@ Deno.test("a link keeps its version until it expires, is revoked, or the owner p
     assert.deepEqual(protectedSizes("bob/d"), ["shared".length]);
     await bob("DELETE /api/files/bob/d");
     clock.aheadMs = 60 * hourMs;
-    assert.equal(await visit(office, one), "shared");
+    assert.equal(await visit(office, one), "deleted");
     assert.deepEqual(await names(bob, "trash"), ["bob/d"]);
+    await bob("POST /api/trash?prefix=bob/");
+    assert.equal(await visit(office, one), "shared");
+    await bob("DELETE /api/files/bob/d");
     await bob("DELETE /api/trash?prefix=bob/");
     assert.equal(await visit(office, one), "deleted");
   });
@@ -164,12 +170,12 @@ Deno.test("deleting a file mentions its links, also after a rename", () =>
       await run("links", "renew", "--for", "9d", id);
       assert.ok((await bob("GET /api/links")).json.items[0].expires > Date.now() + 200 * hourMs);
       await move(bob, "bob/a", "bob/c");
-      assert.match(JSON.stringify(await run("rm", "bob/c")), new RegExp(`links end ${id}`));
+      assert.match(JSON.stringify(await run("rm", "bob/c")), new RegExp(`paused.*link ${id}`));
       const fixed = await office.link(bob, { names: ["bob/b"] });
       const body = new URLSearchParams({ pick: "bob/b", folder: "bob/" });
       assert.match(
         (await bob("POST /ui/files/delete", { body })).text,
-        new RegExp(`still works.*${fixed.id}.*Revoke link`),
+        new RegExp(`is paused.*${fixed.id}.*Revoke link`),
       );
     })
   ));
@@ -245,9 +251,9 @@ Deno.test("a following link shows the current name and folder of its file, and i
       ["bob/c/final.txt"],
       true,
     ]]);
-    assert.match((await bob("GET /ui/links")).text, /inactive: the file was deleted/);
+    assert.match((await bob("GET /ui/links")).text, /paused: the file was deleted/);
     await bob("POST /api/trash?prefix=bob/");
-    assert.doesNotMatch((await bob("GET /ui/links")).text, /inactive/);
+    assert.doesNotMatch((await bob("GET /ui/links")).text, /paused:/);
   }));
 
 for (const [linked, twin] of [["bob/new", "bob/old"], ["bob/old", "bob/new"]]) {

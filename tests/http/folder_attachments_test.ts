@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { CliFailure } from "../../server/command/cli_failure.ts";
-import { statusFor, withCommandLine, withOffice } from "./office.ts";
+import { setPolicy, statusFor, withCommandLine, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 
 async function seenBy(ask: Ask, folder: string): Promise<unknown> {
@@ -76,19 +76,19 @@ Deno.test("`stat` shows a folder, and `mv` asks before it ends anything", () =>
     })
   ));
 
-Deno.test("`rm -r` says what stays attached, and --detach ends it", () =>
+Deno.test("`rm -r` says what it pauses and what stays attached, and --detach ends it", () =>
   withOffice((office) =>
     withCommandLine(office, async ({ run }) => {
       const { anna, order, attached, stranger } = office;
-      await order("PATCH /api/buckets/team", { public: "download" });
+      await order("PATCH /api/buckets/team", { public: "download", quota: 1000 });
       const shown = await office.link(office.admin, { kind: "folder", names: ["team/offers/"] });
       assert.equal((await office.admin("DELETE /api/attachments?folder=team")).status, 409);
       const { complaints } = await run("rm", "-r", "team");
       assert.match(
         complaints,
-        /anyone can read.*group office may write.*shows the folder.*--detach/,
+        /paused.*group office may write.*shows the folder.*anyone can read.*still attached: quota/,
       );
-      assert.equal((await attached("team/")).length, 4);
+      assert.deepEqual(await attached("team/"), ["team/ quota of 1.00 kB"]);
       assert.match((await run("rm", "-r", "--detach", "team")).said, /removed: group office/);
       await order("PUT /api/files/team/offers/later", "private");
       assert.deepEqual(await attached("team/"), []);
@@ -97,7 +97,7 @@ Deno.test("`rm -r` says what stays attached, and --detach ends it", () =>
     })
   ));
 
-Deno.test("a deletion on the drive ends what its caller may end, and shows what is still open", () =>
+Deno.test("a deletion on the drive ends what its caller may end, and pauses the rest", () =>
   withOffice(async (office) => {
     const { admin, anna, bob, stranger, order, attached } = office;
     const own = await office.link(bob, { kind: "folder", names: ["team/offers/"] });
@@ -106,11 +106,11 @@ Deno.test("a deletion on the drive ends what its caller may end, and shows what 
     assert.equal((await bob("DELETE /dav/team/offers/")).status, 204);
     assert.equal((await stranger(`GET ${own.url}`)).status, 403);
     assert.deepEqual((await bob("DELETE /api/attachments?folder=team/offers")).json.ended, []);
-    assert.deepEqual([await attached("team/offers/"), await isThere()], [[
-      "team/offers/ group office may write",
-    ], true]);
+    assert.deepEqual([await attached("team/offers/"), await isThere()], [[], false]);
+    await bob("POST /api/trash?prefix=team/");
+    assert.deepEqual(await attached("team/offers/"), ["team/offers/ group office may write"]);
     assert.equal((await admin("DELETE /dav/team/offers/")).status, 204);
-    assert.equal(await isThere(), false);
+    assert.equal((await admin("GET /api/folders?name=team/offers")).status, 404);
     await order("PUT /api/files/team/offers/later", "private");
     assert.equal(await statusFor(anna, "team/offers/later"), 403);
   }));
@@ -124,8 +124,10 @@ Deno.test("a user keeps their quota when what is attached to their empty folder 
   }));
 
 Deno.test("the dashboard says what a deletion leaves, and ends it on the folder's page", () =>
-  withOffice(async ({ admin, attached, keyOf }) => {
+  withOffice(async (office) => {
+    const { admin, attached, keyOf } = office;
     await keyOf("bob", { folder: "team/offers" });
+    await setPolicy(office, "team/offers/");
     const post = (path: string, fields: Record<string, string>) =>
       admin(`POST /ui/files/${path}`, { body: new URLSearchParams(fields) });
     const page = async () => (await admin("GET /ui/files?prefix=team/offers/")).text;
@@ -133,7 +135,7 @@ Deno.test("the dashboard says what a deletion leaves, and ends it on the folder'
     const deleted = await post("delete", { pick: "team/offers/", folder: "team/" });
     assert.match(
       deleted.text,
-      /Paused.*group office[^]*new folder with the same name[^]*Key .* of bob/,
+      /Paused.*key .* of bob.*group office[^]*new folder with the same name[^]*Files are stored as/,
     );
     assert.match(await page(), /files\/detach/);
     assert.equal((await post("detach", { folder: "team/offers/" })).status, 200);

@@ -57,24 +57,29 @@ Deno.test("an ended link opens nothing, and neither do the files of its page", (
     assert.equal((await send("DELETE /api/links/nothing")).status, 404);
   }));
 
-Deno.test("a link outlives a change, a rename and the trash, but not an emptied trash", () =>
+Deno.test("a link outlives a change and a rename, and is paused in the trash", () =>
   withRealFixture(async (fixture) => {
     const { put, create, listed, read, send } = helpersOf(fixture);
     const { cid } = await put("d/a.txt", "first");
     const urls = [(await create({ names: ["d/a.txt"] })).url, earlierLink(cid, "a.txt")];
     const all = () => Promise.all(urls.map((url) => read(url)));
+    const restore = () => send("POST /api/trash?prefix=e/");
+    const assertDeleted = async () => {
+      for (const answer of await all()) assert.match(answer, /^404 .*its file was deleted/);
+    };
     for (
       const step of [
         () => put("d/a.txt", "second"),
         () => send("POST /api/moves", { body: { from: "d/a.txt", to: "e/b.txt" } }),
-        () => send("DELETE /api/files/e/b.txt"),
+        () => send("DELETE /api/files/e/b.txt").then(assertDeleted).then(restore),
       ]
     ) {
       await step();
       assert.deepEqual(await all(), ["200 first", "200 first"]);
     }
+    await send("DELETE /api/files/e/b.txt");
     await send("DELETE /api/trash");
-    for (const answer of await all()) assert.match(answer, /^404 .*its file was deleted/);
+    await assertDeleted();
     assert.deepEqual(await listed(), []);
   }));
 

@@ -1,4 +1,4 @@
-// The links and shares of a deleted folder are paused, and only a restore or a person resumes them.
+// All access to a deleted folder is paused, and only a restore or a person resumes it.
 
 import assert from "node:assert/strict";
 import { grantsText } from "../../shared/words/people_words.ts";
@@ -190,13 +190,20 @@ for (const [how, revoke] of Object.entries(revocations)) {
   });
 }
 
-sharedTest("a deletion spares keys, top-level folders and its user's own access", async (scene) => {
-  const { anna, bob, carl, remove } = scene;
-  const key = await scene.keyOf("anna", { folder });
-  await submit(carl, await remove(folder, carl), "/ui/files/undo");
+sharedTest("a deletion spares only the access that its undo needs", async (scene) => {
+  const { anna, bob, carl, remove, order } = scene;
+  await order("PATCH /api/groups/all", { add: ["carl"], grants: [{ folder, access: "write" }] });
+  const page = await remove(folder, carl);
+  assert.deepEqual(await scene.attached(folder), [`${folder} user carl may write`]);
+  await submit(carl, page, "/ui/files/undo");
   assert.deepEqual(await scene.access("a"), open);
-  await remove();
-  assert.equal((await key(`PUT /api/files/${folder}new`, { body: "new" })).status, 201);
+  const key = await scene.keyOf("anna", { folder });
+  assert.equal((await key(`DELETE /api/folders?name=${folder}`)).status, 200);
+  assert.deepEqual(await scene.access("a"), closed);
+  await key(`POST /api/trash?prefix=${folder}`);
+  assert.deepEqual(await scene.access("a"), open);
+  await remove("anna/");
+  assert.deepEqual(await scene.attached("anna/"), ["anna/ home folder of anna"]);
   await remove("team/", bob);
   assert.deepEqual(await scene.attached("team/"), ["team/ user bob may write"]);
   assert.equal((await bob("POST /api/attachments/resume?folder=team/offers")).status, 403);
@@ -207,22 +214,22 @@ sharedTest("a deletion spares keys, top-level folders and its user's own access"
 });
 
 sharedTest(
-  "`rm -r` pauses access only for a person at a terminal",
+  "`rm -r` pauses access, unless it is told to keep it",
   (scene) =>
-    withCommandLine({ ...scene, person: scene.anna }, async ({ run, output }) => {
-      for (const flags of [[], ["--force"]]) {
-        await run("rm", "-r", ...flags, folder);
-        await scene.put(`${folder}a`);
-        assert.deepEqual(await scene.access("a"), open);
-        output.isTerminal = true;
-      }
-      assert.match((await run("rm", "-r", folder)).complaints, /paused until.*user carl/);
+    withCommandLine({ ...scene, person: scene.anna }, async ({ run }) => {
+      await assert.rejects(run("rm", "--keep-access", `${folder}a`), /without -r/);
+      await assert.rejects(run("rm", "-r", "--keep-access", "--detach", folder), /together/);
+      assert.equal((await run("rm", "-r", "--keep-access", folder)).complaints, "");
+      await scene.put(`${folder}a`);
+      assert.deepEqual(await scene.access("a"), open);
+      const { complaints } = await run("rm", "-r", "--force", folder);
+      assert.match(complaints, /paused until.*user carl/);
       assert.match((await run("stat", folder)).said, /paused +user carl may write/);
       await scene.put(`${folder}new`);
       assert.match((await run("restore", folder)).complaints, /still paused.*share --resume/);
       assert.deepEqual(await scene.access("new"), closed);
       assert.match((await run("share", "--resume", folder)).said, /resumed: user carl/);
       assert.deepEqual(await scene.access("new"), open);
-      await assert.rejects(run("share", "--resume", folder), /no paused links or shares/);
+      await assert.rejects(run("share", "--resume", folder), /no paused access/);
     }),
 );

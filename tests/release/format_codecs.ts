@@ -30,7 +30,7 @@ import { decodeTicket, encodeTicket } from "../../shared/peer/ticket_text.ts";
 import * as repair from "../../shared/upkeep/replication/repair_message.ts";
 import { decodeSetRequest, encodeSetRequest } from "../../shared/files/sets/set_message.ts";
 import { decodeSetRecord, encodeSetRecord } from "../../shared/files/sets/set_record.ts";
-import { pauseShape } from "../../shared/jobs/folders/access_pause.ts";
+import { pauseShape } from "../../shared/jobs/folders/pause_records.ts";
 import { samples } from "./format_samples.ts";
 
 /** `read` also gets the sample, for what a real reader knows from elsewhere, such as a count. */

@@ -9,11 +9,18 @@ import {
   folderAnswer,
   folderMoveAnswer,
 } from "../../shared/api/folder_answers.ts";
-import { SkyringError } from "../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
+import {
+  attachedWithin,
+  needsPauseFeature,
+  opensFolder,
+  parentOf,
+} from "../../shared/jobs/folders/attachment.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
 import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
+import { tooOld } from "./release_check.ts";
 
 /** Something that is attached to a folder, and holds for all names below it. */
 export interface FolderAttachment {
@@ -38,7 +45,7 @@ export interface FolderInfo {
   readonly isWhole: boolean;
   /** What is attached to it, below it and above it. A member gets only what concerns them. */
   readonly attached: readonly FolderAttachment[];
-  /** The links and permissions in it that are paused, because their folder was deleted. */
+  /** The access in it that is paused, because its folder was deleted. */
   readonly paused?: readonly FolderAttachment[] | undefined;
   /** Whether more is attached, which only admins see. */
   readonly hasHidden: boolean;
@@ -57,7 +64,9 @@ export interface FolderInfo {
 export interface DeleteFolderOptions extends CallOptions {
   /** Also removes the permissions, keys, links and settings that are attached to the folder. */
   readonly detach?: boolean | undefined;
-  /** Pauses the folder's links and permissions until it is restored. */
+  /** Keeps the folder's links, permissions, keys and public access working, in order to refill it. */
+  readonly keepAccess?: boolean | undefined;
+  /** Asks for the default, which is to pause that access until the folder is restored. */
   readonly pause?: boolean | undefined;
   /** Keeps the files whose `modifiedAt` is later, such as those that a user has not seen. */
   readonly until?: number | undefined;
@@ -75,18 +84,19 @@ export interface DeletedFolder {
   readonly failed?: number | undefined;
   /** The attachments that were removed. */
   readonly ended: readonly FolderAttachment[];
-  /** The links and permissions that were paused, if any. */
+  /** The access that was paused, if any. */
   readonly paused?: readonly FolderAttachment[] | undefined;
 }
 
 /** The folders of a pool. All methods throw SkyringError, or the reason of an abort. */
 export class Folders {
   readonly #connection: Connection;
-  readonly #hidesNames: boolean;
+  readonly #hideName: ((name: string) => Promise<string>) | undefined;
 
-  constructor(connection: Connection, hidesNames: boolean) {
+  /** @param hideName encrypts a name, if the client hides names */
+  constructor(connection: Connection, hideName?: (name: string) => Promise<string>) {
     this.#connection = connection;
-    this.#hidesNames = hidesNames;
+    this.#hideName = hideName;
   }
 
   /** A folder with all that is attached. */
@@ -100,7 +110,7 @@ export class Folders {
    * Permissions, links and earlier versions are not copied.
    */
   async copy(from: string, to: string, options: CopyOptions = {}): Promise<Copied> {
-    if (this.#hidesNames) {
+    if (this.#hideName) {
       throw new SkyringError("bad_setting", "Cannot copy a folder whose file names are encrypted");
     }
     const folder = (name: string): string => `${name.replace(/\/+$/, "")}/`;
@@ -108,15 +118,17 @@ export class Folders {
   }
 
   /**
-   * Moves a folder to the trash, and waits until the node has finished. The deletion continues
-   * after an abort. It keeps files that are written after it has started.
+   * Moves a folder to the trash, pauses its access, and waits until the node has finished. The
+   * deletion continues after an abort. It keeps files that are written after it has started.
    * @returns undefined if names are hidden, because a node cannot do it then
    */
   async delete(
     name: string,
-    { detach, pause, until, operation, onProgress, ...call }: DeleteFolderOptions = {},
+    { detach, keepAccess, pause = !keepAccess, until, operation, onProgress, ...call }:
+      DeleteFolderOptions = {},
   ): Promise<DeletedFolder | undefined> {
-    if (this.#hidesNames) return undefined;
+    if (this.#hideName) return undefined;
+    if (!keepAccess && !detach) await this.#refuseIfUnpaused(name, call);
     const { isDone: _isDone, job: _job, ...deleted } = await runAtNode(this.#connection, {
       ...call,
       method: "DELETE",
@@ -124,6 +136,8 @@ export class Folders {
       query: {
         name,
         ...detach && { detach: "1" },
+        ...keepAccess && { "keep-access": "1" },
+        // A node of 0.10.0 pauses nothing without it.
         ...pause && { pause: "1" },
         ...operation && { operation },
         ...until !== undefined && { until: `${until}` },
@@ -141,19 +155,24 @@ export class Folders {
   }
 
   /**
-   * Pauses the links and permissions of a folder whose files were deleted one by one.
+   * Pauses the access to a folder whose files were deleted one by one.
    * @returns the paused items; none if the folder exists
    */
-  pauseAccess(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
-    return this.#changeAccess("pause", { folder, call });
+  async pauseAccess(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
+    const stored = await this.#hideName?.(folder.replace(/\/+$/, "")) ?? folder;
+    const target = `/api/attachments/pause?${new URLSearchParams({ folder: stored })}`;
+    const { value } = await this.#connection.askJson("POST", target, call);
+    return readShape(allFieldsOf(changedAccessAnswer), value).changed;
   }
 
   /**
    * Shares a folder in the same way as the deleted folder that had its name.
    * @returns the resumed items, which are only those that you may grant
    */
-  resumeAccess(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
-    return this.#changeAccess("resume", { folder, call });
+  async resumeAccess(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
+    const path = "/api/attachments/resume";
+    const value = await this.#ask("POST", { path, query: { folder }, call });
+    return readShape(allFieldsOf(changedAccessAnswer), value).changed;
   }
 
   /**
@@ -170,16 +189,31 @@ export class Folders {
     return readShape(allFieldsOf(folderMoveAnswer), value);
   }
 
-  async #changeAccess(
-    verb: "pause" | "resume",
-    { folder, call }: { readonly folder: string; readonly call: CallOptions },
-  ): Promise<readonly FolderAttachment[]> {
-    const value = await this.#ask("POST", {
-      path: `/api/attachments/${verb}`,
-      query: { folder },
+  /** A node of 0.10.0 would delete a folder, and leave keys, public and top-level access open. */
+  async #refuseIfUnpaused(name: string, call: CallOptions): Promise<void> {
+    const request = this.#connection.askJson(
+      "GET",
+      `/api/folders?${new URLSearchParams({ name })}`,
       call,
+    );
+    // The deletion itself reports what is wrong with the folder.
+    const answer = await undefinedIf(
+      (error) => hasCode(error, "not_found", "forbidden", "bad_name"),
+      request,
+    );
+    const action =
+      `pause all access to ${name}, so it was not deleted (--keep-access deletes it anyway)`;
+    const refusal = tooOld(answer?.headers.get("skyring-version") ?? "", {
+      release: "0.11.0",
+      action,
     });
-    return readShape(allFieldsOf(changedAccessAnswer), value).changed;
+    if (answer === undefined || refusal === undefined) return;
+    const info = readShape(allFieldsOf(folderAnswer), answer.value);
+    const staysOpen = attachedWithin(info.attached, info.name).some((item) =>
+      opensFolder(item) && item.kind !== "own-folder" &&
+      (needsPauseFeature(item) || parentOf(item.folder) === "")
+    );
+    if (staysOpen) throw refusal;
   }
 
   async #ask(
@@ -190,7 +224,7 @@ export class Folders {
       readonly call: CallOptions;
     },
   ): Promise<unknown> {
-    if (this.#hidesNames) {
+    if (this.#hideName) {
       const text = "Cannot get folder details: nodes cannot read encrypted names";
       throw new SkyringError("bad_setting", text);
     }

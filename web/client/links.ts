@@ -28,10 +28,12 @@ export interface LinkInfo {
   readonly hasPassword: boolean;
   /** Whether the link always serves its file's latest version. */
   readonly follow?: boolean | undefined;
-  /** Set if the link is inactive because the file that it follows is deleted. */
+  /** True while the link is paused, because its files are deleted. */
   readonly isFileDeleted?: boolean | undefined;
   /** True while the link is paused, because its folder was deleted. */
   readonly isFolderDeleted?: boolean | undefined;
+  /** True while the link is paused, because its creator is suspended or has no access. */
+  readonly lacksAccess?: boolean | undefined;
   /** Whether visitors pass its files to each other. */
   readonly crowd?: boolean | undefined;
   /** A user's name; null for the admin token. */

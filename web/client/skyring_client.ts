@@ -78,7 +78,12 @@ export class SkyringClient {
     this.#options = options;
     this.#connection = connect(this.#nodeList, options);
     this.files = new Files(this.#connection, options.nameSecret);
-    this.folders = new Folders(this.#connection, options.nameSecret !== undefined);
+    const { nameSecret } = options;
+    const hideName = nameSecret === undefined
+      ? undefined
+      : async (name: string) =>
+        (await (await import("./hidden_names.ts")).createNameCipher(nameSecret)).hide(name);
+    this.folders = new Folders(this.#connection, hideName);
     this.keys = new Keys(this.#connection);
     this.sets = new Sets(this.#connection, options.store ?? memoryStore());
     this.links = new Links(this.#connection, options.nameSecret !== undefined);

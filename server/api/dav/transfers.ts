@@ -84,7 +84,9 @@ async function transfer(
   const clears = doomed && (doomed.kind === "folder" ? `${doomed.name}/` : doomed.name);
   const { tokens: lockTokens, unlocks, condition } = access;
   if (isShallow) {
-    const deletion = clears && { kind: "delete", names: [clears], lockTokens } as const;
+    // Like any other copy, it replaces the folder's content, and leaves its access.
+    const deletion = clears &&
+      { kind: "delete", names: [clears], keepsAccess: true, lockTokens } as const;
     const failures = deletion ? await runOperation(ports, deletion) : [];
     if (failures.length === 0) await copyFolderAlone(source, name, ports);
     return { status, failures };

@@ -162,6 +162,7 @@ function answerOf(
     follow: link.fileId !== undefined,
     ...link.pause && { isFolderDeleted: true },
     ...link.isFileDeleted && { isFileDeleted: true },
+    ...link.lacksAccess && { lacksAccess: true },
     crowd: link.crowd ?? false,
     createdBy: link.maker?.name ?? null,
     createdAt,

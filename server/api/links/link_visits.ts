@@ -122,15 +122,16 @@ function failurePage(error: SkyringError, request: Request): Response {
   const fault = faultOf(error);
   // The script deletes what a crowd has left in the browser. An expired link has no record that
   // could tell whether it had a crowd.
-  const script = ["expired", "ended", "deleted", "paused"].includes(fault)
+  const script = ["expired", "ended", "deleted", "paused", "noAccess"].includes(fault)
     ? readCrowdScript()
     : undefined;
   const html = LinkFailurePage({ fault, script });
   return visitorPage(html, { status: statusOf(error.code), ...(script && { script, request }) });
 }
 
-function faultOf({ code, data: { fault, stale } }: SkyringError): LinkFailure {
+function faultOf({ code, data: { fault, stale, lacksAccess } }: SkyringError): LinkFailure {
   if (stale === true) return "unconfirmed";
+  if (lacksAccess) return "noAccess";
   if (fault === "expired" || fault === "ended" || fault === "deleted" || fault === "paused") {
     return fault;
   }

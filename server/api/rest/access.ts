@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { allowsChanges } from "../../../shared/access/people/key_grants.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../shared/api/access_answers.ts";
-import { keyGrantsField, madeByOf } from "../../../shared/api/people_answers.ts";
+import { keyGrantsField, madeByOf, pausedInOf } from "../../../shared/api/people_answers.ts";
 import { fractionalTime } from "../../../shared/api/inputs.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
@@ -67,6 +67,7 @@ export function routeAccess(app: App, services: Services): void {
           label,
           grants,
           usedAt: await services.accounts.usedAt(id),
+          ...pausedInOf(key),
           ...madeByOf(key.maker),
         };
       }));

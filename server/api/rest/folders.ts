@@ -8,6 +8,7 @@ import {
   detachedAnswer,
   folderAnswer,
 } from "../../../shared/api/folder_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkMark, checkOldName } from "../../../shared/base/name.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { attachmentRow, viewFolder } from "../../engine/jobs/folders/folder_view.ts";
@@ -17,6 +18,7 @@ import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { pauseIfAbsent, shareAsBefore } from "../../engine/jobs/folders/paused_access.ts";
+import { remainingAccess } from "../../engine/team/shares/sharing.ts";
 import { isKnownTo } from "../../../shared/jobs/folders/attachment.ts";
 
 /** Adds the routes. */
@@ -24,25 +26,46 @@ export function routeFolders(app: App, services: Services): void {
   route(app, "GET /api/folders", {
     summary: "Permissions, keys, links and settings of a folder, its parents and its subfolders",
     access: "member",
-    query: { name: text },
+    query: { name: text, user: text, group: text },
     gives: folderAnswer,
-    handle: async ({ req }) =>
-      jsonResponse(await viewFolder(services, checkedFolder(req.query("name")))),
+    async handle({ req }) {
+      const [folder, { user, group }] = [checkedFolder(req.query("name")), req.query()];
+      const view = await viewFolder(services, folder);
+      if ((user ?? group) === undefined) return jsonResponse(view);
+      return jsonResponse({
+        ...view,
+        accessOf: await remainingAccess(services, { folder, user, group }),
+      });
+    },
   });
   route(app, "DELETE /api/folders", {
-    summary: "Moves a folder to the trash, except files written after the request or after `until`",
+    summary:
+      "Moves a folder to the trash and pauses its access. Files written after `until` are kept",
     access: "member",
-    query: { name: text, detach: isOn, pause: isOn, until: count, operation: text, ...waitQuery },
+    query: {
+      name: text,
+      detach: isOn,
+      "keep-access": isOn,
+      pause: isOn,
+      until: count,
+      operation: text,
+      ...waitQuery,
+    },
     gives: deletedFolderAnswer,
     handle: async ({ req }) => {
       // S3 clients may have stored the name in another Unicode form.
       const name = allowed(checkOldName((req.query("name") ?? "").replace(/\/?$/, "/")));
       const until = req.query("until");
+      const keepsAccess = req.query("keep-access") === "1";
+      const other = ["detach", "pause"].find((one) => keepsAccess && req.query(one) === "1");
+      if (other !== undefined) {
+        throw new SkyringError("bad_request", `Cannot use keep-access together with ${other}`);
+      }
       const operation = {
         kind: "delete",
         names: [name],
         detaches: req.query("detach") === "1" ? "all" : undefined,
-        pausesAccess: req.query("pause") === "1",
+        keepsAccess,
         seenUntil: until === undefined ? undefined : queryTime(until, "until"),
         mustExist: true,
         recordedAs: operationIn(req.raw),
@@ -74,7 +97,7 @@ export function routeFolders(app: App, services: Services): void {
 
 function routePausedAccess(app: App, services: Services): void {
   route(app, "POST /api/attachments/pause", {
-    summary: "Pauses the links and permissions of a deleted folder; does nothing if it exists",
+    summary: "Pauses all access to a deleted folder; does nothing if it exists",
     access: "member",
     query: { folder: text },
     gives: changedAccessAnswer,
@@ -85,7 +108,7 @@ function routePausedAccess(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/attachments/resume", {
-    summary: "Applies a deleted folder's paused links and permissions to the folder with its name",
+    summary: "Applies a deleted folder's paused access to the folder with its name",
     access: "member",
     query: { folder: text },
     gives: changedAccessAnswer,

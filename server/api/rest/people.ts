@@ -29,12 +29,13 @@ import {
 } from "../../engine/access/people/user_logins.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { auditPage } from "../../engine/access/people/audit.ts";
-import { changeGroup, listGroups, removeGroup } from "../../engine/access/people/groups.ts";
+import { changeGroup, listGroups } from "../../engine/access/people/groups.ts";
 import {
+  changeHolder,
   changeRight,
+  removeGroupAndShares,
   switchSharing,
   viewSharing,
-  withOtherNames,
 } from "../../engine/team/shares/sharing.ts";
 import { inviteUser } from "../../engine/access/people/invitations.ts";
 import { listUserKeys, makeUserKey, revokeUserKey } from "../../engine/access/people/user_keys.ts";
@@ -94,11 +95,11 @@ function routeUsers(app: App, services: Services): void {
     gives: userAnswer,
     handle: async ({ req }) => {
       const name = req.param("name");
-      const change = await withOtherNames(services, {
-        holder: { kind: "user", name },
-        change: await readJson(req.raw, userChangeShape),
-      });
-      return jsonResponse(await changeUser(services, { ...change, name }));
+      const change = await readJson(req.raw, userChangeShape);
+      const apply = (checked: typeof change) => changeUser(services, { ...checked, name });
+      return jsonResponse(
+        await changeHolder(services, { holder: { kind: "user", name }, change }, apply),
+      );
     },
   });
   routeAction(app, "DELETE /api/users/:name", {
@@ -197,16 +198,16 @@ function routeGroups(app: App, services: Services): void {
     gives: groupAnswer,
     handle: async ({ req }) => {
       const name = req.param("name");
-      const change = await withOtherNames(services, {
-        holder: { kind: "group", name },
-        change: await readJson(req.raw, groupChangeShape),
-      });
-      return jsonResponse(await changeGroup(services, { ...change, name }));
+      const change = await readJson(req.raw, groupChangeShape);
+      const apply = (checked: typeof change) => changeGroup(services, { ...checked, name });
+      return jsonResponse(
+        await changeHolder(services, { holder: { kind: "group", name }, change }, apply),
+      );
     },
   });
   routeAction(app, "DELETE /api/groups/:name", {
     summary: "Removes a group",
-    handle: ({ req }) => removeGroup(services, req.param("name")),
+    handle: ({ req }) => removeGroupAndShares(services, req.param("name")),
   });
 }
 

@@ -52,6 +52,7 @@ export interface S3Ports {
   readonly pool: Pool;
   readonly buckets: Buckets;
   readonly own: OwnRecords;
+  readonly accounts: Accounts;
   /** Wall time in ms. */
   readonly now: () => number;
   /** `--stale-reads`: S3 clients cannot opt in by themselves. */

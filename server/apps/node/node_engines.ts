@@ -147,7 +147,11 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     timings: options.timings,
   };
   const wholePool = createPool({ ...files, isOwn: true });
-  const own: OwnRecords = new OwnRecords(wholePool, { ...named, useFeature });
+  const own: OwnRecords = new OwnRecords(wholePool, {
+    ...named,
+    useFeature,
+    isFeatureKnown: (name) => network.features.isKnown(name),
+  });
   const accounts: Accounts = makeAccounts(options, { ...named, own });
   const pool = createPool({ ...files, ...accessRules(accounts) });
   const channel = network.host.channel("sets", setChannelLimits);

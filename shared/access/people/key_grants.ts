@@ -39,6 +39,8 @@ export interface KeyLimits {
   readonly folder?: string | undefined;
   /** They replace `access` and `folder`. */
   readonly grants?: readonly KeyGrant[] | undefined;
+  /** The deleted folders, in which its grants allow nothing. */
+  readonly pausedFolders?: readonly { readonly folder: string }[] | undefined;
 }
 
 /** A program can store its files and read them, but neither replace nor delete any. */
@@ -86,6 +88,16 @@ export function folderOfGrant({ folder, isPattern }: Grant): string {
   return isPattern ? "" : folder.replace(/[^/]*$/, "");
 }
 
+/** The grants of a key that are in effect, because their folders were not deleted. */
+export function activeGrants(
+  grants: readonly Grant[],
+  { pausedFolders = [] }: Pick<KeyLimits, "pausedFolders">,
+): Grant[] {
+  return grants.filter((grant) =>
+    !pausedFolders.some(({ folder }) => folder === folderOfGrant(grant))
+  );
+}
+
 /** Whether any of the grants allows a change. */
 export function allowsChanges(grants: readonly KeyGrant[]): boolean {
   return grants.some(({ actions }) => actions.some(isChange));
@@ -93,7 +105,7 @@ export function allowsChanges(grants: readonly KeyGrant[]): boolean {
 
 /** The limits of a user's key in one form, however they are stored or sent. */
 export function grantsOfUserKey(
-  { access, folder, grants }: Omit<KeyLimits, "folder"> & {
+  { access, folder, grants }: Omit<KeyLimits, "folder" | "pausedFolders"> & {
     readonly folder?: string | null | undefined;
   },
 ): Grant[] {
@@ -101,11 +113,13 @@ export function grantsOfUserKey(
 }
 
 /** A user who comes with a key. The result never has a right that the user lacks. */
-export function limitedBy(caller: Caller, { access, folder, grants: given }: KeyLimits): Caller {
+export function limitedBy(caller: Caller, key: KeyLimits): Caller {
+  const { access, folder, grants: given } = key;
   const mayWrite = caller.mayWrite && (given ? allowsChanges(given) : access === "write");
-  const limits = given?.map(asGrant) ??
+  const stored = given?.map(asGrant) ??
     (folder === undefined ? undefined : [{ folder, access: "write" } as const]);
-  if (limits === undefined) return mayWrite ? caller : { ...caller, mayWrite, isLimited: true };
+  if (stored === undefined) return mayWrite ? caller : { ...caller, mayWrite, isLimited: true };
+  const limits = activeGrants(stored, key);
   const grants = caller.role === "admin"
     ? limits
     : caller.grants.flatMap((right) => limits.flatMap((limit) => overlapOf(right, limit)));

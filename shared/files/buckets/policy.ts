@@ -73,6 +73,7 @@ export function readPolicy(text: string, { bucket }: { readonly bucket: string }
 
 /** Gives a name its new text; undefined removes it. */
 type NameEdit = (name: string) => string | undefined;
+type NameEdits = Readonly<Record<"resource" | "prefix", NameEdit>>;
 
 /** A statement that readPolicy() has accepted. */
 interface Statement {
@@ -86,27 +87,97 @@ interface Statement {
  */
 export function withPolicyNames(
   text: string,
-  edit: { readonly resource: NameEdit; readonly prefix: NameEdit },
+  edit: NameEdits,
+): string | undefined {
+  return withStatements(text, (all) => all.flatMap((statement) => withNames(statement, edit)));
+}
+
+/**
+ * Splits a stored policy into what it allows in exactly one folder, and the rest. Together, they
+ * allow the same as the policy. A part without statements is undefined.
+ */
+export function splitPolicy(
+  text: string,
+  { bucket, folder }: { readonly bucket: string; readonly folder: string },
+): (string | undefined)[] {
+  return [true, false].map((isInside) => {
+    const chosen = (name: string, key: string) =>
+      (folderOfPattern(bucket, key) === folder) === isInside ? name : undefined;
+    const same = (name: string) => name;
+    const byResource = { resource: (name: string) => chosen(name, keyIn(name)), prefix: same };
+    const byPrefix = { resource: same, prefix: (key: string) => chosen(key, key) };
+    return withStatements(text, (all) =>
+      all.flatMap((statement) => {
+        // All conditions must hold, so dividing the values of one divides the statement.
+        const [first, ...others] = Object.entries(statement.Condition ?? {});
+        if (first !== undefined) {
+          return withNames({ ...statement, Condition: Object.fromEntries([first]) }, byPrefix).map(
+            (part) => ({
+              ...part,
+              Condition: { ...part.Condition, ...Object.fromEntries(others) },
+            }),
+          );
+        }
+        const resources = [statement.Resource].flat().filter((one) =>
+          one !== "*" || chosen(one, "")
+        );
+        return withNames({ ...statement, Resource: resources }, byResource);
+      }));
+  });
+}
+
+/** A policy that allows what either allows. Statements that differ only in resources are merged. */
+export function joinPolicies(
+  one: string | undefined,
+  other: string | undefined,
+): string | undefined {
+  if (one === undefined || other === undefined) return one ?? other;
+  return withStatements(one, (first) => {
+    const all = [...first, ...[JSON.parse(other).Statement as Statement | Statement[]].flat()];
+    const alike = Map.groupBy(all, (statement) => JSON.stringify({ ...statement, Resource: 0 }));
+    return [...alike.values()].flatMap((group) => {
+      const Resource = [...new Set(group.flatMap((statement) => statement.Resource))];
+      return group.slice(0, 1).map((statement) => ({ ...statement, Resource }));
+    });
+  });
+}
+
+/** The innermost folder that contains every key which fits a pattern. */
+export function folderOfPattern(bucket: string, key: string): string {
+  const fixed = key.replace(/[*?].*/s, "");
+  return `${bucket}/${fixed.slice(0, fixed.lastIndexOf("/") + 1)}`;
+}
+
+/** The pattern for keys in a resource; "" if it names only the bucket. */
+export function keyIn(resource: string): string {
+  return resource.replace(/^[^/]*\/?/, "");
+}
+
+function withStatements(
+  text: string,
+  edit: (statements: Statement[]) => Statement[],
 ): string | undefined {
   const document: { readonly Statement: Statement | Statement[] } = JSON.parse(text);
-  const statements = [document.Statement].flat().flatMap((statement) => {
-    const Resource = [statement.Resource].flat().flatMap((one) => {
-      const next = one === "*" ? one : edit.resource(one.slice(arn.length));
-      return next === undefined ? [] : [one === "*" ? one : arn + next];
-    });
-    const conditions = Object.entries(statement.Condition ?? {}).map(([operator, test]) =>
-      [operator, {
-        "s3:prefix": [test["s3:prefix"]].flat().flatMap((one) => edit.prefix(one) ?? []),
-      }] as const
-    );
-    const isEmpty = Resource.length === 0 ||
-      conditions.some(([, test]) => test["s3:prefix"].length === 0);
-    const Condition = statement.Condition && Object.fromEntries(conditions);
-    return isEmpty ? [] : [{ ...statement, Resource, Condition }];
-  });
+  const statements = edit([document.Statement].flat());
   return statements.length === 0
     ? undefined
     : JSON.stringify({ ...document, Statement: statements });
+}
+
+function withNames(statement: Statement, edit: NameEdits): Statement[] {
+  const Resource = [statement.Resource].flat().flatMap((one) => {
+    const next = one === "*" ? one : edit.resource(one.slice(arn.length));
+    return next === undefined ? [] : [one === "*" ? one : arn + next];
+  });
+  const conditions = Object.entries(statement.Condition ?? {}).map(([operator, test]) =>
+    [operator, {
+      "s3:prefix": [test["s3:prefix"]].flat().flatMap((one) => edit.prefix(one) ?? []),
+    }] as const
+  );
+  const isEmpty = Resource.length === 0 ||
+    conditions.some(([, test]) => test["s3:prefix"].length === 0);
+  const kept = statement.Condition && { Condition: Object.fromEntries(conditions) };
+  return isEmpty ? [] : [{ ...statement, Resource, ...kept }];
 }
 
 function grantOf(statement: unknown, bucket: string): Grant {

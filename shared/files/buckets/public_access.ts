@@ -2,13 +2,27 @@
 
 import * as v from "valibot";
 import { SkyringError } from "../../base/errors.ts";
-import { type Grant, type publicLevels, readPolicy } from "./policy.ts";
+import { pausedFolderShape } from "../../jobs/folders/pause_records.ts";
+import {
+  folderOfPattern,
+  type Grant,
+  keyIn,
+  type PolicyAction,
+  type publicLevels,
+  readPolicy,
+} from "./policy.ts";
 
-/** The settings for public access, as fields of a bucket's record. */
-export const accessFields = {
+const openingFields = {
   /** The document as it came. */
   policy: v.optional(v.string()),
   acl: v.optional(v.picklist(["public-read", "public-read-write"])),
+};
+
+/** The settings for public access, as fields of a bucket's record. */
+export const accessFields = {
+  ...openingFields,
+  /** What was public in each deleted folder (paused_public.ts). It opens nothing. */
+  pausedPublic: v.optional(v.array(v.object({ ...pausedFolderShape.entries, ...openingFields }))),
   /** The four switches of PublicAccessBlock, by their names in S3. */
   blocked: v.optional(v.record(v.string(), v.boolean())),
   /** ObjectOwnership of S3. All objects have one owner, so it only decides about the ACL. */
@@ -17,7 +31,8 @@ export const accessFields = {
   accessChangedAt: v.optional(v.number()),
 };
 
-type AccessSettings = v.InferOutput<v.ObjectSchema<typeof accessFields, undefined>>;
+/** The fields of a bucket's record that decide about public access. */
+export type AccessSettings = v.InferOutput<v.ObjectSchema<typeof accessFields, undefined>>;
 
 /** What each level of public access allows. */
 export const publicWords: Readonly<Record<typeof publicLevels[number] | "custom", string>> = {
@@ -36,6 +51,14 @@ export const ownSegments: ReadonlySet<string> = new Set([
   "ready", "routing", "s", "ui",
 ]);
 
+const publicVerbs: Readonly<Partial<Record<PolicyAction, string>>> = {
+  GetObject: "read",
+  GetObjectVersion: "read",
+  ListBucket: "list",
+  PutObject: "upload",
+  DeleteObject: "delete",
+};
+
 /** A node keeps one object for each version of a bucket's settings, and every stranger asks. */
 const lastGrants = new WeakMap<AccessSettings, readonly [bucket: string, readonly Grant[]]>();
 
@@ -44,6 +67,35 @@ export function grantsOf(settings: AccessSettings, bucket: string): readonly Gra
   let last = lastGrants.get(settings);
   if (last?.[0] !== bucket) lastGrants.set(settings, last = [bucket, readGrants(settings, bucket)]);
   return last[1];
+}
+
+/** What strangers may do in each folder, such as "read". A block on public access is ignored. */
+export function publicVerbsByFolder(
+  settings: AccessSettings,
+  bucket: string,
+): Map<string, Set<string>> {
+  const verbsByFolder = new Map<string, Set<string>>();
+  for (const grant of readGrants({ ...settings, blocked: undefined }, bucket)) {
+    for (const action of grant.actions) {
+      const verb = publicVerbs[action];
+      if (verb === undefined) continue;
+      for (const folder of foldersOpened(grant, { action, bucket })) {
+        verbsByFolder.set(folder, (verbsByFolder.get(folder) ?? new Set()).add(verb));
+      }
+    }
+  }
+  return verbsByFolder;
+}
+
+function foldersOpened(
+  { resources, prefixes: [condition] }: Grant,
+  { action, bucket }: { readonly action: PolicyAction; readonly bucket: string },
+): string[] {
+  const keys = action === "ListBucket"
+    ? resources.some((pattern) => !pattern.includes("/")) ? condition?.values ?? [""] : []
+    // A statement with a condition allows nothing on objects.
+    : resources.filter((pattern) => pattern !== bucket && !condition).map(keyIn);
+  return keys.map((key) => folderOfPattern(bucket, key));
 }
 
 /** Whether the `next` settings have a public grant that the current `settings` lack. */

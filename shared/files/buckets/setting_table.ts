@@ -53,6 +53,7 @@ export const settingTable = [
       policy: { id: "public" },
       acl: { id: "public" },
       blocked: { id: "blocked", describe: () => "settings that block public access" },
+      pausedPublic: null,
       ownership: null,
       accessChangedAt: null,
     },

@@ -1,26 +1,20 @@
-// The rules for links and permissions that are paused because their folder was deleted. A paused
-// item stays in its record but grants nothing, so a new folder with the same name starts private.
+// The rules for access that is paused because its folder was deleted. A paused item stays in its
+// record but grants nothing, so a new folder with the same name starts private.
 
-import * as v from "valibot";
 import { type Caller, may, whyNotShare } from "../../access/people/rights.ts";
 import { emptyCid, hasFile, type NameState, noFile } from "../../files/timeline.ts";
-import { type Attachment, isRight, mayEnd, parentOf, topOf } from "./attachment.ts";
+import {
+  type Attachment,
+  isKey,
+  isRight,
+  mayEnd,
+  opensFolder,
+  parentOf,
+  topOf,
+} from "./attachment.ts";
+import type { Pause } from "./pause_records.ts";
 
-/** The mark that a deletion leaves on a link or permission. */
-export const pauseShape = v.object({
-  /** A logical time after the deletion of the folder's last file, in ms. */
-  at: v.number(),
-  /** The levels from the deleted folder down to the item's. Unlike a name, this survives moves. */
-  depth: v.number(),
-  /** The ID of the deletion, by which Undo recognizes a folder that had no files. */
-  operation: v.optional(v.string()),
-  /** Whether a rename has brought in another folder's files, which a restore must not expose. */
-  hasForeignFiles: v.optional(v.boolean()),
-});
-
-export type Pause = v.InferOutput<typeof pauseShape>;
-
-/** A link or permission that is paused. */
+/** A link, a permission, a key's grants in one folder, or public access, which is paused. */
 export interface PausedAttachment extends Attachment {
   readonly pause: Pause;
 }
@@ -31,13 +25,29 @@ export function isActive(item: Attachment): boolean {
 }
 
 /**
- * Whether the caller's deletion of an item's folder pauses the item. It needs write access to the
- * parent folder, so that nobody loses the permission that they need to undo their deletion.
+ * The items that the caller pauses by deleting their folders: all access, except ownership, and the
+ * key and permission that the caller needs to undo the deletion.
+ * @param user the caller without the limits of their key
  */
-export function mayPause(caller: Caller, item: Attachment): boolean {
-  const parent = parentOf(item.folder);
-  const isPausable = item.kind === "link" || isRight(item) && !item.isInherited;
-  return isPausable && parent !== "" && may(caller, "write", parent);
+export function pausedByDeletion(
+  items: readonly Attachment[],
+  { caller, user }: { readonly caller: Caller; readonly user: Caller },
+): Attachment[] {
+  const isOwnership = ({ kind, isInherited }: Attachment) => kind === "own-folder" || isInherited;
+  const letsUserWrite = (item: Attachment): boolean =>
+    item.users?.includes(user.name ?? "") === true &&
+    (isOwnership(item) || isRight(item) && item.access === "write");
+  const held = items.filter(letsUserWrite);
+  const isNeeded = (item: Attachment): boolean => {
+    if (isKey(item)) return item.id === caller.keyId;
+    if (!held.includes(item) || may(user, "write", parentOf(item.folder))) return false;
+    // One permission is enough. A group's is the last choice, since others keep it too.
+    const alike = held.filter(({ folder }) => folder === item.folder);
+    return item === (alike.find(({ kind }) => kind !== "group-right") ?? alike[0]);
+  };
+  return items.filter((item) =>
+    opensFolder(item) && !isOwnership(item) && may(caller, "delete", item.folder) && !isNeeded(item)
+  );
 }
 
 /** Whether the caller may apply a paused item to a new folder, which amounts to sharing it. */

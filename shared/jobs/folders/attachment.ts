@@ -69,9 +69,24 @@ export function isRight({ kind }: Pick<Attachment, "kind">): boolean {
   return kind === "user-right" || kind === "group-right";
 }
 
+/** Whether it is an access key, which belongs to no user. */
+export function isAccessKey({ kind }: { readonly kind: string }): boolean {
+  return kind === "stored-key" || kind === "derived-key";
+}
+
+/** Whether it is an access key or the key of a user. */
+export function isKey(item: Pick<Attachment, "kind">): boolean {
+  return item.kind === "user-key" || isAccessKey(item);
+}
+
+/** Whether it is access that a node of 0.10.0 can neither pause nor resume. */
+export function needsPauseFeature(item: Pick<Attachment, "kind">): boolean {
+  return item.kind === "setting" || isKey(item);
+}
+
 /** Whether it belongs to a bucket, which exists without files and which only admins change. */
-export function isOfBucket({ kind }: Attachment): boolean {
-  return kind === "setting" || kind === "stored-key" || kind === "derived-key";
+export function isOfBucket(item: Attachment): boolean {
+  return item.kind === "setting" || isAccessKey(item);
 }
 
 /** Whether a caller may know of it. A member learns who else reaches their files, and no more. */

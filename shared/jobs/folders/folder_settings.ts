@@ -5,10 +5,11 @@
 import { counted, listed } from "../../base/words.ts";
 import type { BucketSettings } from "../../files/buckets/bucket_settings.ts";
 import type { LifecycleRule } from "../../files/buckets/lifecycle.ts";
-import { type Grant, type PolicyAction, withPolicyNames } from "../../files/buckets/policy.ts";
-import { grantsOf } from "../../files/buckets/public_access.ts";
+import { withPolicyNames } from "../../files/buckets/policy.ts";
+import { grantsOf, publicVerbsByFolder } from "../../files/buckets/public_access.ts";
 import { settingTable } from "../../files/buckets/setting_table.ts";
 import { type Attachment, renamed, topOf } from "./attachment.ts";
+import type { PausedAttachment } from "./access_pause.ts";
 import { isoTime } from "../../base/times.ts";
 
 type Field = keyof BucketSettings;
@@ -18,13 +19,6 @@ const moved = settingTable.flatMap(({ rename }) =>
   Object.entries(rename).flatMap(([field, rule]) => rule ? [{ field: field as Field, rule }] : [])
 );
 const movedFields = moved.map(({ field }) => field);
-
-const publicVerbs: Readonly<Partial<Record<PolicyAction, string>>> = {
-  GetObject: "read",
-  ListBucket: "list",
-  PutObject: "upload",
-  DeleteObject: "delete",
-};
 
 /** The settings of a top folder, each at the folder that it holds for. */
 export function settingAttachments(settings: BucketSettings, bucket: string): Attachment[] {
@@ -37,6 +31,16 @@ export function settingAttachments(settings: BucketSettings, bucket: string): At
       return text ? [{ kind: "setting", folder: `${bucket}/`, id: rule.id, text }] : [];
     }),
   ];
+}
+
+/** The public access of a bucket that deletions have paused. */
+export function pausedSettings(
+  { pausedPublic = [] }: BucketSettings,
+  bucket: string,
+): PausedAttachment[] {
+  return pausedPublic.flatMap(({ folder, pause, ...part }) =>
+    publicAccess(part, bucket).slice(0, 1).map((item) => ({ ...item, folder, pause }))
+  );
 }
 
 /** The fields of the settings with these ids, as a bucket of another name needs them. */
@@ -68,7 +72,7 @@ export function hasOtherSettings(present: BucketSettings, wanted: BucketSettings
  * Without `to`, the rules and statements for that folder are removed.
  */
 export function withPrefixMoved(
-  { policy, lifecycle }: BucketSettings,
+  { policy, pausedPublic, lifecycle }: BucketSettings,
   { id, from, to }: {
     readonly id: string;
     readonly from: string;
@@ -79,7 +83,9 @@ export function withPrefixMoved(
   const resource = (name: string) =>
     name.startsWith(from) ? to && renamed(name, { from, to }) : name;
   const prefix = (key: string) => resource(bucket + key)?.slice(bucket.length);
-  if (id === "public") return { policy: policy && withPolicyNames(policy, { resource, prefix }) };
+  if (id === "public") {
+    return { policy: policy && withPolicyNames(policy, { resource, prefix }), pausedPublic };
+  }
   const rules = (lifecycle ?? []).flatMap((rule) => {
     if (rule.prefix === undefined) return [rule];
     const next = prefix(rule.prefix);
@@ -106,16 +112,7 @@ export function settingsOfOldVersions(
 function publicAccess(settings: BucketSettings, bucket: string): Attachment[] {
   // A policy that is blocked now opens the folder again when the block is lifted.
   const isBlocked = grantsOf(settings, bucket).length === 0;
-  const verbsByFolder = new Map<string, Set<string>>();
-  for (const grant of grantsOf({ ...settings, blocked: undefined }, bucket)) {
-    for (const action of grant.actions) {
-      const verb = publicVerbs[action];
-      if (verb === undefined) continue;
-      for (const folder of foldersOpened(grant, { action, bucket })) {
-        verbsByFolder.set(folder, (verbsByFolder.get(folder) ?? new Set()).add(verb));
-      }
-    }
-  }
+  const verbsByFolder = publicVerbsByFolder(settings, bucket);
   const item = { kind: "setting", id: "public" } as const;
   if (verbsByFolder.size === 0 && settings.policy !== undefined) {
     return [{ ...item, folder: `${bucket}/`, text: "a public policy" }];
@@ -125,17 +122,6 @@ function publicAccess(settings: BucketSettings, bucket: string): Attachment[] {
     folder,
     text: `anyone can ${listed([...verbs])}${isBlocked ? ", but public access is blocked" : ""}`,
   }));
-}
-
-function foldersOpened(
-  { resources, prefixes: [condition] }: Grant,
-  { action, bucket }: { readonly action: PolicyAction; readonly bucket: string },
-): string[] {
-  const keys = action === "ListBucket"
-    ? resources.some((pattern) => !pattern.includes("/")) ? condition?.values ?? [""] : []
-    : resources.filter((pattern) => pattern !== bucket)
-      .map((pattern) => pattern.replace(/^[^/]*\/?/, ""));
-  return keys.map((key) => folderOfKey(bucket, key.replace(/[*?].*/s, "")));
 }
 
 function expiryAttachment(rule: LifecycleRule, bucket: string): Attachment {

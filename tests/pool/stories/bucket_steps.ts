@@ -5,6 +5,7 @@ import type { Dice } from "./dice.ts";
 import { type Bucket, type Credential, isInBucket, may, type Model, topOf } from "./model.ts";
 import { filesBelow, usage } from "./model_files.ts";
 import { endSharing } from "./model_folders.ts";
+import { settlePaused } from "./model_pauses.ts";
 import { allOf, type Outcome, pickActor, pickAdmin, pickFolder, pickName } from "./step.ts";
 import { type Act, reachesByS3, type Step, Violation } from "./step.ts";
 
@@ -186,13 +187,16 @@ const deleteBucket: Step = {
       names: [top],
       // An empty folder or a delete marker keeps it, too.
       outcome: allOf(admin.outcome, isEmpty && "either"),
-      perform: (visitor) =>
-        admin.way === "cli"
-          ? visitor.cli("bucket", bucket, "--delete")
-          : visitor.api("DELETE", `/api/buckets/${bucket}`),
+      async perform(visitor) {
+        const answer = admin.way === "cli"
+          ? await visitor.cli("bucket", bucket, "--delete")
+          : await visitor.api("DELETE", `/api/buckets/${bucket}`);
+        if (answer.ok) await settlePaused(visitor, { folder: top, choice: "revoke" });
+        return answer;
+      },
       apply(model) {
         model.buckets.delete(top);
-        if (!model.users.has(bucket)) endSharing(model, top, { except: "access" });
+        if (!model.users.has(bucket)) endSharing(model, top);
         model.uploads = model.uploads.filter(({ name }) => !name.startsWith(top));
       },
     };

@@ -14,7 +14,7 @@ import { checkSplitFolder, checkUniqueIds } from "./identity_checks.ts";
 import { type Content, copyOf, type Model, token, topOf } from "./model.ts";
 import { bringPast, entryOf, filesBelow, place, putFile, versionsToMove } from "./model_files.ts";
 import type { Allowed } from "./model_past.ts";
-import { deleteAround } from "./model_pauses.ts";
+import { deleteAround, settlePaused } from "./model_pauses.ts";
 import { peopleSteps } from "./people_steps.ts";
 import { shareSteps } from "./share_steps.ts";
 import { type Act, filePath, type Step, Violation } from "./step.ts";
@@ -119,6 +119,9 @@ export const crashSteps: Step[] = [
       },
       async perform(visitor) {
         course = await playCrash(visitor, plot);
+        if (step.name === "delete a folder") {
+          await settlePaused(visitor, { folder: act.names[0], choice: "revoke" });
+        }
         return { ok: true, isMissed: course.isMissed };
       },
       apply(model) {

@@ -123,32 +123,27 @@ const remove: Step = {
     const actor = isSmall ? orSync(model, { dice, actor: picked, names: [folder] }) : picked;
     if (actor === undefined) return;
     const { who, way } = actor;
+    const keepAccess = (way === "api" || way === "cli") && dice.chance("keeps access", 0.4);
+    // `sync` pauses nothing for ten minutes.
+    const pauses = !keepAccess && way !== "sync";
+    const isOpen = isAllowed(who) && removePaused(copyOf(model), { folder, who });
     return {
       ...actor,
-      says: `deletes ${folder}`,
+      says: `deletes ${folder}${keepAccess ? ", and keeps its access" : ""}`,
       names: [folder],
       outcome: allOf(isAllowed(who)),
-      situations: { "sync deletes a folder": way === "sync" },
+      situations: {
+        "sync deletes a folder": way === "sync",
+        "a deletion keeps the access to a folder": keepAccess && isOpen,
+      },
       async perform(visitor) {
-        if (way === "api") {
-          const { ok, text } = await visitor.folders("delete", folder);
-          return { ok: ok && JSON.parse(text).stayed.length === 0 };
-        }
-        if (way === "sync") return await bySync(visitor, { remove: folder });
-        if (way === "cli") return await visitor.cli("rm", "-r", folder);
-        if (way === "dav") return await visitor.dav("DELETE", folder);
-        const fields = { pick: folder, folder: parentOf(folder) };
-        const page = await visitor.form(
-          "/ui/files/delete",
-          fields,
-          /^(?!.*\.txt( and \d+ \w+)? stay)/s,
-        );
-        await settlePaused(visitor, { folder, choice: "revoke" });
-        return page;
+        const answer = await sendDeletion(visitor, { folder, way, keepAccess });
+        if (pauses) await settlePaused(visitor, { folder, choice: "revoke" });
+        return answer;
       },
       apply(model) {
         deleteFiles(model, folder);
-        if (way === "dashboard") removePaused(model, { folder, who });
+        if (pauses) removePaused(model, { folder, who });
         if (way === "dav") endByDrive(model, { folder, who });
       },
     };
@@ -156,6 +151,21 @@ const remove: Step = {
 };
 
 export const folderSteps = [rename, copy, remove];
+
+export async function sendDeletion(
+  visitor: Visitor,
+  { folder, way, keepAccess }: { folder: string; way: Way; keepAccess?: boolean },
+): Promise<{ readonly ok: boolean }> {
+  if (way === "api") {
+    const { ok, text } = await visitor.folders("delete", folder, { keepAccess });
+    return { ok: ok && JSON.parse(text).stayed.length === 0 };
+  }
+  if (way === "sync") return await bySync(visitor, { remove: folder });
+  if (way === "cli") return await visitor.cli("rm", "-r", keepAccess && "--keep-access", folder);
+  if (way === "dav") return await visitor.dav("DELETE", folder);
+  const fields = { pick: folder, folder: parentOf(folder) };
+  return await visitor.form("/ui/files/delete", fields, /^(?!.*\.txt( and \d+ \w+)? stay)/s);
+}
 
 export function deleteFiles(model: Model, folder: string): void {
   for (const name of filesBelow(model, folder).keys()) deleteFile(model, name);

@@ -122,7 +122,7 @@ export interface Credential {
   /** Of a link or a key: the id of the credential that made it. */
   readonly maker?: string;
   /** Of a link to a file. */
-  readonly file?: { name: string; readonly content: Content } | undefined;
+  readonly file?: { name: string; readonly content: Content; mayBeReplaced?: boolean } | undefined;
   readonly follows?: FollowedFile | undefined;
   /** Of a link: its visitors download large files in a crowd. */
   readonly hasCrowd?: boolean | undefined;

@@ -2,6 +2,7 @@
 // Source: docs/folders.md
 
 import { allGrants, type Credential, endCredentials, isLive, type Model } from "./model.ts";
+import { holderOf, parentOf } from "./model.ts";
 import { type Bucket, isInBucket, owns, type Pair, setRight, sharesOf, topOf } from "./model.ts";
 
 /** The keys and links that open nothing but this folder, or a folder in it. */
@@ -74,13 +75,9 @@ export function endSettings(model: Model, top: string): void {
 }
 
 /** Ends the rights, keys and links of a folder. */
-export function endSharing(
-  model: Model,
-  folder: string,
-  { except }: { readonly except?: Credential["kind"] } = {},
-): void {
+export function endSharing(model: Model, folder: string): void {
   for (const grants of allGrants(model)) deleteKeysBelow(grants, folder);
-  endCredentials(model, (one) => one.kind !== except && one.folder?.startsWith(folder) === true);
+  endCredentials(model, (one) => one.folder?.startsWith(folder) === true);
 }
 
 export function endAttachments(model: Model, folder: string): void {
@@ -107,4 +104,24 @@ function hasKeyBelow(table: Map<string, unknown>, folder: string): boolean {
 
 function deleteKeysBelow(table: Map<string, unknown>, folder: string): void {
   for (const key of [...table.keys()]) if (key.startsWith(folder)) table.delete(key);
+}
+
+/** Gives or ends a right. Whoever ends a share also ends the links and keys that depended on it. */
+export function changeRight(
+  model: Model,
+  { holder: name, ...right }: Parameters<typeof setRight>[1] & { readonly holder: string },
+): void {
+  const [holder, { folder, access }] = [holderOf(model, name), right];
+  const endsShare = access === "none" && holder !== undefined && sharesOf(holder).includes(folder);
+  setRight(holder, right);
+  if (endsShare) endCredentials(model, (one) => isStranded(model, { one, folder }));
+}
+
+/** Whether it is a link or key for a place in the folder, which its user no longer reaches. */
+function isStranded(model: Model, { one, folder }: { one: Credential; folder: string }): boolean {
+  const place = one.folder ?? (one.file && parentOf(one.file.name));
+  if (one.user === undefined || !place?.startsWith(folder)) return false;
+  const groups = [...model.groups.values()].filter(({ members }) => members.has(one.user ?? ""));
+  return ![model.users.get(one.user), ...groups].flatMap((each) => [...each?.grants.keys() ?? []])
+    .some((given) => place.startsWith(given) || given.startsWith(place));
 }

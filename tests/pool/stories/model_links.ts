@@ -33,6 +33,7 @@ function servedAt(model: Model, link: Credential, name: string): Content | undef
  * may then refuse, or serve one of their candidates, but never another file.
  */
 export function forgetLinks(model: Model, name: string): void {
+  doubtFixedLinks(model, name);
   for (const file of followedFiles(model)) {
     if (file.name === name) file.candidates = { names: new Map(), contents: new Set() };
     file.candidates?.names.set(name, model.step);
@@ -67,6 +68,7 @@ export function followWrite(
   if (entry === undefined || entry.present || isRestore) return;
   // Writing a name's earlier content counts as a restore in some APIs.
   if (entry.placed.has(content.id)) return forgetLinks(model, name);
+  doubtFixedLinks(model, name);
   detach(model, name);
 }
 
@@ -85,6 +87,8 @@ export function keepsTargetId({ files }: Model, { from, to }: Pair): boolean {
 export function followRename(model: Model, { from, to }: Pair): void {
   const [source, target] = [model.files.get(from), model.files.get(to)];
   if (source === undefined || target === undefined) return;
+  doubtFixedLinks(model, from);
+  if (target.placed.size > 0) doubtFixedLinks(model, to);
   if (!keepsTargetId(model, { from, to })) {
     detach(model, to);
     target.fileId = source.fileId;
@@ -119,6 +123,22 @@ function copiesOfFollowed(model: Model): Map<string, string> {
       )
     ),
   );
+}
+
+/** A link to a fixed version need not serve another file that gets its name and content. */
+function doubtFixedLinks({ credentials }: Model, name: string): void {
+  for (const { file } of credentials) if (file?.name === name) file.mayBeReplaced = true;
+}
+
+/** Whether every file that ever had a content, or has taken it along in a move, is deleted. */
+export function isOnlyInTrash({ files }: Model, id: string): boolean {
+  const names = new Set([...files].flatMap(([name, { placed }]) => placed.has(id) ? name : []));
+  for (const name of names) {
+    const { present, movedTo } = files.get(name) ?? {};
+    if (present !== undefined) return false;
+    if (movedTo !== undefined) names.add(movedTo);
+  }
+  return true;
 }
 
 function detach(model: Model, name: string): void {

@@ -1,44 +1,56 @@
-// The links and permissions that a deletion in the dashboard pauses. A step that pauses them also
-// resumes or revokes them, so the model has no paused state between steps.
+// The access that the deletion of a folder pauses. A step that pauses it also resumes or revokes
+// it, so the model has no paused state between steps.
 // Source: docs/folders.md
 
 import { type Credential, endCredentials, inheritedBy, may, type Model } from "./model.ts";
-import { allGrants, parentOf, token } from "./model.ts";
+import { parentOf, token, topOf } from "./model.ts";
 import { credentialsOn } from "./model_folders.ts";
 import { queryOf, Violation } from "./step.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
+
+/** The file that survives the deletion which is being applied to a model. */
+const survivors = new WeakMap<Model, string>();
 
 /** Removes the access that `who` pauses by deleting a folder. @returns whether there was any */
 export function removePaused(
   model: Model,
   { folder, who }: { readonly folder: string; readonly who: Credential },
 ): boolean {
-  const isPaused = (name = "") =>
-    name.startsWith(folder) && parentOf(name) !== "" && may(model, who, "write", parentOf(name));
-  const links = credentialsOn(model, folder)
-    .filter((one) => one.kind === "link" && isPaused(one.folder));
+  const isGone = (name = "") => name.startsWith(folder) && !survivors.get(model)?.startsWith(name);
+  const credentials = credentialsOn(model, folder)
+    .filter((one) => one.id !== who.id && isGone(one.folder));
   const permissions = [...model.users, ...model.groups].flatMap(([holder, { grants }]) =>
     [...grants.keys()].filter((name) =>
-      isPaused(name) && !inheritedBy(model, holder).includes(name)
-    )
-      .map((name) => ({ grants, name }))
+      isGone(name) && !(name === `${holder}/` && model.users.has(holder)) &&
+      !inheritedBy(model, holder).includes(name) && holder !== holderForUndo(model, { name, who })
+    ).map((name) => ({ grants, name }))
   );
-  endCredentials(model, (one) => links.includes(one));
+  const bucket = model.buckets.get(topOf(folder)) ?? {};
+  const open = (topOf(folder) + (bucket.publicPrefix ?? "")).replace(/[^/]*$/, "");
+  const closesBucket = bucket.isPublic === true && isGone(open);
+  endCredentials(model, (one) => credentials.includes(one));
   for (const { grants, name } of permissions) grants.delete(name);
-  return links.length + permissions.length > 0;
+  if (closesBucket) Object.assign(bucket, { isPublic: false, publicPrefix: undefined });
+  return credentials.length + permissions.length > 0 || closesBucket;
+}
+
+/** The user or group whose permission on a folder `who` needs in order to restore that folder. */
+function holderForUndo(
+  model: Model,
+  { name, who }: { readonly name: string; readonly who: Credential },
+): string | undefined {
+  const { user = "" } = who;
+  if (may(model, { ...who, folder: undefined }, "write", parentOf(name))) return undefined;
+  if (model.users.get(user)?.grants.get(name) === "write") return user;
+  return [...model.groups]
+    .find(([, { members, grants }]) => members.has(user) && grants.get(name) === "write")?.[0];
 }
 
 /** Applies a deletion that a new file survives. Its folders remain, and keep their access. */
 export function deleteAround(model: Model, survivor: string, apply: (model: Model) => void): void {
-  const isAbove = (folder?: string) => folder !== undefined && survivor.startsWith(folder);
-  const links = model.credentials.filter(({ folder }) => isAbove(folder))
-    .map((link) => ({ link, endsAt: link.endsAt }));
-  const permissions = allGrants(model).map((grants) => ({ grants, before: [...grants] }));
+  survivors.set(model, survivor);
   apply(model);
-  for (const { link, endsAt } of links) link.endsAt = endsAt;
-  for (const { grants, before } of permissions) {
-    for (const [folder, access] of before) if (isAbove(folder)) grants.set(folder, access);
-  }
+  survivors.delete(model);
 }
 
 /** As the admin, resumes or revokes everything that is paused in a folder. */

@@ -1,9 +1,9 @@
-// A user deletes a shared folder in the dashboard, and then restores it or reuses its name.
+// A user deletes a shared folder, and then restores it or reuses its name.
 // Source: docs/folders.md
 
 import { checkSettings } from "./checks.ts";
-import { deleteFiles, pickFilled } from "./folder_steps.ts";
-import { copyOf, type Model, parentOf, token } from "./model.ts";
+import { deleteFiles, pickFilled, sendDeletion } from "./folder_steps.ts";
+import { copyOf, type Model, token } from "./model.ts";
 import { filesBelow, putFileAsAdmin, restoreFile } from "./model_files.ts";
 import { removePaused, settlePaused } from "./model_pauses.ts";
 import { readAs } from "./reads.ts";
@@ -16,11 +16,12 @@ export const pauseSteps: Step[] = [{
   weight: 1.5,
   plan(model, dice) {
     const folder = pickFilled(model, dice);
-    const actor = folder && pickLogin(model, { dice, names: [folder] });
+    const choice = dice.oneOf("choice", ["undo", "resume", "revoke"]);
+    const way = choice !== "undo" && dice.chance("command", 0.5) ? "cli" : "dashboard";
+    const actor = folder && pickLogin(model, { dice, names: [folder], way });
     if (!folder || !actor || model.stoppedNode !== undefined) return;
     const deletion = { folder, who: actor.who };
     if (!removePaused(copyOf(model), deletion)) return;
-    const choice = dice.oneOf("choice", ["undo", "resume", "revoke"]);
     const files = [...filesBelow(model, folder)];
     const name = `${folder}new-${model.step}.txt`;
     const content = newContent(model, dice);
@@ -40,8 +41,7 @@ export const pauseSteps: Step[] = [{
         "the name of a deleted shared folder is reused": choice !== "undo",
       },
       async perform(visitor) {
-        const fields = { pick: folder, folder: parentOf(folder) };
-        const page = await visitor.form("/ui/files/delete", fields);
+        const page = await sendDeletion(visitor, { folder, way });
         const admin = new Visitor(visitor.stage, { ...visitor, who: token });
         const paused = copyOf(model);
         changeFiles(paused);

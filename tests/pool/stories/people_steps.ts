@@ -1,9 +1,10 @@
 // Steps with users, the group and their rights. A name that was removed is used again.
 
 import { deleteFiles } from "./folder_steps.ts";
-import { type Access, allGrants, endCredentials, holderOf, type Model, setRight } from "./model.ts";
+import { type Access, allGrants, endCredentials, type Model, setRight } from "./model.ts";
 import { inheritedBy, may, token, topOf } from "./model.ts";
 import {
+  changeRight,
   credentialsOn,
   endAttachments,
   endSharing,
@@ -81,7 +82,7 @@ export function grant(
       const page = holder === group ? "group" : "person";
       return visitor.form(`/ui/${page}/rights`, { name: holder, folder, access });
     },
-    apply: (model) => setRight(holderOf(model, holder), { folder, access, isShare: false }),
+    apply: (model) => changeRight(model, { holder, folder, access, isShare: false }),
   };
 }
 

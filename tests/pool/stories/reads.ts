@@ -4,6 +4,7 @@ import { until } from "../../e2e/until.ts";
 import type { Dice } from "./dice.ts";
 import { isInBucket, isLive, isPublic, may, type Model, readableContents } from "./model.ts";
 import { parentOf } from "./model.ts";
+import { isOnlyInTrash } from "./model_links.ts";
 import { readInCrowd } from "./crowd_visits.ts";
 import { cidOf, filePath, queryOf, Violation, waysOf } from "./step.ts";
 import { contentIn, earlierOf } from "./survey.ts";
@@ -177,9 +178,12 @@ async function judge(
     const told = `${who.title} gets ${foreign} (${route.name}): ${text.slice(0, 2_000)}`;
     throw new Violation(invariant, told, lines);
   }
+  if (who.file !== undefined && got.size > 0 && isOnlyInTrash(model, who.file.content.id)) {
+    throw new Violation("ended", `${who.title} serves a deleted file`, lines);
+  }
   const present = model.files.get(name)?.present?.content.id;
   const isMeant = who.file === undefined ||
-    who.file.name === name && who.file.content.id === present;
+    who.file.name === name && who.file.content.id === present && !who.file.mayBeReplaced;
   const mustGet = route.isDirect && mayRead && isMeant;
   if (mustGet && present) admin.stage.judgments.count("kept: a read with permission gets the file");
   if (!mustGet || present === undefined || got.has(present)) return;

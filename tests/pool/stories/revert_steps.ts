@@ -12,7 +12,16 @@ import {
   pickPair,
   renameFolder,
 } from "./folder_steps.ts";
-import { type Credential, may, type Model, type Pair, parentOf, token, topOf } from "./model.ts";
+import {
+  copyOf,
+  type Credential,
+  may,
+  type Model,
+  type Pair,
+  parentOf,
+  token,
+  topOf,
+} from "./model.ts";
 import { deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
 import { putFileAsAdmin, restoreFile } from "./model_files.ts";
 import { isShared } from "./model_folders.ts";
@@ -31,7 +40,7 @@ import { type Step, Violation } from "./step.ts";
 import { contentsIn, earlierOf, surveyFiles } from "./survey.ts";
 import { isCalm } from "./undo_steps.ts";
 import { type Answer, Visitor, wordsOf } from "./visitor.ts";
-import { settlePaused } from "./model_pauses.ts";
+import { removePaused, settlePaused } from "./model_pauses.ts";
 
 const undoDeletion: Step = {
   name: "delete, and press Undo",
@@ -44,7 +53,8 @@ const undoDeletion: Step = {
     const files = [...filesBelow(model)].filter(([name]) => isPicked(name));
     const rewritten = dice.chance("rewrite", 0.4) ? files[0]?.[0] : undefined;
     const content = newContent(model, dice);
-    const staysPaused = rewritten !== undefined && pick.endsWith("/") && isShared(model, pick);
+    const staysPaused = rewritten !== undefined && pick.endsWith("/") &&
+      removePaused(copyOf(model), { folder: pick, who: actor.who });
     return {
       ...actor,
       says: `deletes ${pick}${

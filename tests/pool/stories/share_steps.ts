@@ -2,9 +2,10 @@
 // Source: docs/people.md
 
 import { type Access, type Credential, holderOf, isAdmin, isLive, type Model } from "./model.ts";
-import { endCredentials, inheritedBy, inherits, owns, parentOf, setRight } from "./model.ts";
+import { inheritedBy, inherits, owns } from "./model.ts";
 import { sharesOf, topOf } from "./model.ts";
 import { filesBelow } from "./model_files.ts";
+import { changeRight } from "./model_folders.ts";
 import {
   type Act,
   type Actor,
@@ -84,23 +85,9 @@ export function changeShare(model: Model, { who, way, ...right }: Actor & Right)
       );
     },
     apply(model) {
-      setRight(holderOf(model, holder), {
-        ...right,
-        isShare: owns(model, who.user, folder),
-      });
-      if (access !== "none" || !wasShared) return;
-      endCredentials(model, (one) => isStranded(model, { one, folder }));
+      changeRight(model, { ...right, holder, isShare: owns(model, who.user, folder) });
     },
   };
-}
-
-/** Whether it is a link or key for a place in the folder, which its user no longer reaches. */
-function isStranded(model: Model, { one, folder }: { one: Credential; folder: string }): boolean {
-  const place = one.folder ?? (one.file && parentOf(one.file.name));
-  if (one.user === undefined || !place?.startsWith(folder)) return false;
-  const groups = [...model.groups.values()].filter(({ members }) => members.has(one.user ?? ""));
-  return ![model.users.get(one.user), ...groups].flatMap((each) => [...each?.grants.keys() ?? []])
-    .some((given) => place.startsWith(given) || given.startsWith(place));
 }
 
 export const shareSteps: Step[] = [{

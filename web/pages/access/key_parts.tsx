@@ -2,7 +2,7 @@
 
 import type { KeyRow } from "../../../shared/api/people_answers.ts";
 import { grantsOfUserKey } from "../../../shared/access/people/key_grants.ts";
-import { keyRightsText } from "../../../shared/words/key_words.ts";
+import { keyRightsText, pausedText } from "../../../shared/words/key_words.ts";
 import { isNever } from "../../../shared/base/times.ts";
 import { SelectField, TextField } from "../base/fields.tsx";
 import { Ago, Details, Until } from "../base/picture.tsx";
@@ -21,7 +21,7 @@ export interface ShownKey
 
 /** The key of a user as a table has it. */
 export function shownUserKey(key: KeyRow, user: string): ShownKey {
-  return { ...key, user, rights: keyRightsText(grantsOfUserKey(key)) };
+  return { ...key, user, rights: keyRightsText(grantsOfUserKey(key)) + pausedText(key) };
 }
 
 /** Keys, each with a form that revokes it at `action`. */

@@ -15,7 +15,8 @@ const failures = {
   expired: ["This link has expired.", askAgain],
   ended: ["This link was revoked.", askAgain],
   paused: ["This folder was deleted.", "The link works again if the folder is restored."],
-  deleted: ["The shared content was deleted.", askAgain],
+  noAccess: ["This link is paused.", "Its sender has no access at the moment. Ask them about it."],
+  deleted: ["The shared content was deleted.", "The link works again if it is restored."],
   missing: [
     "This item is not in the shared folder.",
     "It may have been renamed or deleted. Go back.",

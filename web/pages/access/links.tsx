@@ -27,6 +27,7 @@ interface LinkRow {
   /** The ID of the linked file. Set only if the link follows the file through edits and renames. */
   readonly fileId?: string | undefined;
   readonly isFileDeleted?: boolean;
+  readonly lacksAccess?: boolean;
   /** Set while the link is paused, because its folder was deleted. */
   readonly pause?: object | undefined;
   readonly files: number;
@@ -87,19 +88,9 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
       {shown !== null && (
         <section class="share is-held" aria-labelledby="shown">
           <h2 id="shown" class="said">{titleOf(shown)}</h2>
-          {shown.isFileDeleted
-            ? (
-              <p>
-                This link is inactive, because its file was deleted. Restoring the file reactivates
-                it.
-              </p>
-            )
-            : <ShareAddress share={shown.share} />}
-          {shown.pause && (
-            <p>
-              This link is paused, because its folder was deleted. Restoring the folder resumes it.
-            </p>
-          )}
+          {pauseOf(shown) === undefined
+            ? <ShareAddress share={shown.share} />
+            : <p>This link is paused: {pauseOf(shown)?.join(". ")}.</p>}
           {shown.crowd && (
             <Live part={`/ui/part/crowd?id=${shown.id}`}>
               <CrowdCountsPart counts={view.crowd} />
@@ -127,11 +118,19 @@ function titleOf({ names, files, kind }: LinkRow): string {
   return `${kind === "upload" ? "Upload to " : ""}${names.join(", ")}${more}`;
 }
 
-function givesOf(
-  { kind, files, bytes, bytesMax = 0, hasPassword, crowd, fileId, isFileDeleted, pause }: LinkRow,
-): string {
-  if (pause) return "paused: the folder was deleted";
-  if (isFileDeleted) return "inactive: the file was deleted";
+/** Why a link is paused, and what resumes it. */
+function pauseOf({ pause, isFileDeleted, lacksAccess }: LinkRow): [string, string] | undefined {
+  if (pause) return ["the folder was deleted", "Restoring the folder resumes it"];
+  if (isFileDeleted) return ["the file was deleted", "Restoring the file resumes it"];
+  return lacksAccess
+    ? ["its creator has no access", "It works again if they regain access"]
+    : undefined;
+}
+
+function givesOf(link: LinkRow): string {
+  const { kind, files, bytes, bytesMax = 0, hasPassword, crowd, fileId } = link;
+  const [reason] = pauseOf(link) ?? [];
+  if (reason !== undefined) return `paused: ${reason}`;
   const gives = {
     files: fileId ? "live view of the file" : `${counted(files, "file")}, ${formatSize(bytes)}`,
     folder: "live view of the folder",

@@ -27,7 +27,7 @@ import { FormResult } from "../base/outcome.tsx";
 import { MaybeOld, Notice, Refusal } from "../base/picture.tsx";
 import { RenameForm } from "./row_menu.tsx";
 import type { ShareLink } from "../base/file_view.ts";
-import { LinkDays, type LinkToDeleted, ShareAddress, StillLinked } from "./share_box.tsx";
+import { LinkDays, type LinkToDeleted, PausedLink, ShareAddress } from "./share_box.tsx";
 import { Sheet } from "../base/sheet.tsx";
 import { capital, counted, indexingWords } from "../base/words.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
@@ -129,7 +129,7 @@ function Result(
         </Notice>
       )}
       {left !== undefined && <StillAttached {...left} />}
-      {links?.map((link) => <StillLinked {...link} />)}
+      {links?.map((link) => <PausedLink {...link} />)}
       {share !== undefined && (
         <section class="share is-held" aria-label="Share">
           <h2>{share.title}</h2>

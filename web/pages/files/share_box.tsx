@@ -107,15 +107,13 @@ function LinkFollow() {
 export interface LinkToDeleted {
   readonly id: string;
   readonly names: readonly string[];
-  readonly fileId?: string | undefined;
 }
 
-/** Warns that a link to a deleted file is still active, and offers to revoke it. */
-export function StillLinked({ id, names, fileId }: LinkToDeleted) {
-  const state = fileId ? "will work again if the file is restored" : "still works";
+/** Says that a deletion has paused a link, and offers to revoke it. */
+export function PausedLink({ id, names }: LinkToDeleted) {
   return (
-    <Notice sign="looking" tone="wanted">
-      <p>{`A link to ${names.join(", ")} ${state}.`}</p>
+    <Notice sign="leaving">
+      <p>{`A link to ${names.join(", ")} is paused, and resumes after a restore.`}</p>
       <form method="post" action="/ui/links/end">
         <input type="hidden" name="link" value={id} />
         <button type="submit" class="btn btn-risk">Revoke link</button>

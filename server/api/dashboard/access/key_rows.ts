@@ -10,8 +10,8 @@ import {
 import type { AccessRights } from "../../../engine/access/auth/derived_keys.ts";
 import { callerOfKey } from "../../../engine/access/people/directory.ts";
 import { userKeyRow } from "../../../engine/access/people/user_keys.ts";
-import { madeByOf } from "../../../../shared/api/people_answers.ts";
-import { keyRightsText } from "../../../../shared/words/key_words.ts";
+import { madeByOf, pausedInOf } from "../../../../shared/api/people_answers.ts";
+import { keyRightsText, pausedText } from "../../../../shared/words/key_words.ts";
 import { type ShownKey, shownUserKey } from "../../../../web/pages/access/key_parts.tsx";
 import type { Services } from "../../app/services.ts";
 import { keyPortsOf } from "../../rest/access.ts";
@@ -55,7 +55,8 @@ async function shownAccessKeys(
   const items: ShownKey[] = [];
   for (const key of keys.toSorted((one, other) => other.madeAt - one.madeAt)) {
     const { id, label = "", expiresAt: expires = null } = key;
-    const [rights, usedAt] = [accessRightsText(key), await accounts.usedAt(id) ?? null];
+    const rights = accessRightsText(key) + pausedText(pausedInOf(key));
+    const usedAt = await accounts.usedAt(id) ?? null;
     items.push({ id, label, rights, expires, usedAt, ...madeByOf(key.maker) });
   }
   return items;

@@ -108,9 +108,9 @@ export async function linksToDeleted(
   names: readonly string[],
 ): Promise<ListedLink[]> {
   const { caller } = services;
-  return caller.isLimited
-    ? []
-    : await unlessRefused(linksToFiles(linkPortsOf(services), { caller, names })) ?? [];
+  if (caller.isLimited) return [];
+  const links = await unlessRefused(linksToFiles(linkPortsOf(services), { caller, names })) ?? [];
+  return links.filter(({ isFileDeleted }) => isFileDeleted);
 }
 
 function expiryIn(fields: URLSearchParams, now: number): number {

@@ -13,8 +13,13 @@ import { GroupPage } from "../../../../web/pages/access/group.tsx";
 import { PeoplePage } from "../../../../web/pages/access/people.tsx";
 import { PersonPage, type PersonView, quotaText } from "../../../../web/pages/access/person.tsx";
 import { groupHref, personHref } from "../../../../web/pages/access/rights.tsx";
-import { changeGroup, listGroups, removeGroup } from "../../../engine/access/people/groups.ts";
-import { switchSharing, viewSharing, withOtherNames } from "../../../engine/team/shares/sharing.ts";
+import { changeGroup, listGroups } from "../../../engine/access/people/groups.ts";
+import {
+  changeHolder,
+  removeGroupAndShares,
+  switchSharing,
+  viewSharing,
+} from "../../../engine/team/shares/sharing.ts";
 import { inviteUser } from "../../../engine/access/people/invitations.ts";
 import { listUserKeys, revokeUserKey } from "../../../engine/access/people/user_keys.ts";
 import { changeUser, findUser, listUsers } from "../../../engine/access/people/users.ts";
@@ -159,7 +164,7 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
   form("/ui/person", (asked) => saveUser(services, asked));
   form("/ui/person/rights", async (asked) => {
     const name = fieldOf(asked, "name");
-    await changeUser(services, { name, ...await grantIn(services, { asked, kind: "user", name }) });
+    await changeGrant(services, { asked, kind: "user", name });
     return `${personHref(name)}&done=saved`;
   });
   form("/ui/person/revoke", async (asked) => {
@@ -242,14 +247,11 @@ function routeGroup(app: App, ui: Ui): void {
   });
   form("/ui/group/rights", async (asked) => {
     const { name } = await groupOf(asked);
-    await changeGroup(services, {
-      name,
-      ...await grantIn(services, { asked, kind: "group", name }),
-    });
+    await changeGrant(services, { asked, kind: "group", name });
     return `${groupHref(name)}&done=saved`;
   });
   form("/ui/group/delete", async (asked) => {
-    await removeGroup(services, fieldOf(asked, "name"));
+    await removeGroupAndShares(services, fieldOf(asked, "name"));
     return "/ui/people?done=deleted";
   });
 }
@@ -269,19 +271,25 @@ function quotaIn(asked: Asked): number | null {
   throw new SkyringError("bad_setting", `Cannot use the quota ${text}: ${quota.advice}`);
 }
 
-function grantIn(
+async function changeGrant(
   services: FolderPorts,
   { asked, ...holder }: {
     readonly asked: Asked;
     readonly kind: "user" | "group";
     readonly name: string;
   },
-): Promise<Pick<UserChange, "grants">> {
+): Promise<void> {
   const folder = fieldOf(asked, "folder");
   const access = [...accessLevels, "none" as const].find((one) => one === fieldOf(asked, "access"));
   // An empty name would stand for the whole pool.
   if (folder !== "" && access !== undefined) {
-    return withOtherNames(services, { holder, change: { grants: [{ folder, access }] } });
+    const save = holder.kind === "user" ? changeUser : changeGroup;
+    const change = { name: holder.name, grants: [{ folder, access }] };
+    return await changeHolder(
+      services,
+      { holder, change },
+      async (checked) => void await save(services, checked),
+    );
   }
   throw new SkyringError(
     "bad_setting",

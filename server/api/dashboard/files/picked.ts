@@ -170,7 +170,7 @@ function remove(ui: Ui, order: Order, { offersUndo = true } = {}): Promise<Respo
       ...offersUndo && (files > 0 || failed === 0) && undoOf(change, folder),
     });
   };
-  return runOrShowJob(ui, { kind: "delete", names, pausesAccess: true }, { folder, answer });
+  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer });
 }
 
 function undoOf({ undo, files }: Outcome, folder: string): Pick<ActionResult, "undo"> {
@@ -271,7 +271,7 @@ async function revert(ui: Ui, order: Order): Promise<Response> {
   });
 }
 
-/** A sentence about the links and shares that a restore has not resumed; "" if there are none. */
+/** A sentence about the access that a restore has not resumed; "" if there is none. */
 export function stillPausedWords({ paused }: Outcome): string {
   return sentence(
     "Still paused, because the folder's name was reused",

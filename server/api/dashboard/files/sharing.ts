@@ -26,7 +26,7 @@ import {
 import { knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
 import { endLink } from "../../../engine/access/links/link_list.ts";
 import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
-import { changeRight, viewSharing } from "../../../engine/team/shares/sharing.ts";
+import { changeRight, remainingAccess, viewSharing } from "../../../engine/team/shares/sharing.ts";
 import {
   markSharesSeen,
   sharedFolders,
@@ -51,7 +51,11 @@ export function routeSharingPages(app: App, ui: Ui): void {
     ui,
     path: "/ui/shared",
     access: "member",
-    done: { left: "You have left that folder." },
+    done: {
+      left: "You have left that folder.",
+      leftOne:
+        "That share has ended, but you still have access through a group or another permission.",
+    },
     render: async ({ frame, outcome }) =>
       SharedPage({ frame, view: { ...outcome, ...await sharedView(services) } }),
   });
@@ -62,6 +66,9 @@ export function routeSharingPages(app: App, ui: Ui): void {
     done: {
       shared: "The folder is now shared. It appears under “Shared with me” for the recipient.",
       ended: "The access was revoked.",
+      endedOne:
+        "That permission was revoked, but they still have access: through a group, through " +
+        "a permission on another folder, or as an admin.",
       purged: "The earlier versions and deleted files were purged.",
       purging: "The purge continues in the background. Wait for it to finish before you share.",
     },
@@ -81,9 +88,16 @@ export function routeSharingPages(app: App, ui: Ui): void {
       throw new SkyringError("bad_setting", "Cannot share: choose an access level");
     }
     const holder = kind === "group" ? { group: name } : { user: name };
-    await changeRight(services, { folder: asked.fields.get("folder") ?? shown, access, ...holder });
-    if (holder.user === services.caller.name && kind !== "group") return "/ui/shared?done=left";
-    return `${sharingHref(shown)}&done=${access === "none" ? "ended" : "shared"}`;
+    const folder = asked.fields.get("folder") ?? shown;
+    await changeRight(services, { folder, access, ...holder });
+    const remains = access === "none" &&
+      (await remainingAccess(services, { folder, ...holder })).length > 0;
+    if (holder.user === services.caller.name && kind !== "group") {
+      return `/ui/shared?done=${remains ? "leftOne" : "left"}`;
+    }
+    return `${sharingHref(shown)}&done=${
+      remains ? "endedOne" : access === "none" ? "ended" : "shared"
+    }`;
   });
   form("/ui/sharing/purge", ({ fields }) => purgePast(services, checkedFolder(fields.get("name"))));
   form("/ui/sharing/link", async (asked) => {

@@ -6,7 +6,11 @@ import * as v from "valibot";
 import { durationAdvice, parseDuration } from "../../../../shared/base/units.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { linesToPaste, placeToShow } from "../../../../shared/words/access_lines.ts";
-import { grantsOfAccessChoice, keyRightsText } from "../../../../shared/words/key_words.ts";
+import {
+  grantsOfAccessChoice,
+  keyRightsText,
+  pausedText,
+} from "../../../../shared/words/key_words.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../../shared/api/access_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
@@ -26,6 +30,7 @@ const keyList = v.array(
     "expires",
     "label",
     "grants",
+    "pausedIn",
     "usedAt",
     "madeBy",
     "madeWith",
@@ -128,7 +133,7 @@ async function list({ client, terminal }: Command): Promise<void> {
   const rows = keys.map(({ id, bucket, rights, admin, expires, grants, ...more }) => [
     id,
     admin ? "admin" : grants ? "limited" : rights,
-    grants ? keyRightsText(grants.map(asGrant)) : bucket ?? "all buckets",
+    (grants ? keyRightsText(grants.map(asGrant)) : bucket ?? "all buckets") + pausedText(more),
     expires === null || isNever(expires) ? "no expiry" : `until ${timeText(expires).slice(0, 10)}`,
     more.usedAt === undefined ? "never used" : `used ${timeText(more.usedAt).slice(0, 10)}`,
     [more.label, more.madeBy && `made by ${more.madeBy}`].filter(Boolean).join(", "),

@@ -19,6 +19,10 @@ import { newPassword } from "../base/new_password.ts";
 import { checkedName, orFolder } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { flagsOf } from "../../../command/cli_arguments.ts";
+import { fieldsOf } from "../../../../shared/api/fields.ts";
+import { folderAnswer } from "../../../../shared/api/folder_answers.ts";
+import { readShape } from "../../../../web/client/answer_shape.ts";
+import { ifKnown } from "../../../command/folder_reports.ts";
 import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
 
 const tableHead = ["id", "expires", "by", "link"];
@@ -53,7 +57,7 @@ export const shareVerb: Verb = {
     "--with-group GROUP": "grants a group read access",
     "--write": "also allows writing",
     "--end": "revokes access to the folder",
-    "--resume": "applies the paused links and shares of a deleted folder to a new one of that name",
+    "--resume": "applies the paused access of a deleted folder to a new one of that name",
   },
   run(command) {
     const { flags } = command.args;
@@ -116,10 +120,22 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
   const json = { folder: name.replace(/\/?$/, "/"), user, group, access };
   await client.request("PUT", "/api/rights", { json });
   const holder = user ?? `the group ${group}`;
-  const line = access === "none"
-    ? `revoked access to ${json.folder} for ${holder}`
-    : `${holder} may ${access === "write" ? "read and write" : "read"} ${json.folder}`;
-  terminal.report(line, json);
+  if (access !== "none") {
+    const line = `${holder} may ${access === "write" ? "read and write" : "read"} ${json.folder}`;
+    return terminal.report(line, json);
+  }
+  const query = new URLSearchParams({
+    name: json.folder,
+    ...user ? { user } : { group: group ?? "" },
+  });
+  const view = await ifKnown(client.json("GET", `/api/folders?${query}`));
+  const { accessOf = [] } = readShape(fieldsOf(folderAnswer, ["accessOf"]), view ?? {});
+  const what = accessOf.length === 0 ? "access to" : "the permission on";
+  terminal.report(`revoked ${what} ${json.folder} for ${holder}`, {
+    ...json,
+    ...accessOf.length > 0 && { remaining: accessOf },
+  });
+  for (const line of accessOf) terminal.warn(`${holder} still has access: ${line}`);
 }
 
 async function resume({ client, terminal, args: { flags, operands } }: Command): Promise<void> {
@@ -131,7 +147,7 @@ async function resume({ client, terminal, args: { flags, operands } }: Command):
   if (others.length > 0) throw misuse("Cannot use --resume with more than one folder");
   const resumed = await client.folders.resumeAccess(folder);
   for (const item of resumed) terminal.say(`resumed: ${attachmentLine(item)}`);
-  if (resumed.some(({ kind }) => kind !== "link")) {
+  if (resumed.some(({ kind }) => kind !== "link" && kind !== "setting")) {
     terminal.warn("these users can also read the folder's trash");
   }
   terminal.give({ resumed });
@@ -203,9 +219,9 @@ function rowOf(link: LinkInfo): string[] {
   const { kind, files, bytes, bytesMax } = link;
   const notes = [
     link.isFolderDeleted && "paused: folder deleted",
-    link.isFileDeleted
-      ? "inactive: file deleted"
-      : (kind === "folder" || link.follow) && "live view",
+    link.isFileDeleted && "paused: file deleted",
+    link.lacksAccess && "paused: creator has no access",
+    (kind === "folder" || link.follow) && "live view",
     kind === "upload" && `uploads, ${formatSize(bytes)} of ${formatSize(bytesMax ?? 0)}`,
     kind === "files" && files > 1 && counted(files, "file"),
     link.hasPassword && "password",

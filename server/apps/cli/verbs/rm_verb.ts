@@ -1,11 +1,17 @@
 // `rm`: moves files and folders to the trash. A node deletes a folder as a job. The command deletes
 // file by file only if names are hidden.
 
-import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode, isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { foldersOf } from "../../../../shared/files/lineage.ts";
-import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
+import {
+  attachedWithin,
+  attachmentLine,
+  isAccessKey,
+  opensFolder,
+  parentOf,
+} from "../../../../shared/jobs/folders/attachment.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { DeletedFolder } from "../../../../web/client/folders.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
@@ -27,14 +33,14 @@ const namesPerRequest = 200;
 /** The verb `rm`. */
 export const rmVerb: Verb = {
   group: "Files",
-  usage: "rm [-r [--detach]] [--force] NAME...",
-  help: "moves files, or folders with -r, to the trash",
+  usage: "rm [-r [--keep-access | --detach]] [--force] NAME...",
+  help: "moves files, or folders with -r, to the trash, and pauses their access",
   examples: ["rm photo.jpg", "rm -r Pictures"],
   operands: [1, operandsMax],
   flags: { recursive: "switch", force: "switch" },
   flagHelp: {
-    "--force":
-      "acts as in a script: does not ask, and does not pause the folders' links and shares",
+    "--force": "does not ask before it deletes many files",
+    "--keep-access": "keeps the folders' links, permissions, keys and public access working",
     "--detach": "also removes the folders' permissions, keys, links, settings",
   },
   run: rm,
@@ -51,6 +57,9 @@ async function rm(command: Command): Promise<ExitCode | void> {
   const folders = flags.has("recursive") ? operands.map((one) => one.replace(/\/*$/, "/")) : [];
   const detaches = flags.has("detach");
   if (detaches && folders.length === 0) throw misuse("Cannot use --detach without -r");
+  if (flags.has("keep-access") && (detaches || folders.length === 0)) {
+    throw misuse(`Cannot use --keep-access ${detaches ? "together with --detach" : "without -r"}`);
+  }
   const listed = new Map<string, KnownFile[]>();
   for (const folder of folders) listed.set(folder, await filesToRemove(command, folder));
   const names = folders.length === 0
@@ -82,16 +91,17 @@ async function rm(command: Command): Promise<ExitCode | void> {
   const effect = ended.length === 0 ? "undoes it" : "restores the files";
   const hint = files > 0 ? `; ${undo} ${effect}` : "";
   const said = names.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;
-  terminal.report(said, { removed, ...(detaches && { ended }) });
+  const paused = removals.flatMap((one) => one.paused ?? []);
+  terminal.report(said, { removed, ...detaches && { ended }, ...paused.length > 0 && { paused } });
   if (!terminal.quiet) {
     for (const item of ended) {
       terminal.say(`removed: ${attachmentLine(item)}`);
     }
   }
-  for (const item of removals.flatMap((one) => one.paused ?? [])) {
+  for (const item of paused) {
     terminal.warn(`paused until the folder is restored: ${attachmentLine(item)}`);
   }
-  await warnOfLinks(command, removed);
+  await reportLinks(command, removed);
   const codes = removals.map((removal) => warnOfStayed(command, removal));
   // A folder that still has files needs its attachments, and --detach would delete those files.
   const emptied = [...listed.keys()].filter((_, index) =>
@@ -117,16 +127,24 @@ async function filesToRemove(command: Command, folder: string): Promise<KnownFil
     if (!(error instanceof CliFailure) || error.exitCode !== exitCodes.notFound) throw error;
     // No list has a bucket whose files were all deleted.
     const found = await command.client.files.find([folder]);
-    const isLeft = found.length > 0 ||
-      command.args.flags.has("detach") && await hasRemovable(command, folder);
+    const isLeft = found.length > 0 || await hasAccessToChange(command, folder);
     if (!isLeft) throw error;
     return [...found];
   }
 }
 
-async function hasRemovable(command: Command, folder: string): Promise<boolean> {
-  return (await lastingAttachments(command, folder)).length > 0 ||
-    (await ifKnown(command.client.folders.info(folder)))?.paused !== undefined;
+/** Whether a folder without files has anything that the command would pause or remove. */
+async function hasAccessToChange(command: Command, folder: string): Promise<boolean> {
+  const { client, args: { flags } } = command;
+  if (flags.has("keep-access")) return false;
+  const info = await ifKnown(client.folders.info(folder));
+  if (flags.has("detach")) {
+    return (await lastingAttachments(command, folder)).length > 0 || info?.paused !== undefined;
+  }
+  // An access key may be meant for a bucket that does not exist yet.
+  return attachedWithin(info?.attached ?? [], info?.name ?? folder).some((item) =>
+    opensFolder(item) && !(isAccessKey(item) && parentOf(folder) === "")
+  );
 }
 
 /** Deletes the listed files of a folder. A file that was written after the list is kept. */
@@ -138,15 +156,14 @@ async function removeFolder(
     readonly operation: string;
   },
 ): Promise<Removal> {
-  const { client, terminal, args: { flags } } = command;
-  const detach = flags.has("detach");
-  // A script may delete a folder in order to refill it, and then its links must keep working.
-  const pause = !terminal.json && !flags.has("force") && !detach && terminal.wasTyped?.();
+  const { client, args: { flags } } = command;
+  const [detach, keepAccess] = [flags.has("detach"), flags.has("keep-access")];
   const names = files.map(({ name }) => name);
   const until = files.reduce((last, { modifiedAt }) => Math.max(last, modifiedAt), 0);
   const deleted = await withJobProgress(
     command,
-    (onProgress) => client.folders.delete(folder, { detach, pause, until, operation, onProgress }),
+    (onProgress) =>
+      client.folders.delete(folder, { detach, keepAccess, until, operation, onProgress }),
   ).catch((error): DeletedFolder => {
     // Somebody has been faster, or an earlier operand contained this folder.
     if (hasCode(error, "not_found")) return { files: 0, stayed: [], ended: [] };
@@ -156,7 +173,8 @@ async function removeFolder(
     const removal = await removeEach(command, { names, operation });
     // A bucket outlives its files, unless its marker is deleted too.
     await undefinedIf("not_found", client.files.delete(folder, { operation }));
-    return { ...removal, ended: detach ? await client.folders.detach(folder) : [] };
+    if (detach) return { ...removal, ended: await client.folders.detach(folder) };
+    return keepAccess ? removal : { ...removal, paused: await client.folders.pauseAccess(folder) };
   }
   const left = new Set<string>();
   if (deleted.stayed.length > 0) {
@@ -201,41 +219,36 @@ function removeEach(
   }, { startsJob: false });
 }
 
-/** With --detach, anything that stays is a failure. */
+/** Lists the access and settings that remain. With --detach, any of them is a failure. */
 async function tellAttached(command: Command, marks: readonly string[]): Promise<ExitCode | void> {
-  const detaches = command.args.flags.has("detach");
+  const { terminal, args: { flags } } = command;
   let isClean = true;
-  for (const mark of marks) {
-    const lines = await lastingAttachments(command, mark);
-    if (lines.length === 0) continue;
-    isClean = false;
-    for (const line of lines) command.terminal.warn(`still attached: ${line}`);
-    const advice = detaches
-      ? ""
-      : `; to remove them, run ${shellCommand("rm -r --detach", [mark])}`;
-    command.terminal.warn(
-      `the remaining access and settings will apply to any new folder named ${mark}${advice}`,
-    );
+  for (const mark of flags.has("keep-access") ? [] : marks) {
+    for (const line of await lastingAttachments(command, mark)) {
+      isClean = false;
+      terminal.warn(`still attached: ${line}`);
+    }
   }
-  if (detaches && !isClean) return exitCodes.failed;
+  if (flags.has("detach") && !isClean) return exitCodes.failed;
 }
 
-/** Warns about links to deleted files, since users tend to assume that deletion revokes them. */
-async function warnOfLinks({ client, terminal }: Command, names: readonly string[]): Promise<void> {
+/** Lists the links that the deletion of these files has paused. */
+async function reportLinks({ client, terminal }: Command, names: readonly string[]): Promise<void> {
   const links = new Map<string, LinkInfo>();
-  try {
-    for (let start = 0; start < names.length; start += namesPerRequest) {
-      for (const link of await client.links.find(names.slice(start, start + namesPerRequest))) {
-        links.set(link.id, link);
-      }
-    }
-  } catch (error) {
-    if (!(error instanceof SkyringError)) throw error;
-    // Warn only about temporary failures. The link lookup always fails with a restricted key.
-    if (error.retriable) terminal.warn(`cannot check for links to these files: ${error.message}`);
+  for (let start = 0; start < names.length; start += namesPerRequest) {
+    // The files are deleted whatever happens here. A restricted key can never look up links.
+    const found = client.links.find(names.slice(start, start + namesPerRequest));
+    const page = await undefinedIf(isSkyringError, found);
+    if (page === undefined) break;
+    for (const link of page) links.set(link.id, link);
   }
-  for (const { id, names, follow } of links.values()) {
-    const state = follow ? "will work again if the file is restored" : "still works";
-    terminal.warn(`a link to ${names.join(", ")} ${state}; to revoke it, run links end ${id}`);
+  for (const { id, names, files, isFileDeleted, lacksAccess } of links.values()) {
+    const link = `link ${id} to ${names.join(", ")}`;
+    if (isFileDeleted) terminal.warn(`paused until the file is restored: ${link}`);
+    else if (files === 1 && !lacksAccess) {
+      terminal.warn(
+        `${link} works until all nodes are upgraded; to revoke it, run links end ${id}`,
+      );
+    }
   }
 }

@@ -10,7 +10,7 @@ import {
 import { durationAdvice, parseDuration } from "../../../../shared/base/units.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { linesToPaste, placeToShow } from "../../../../shared/words/access_lines.ts";
-import { keyRightsText, limitsOfChoice } from "../../../../shared/words/key_words.ts";
+import { keyRightsText, limitsOfChoice, pausedText } from "../../../../shared/words/key_words.ts";
 import { keyOwner, namingEndedKeys, remarkOnExpiry } from "./key_reports.ts";
 import { grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
 import { isNever, timeAfter } from "../../../../shared/base/times.ts";
@@ -73,7 +73,7 @@ async function list(command: Command): Promise<void> {
   const rows = items.map((key) => [
     key.id,
     key.state ? `${key.label} (${key.state})` : key.label,
-    keyRightsText(grantsOfUserKey(key)),
+    keyRightsText(grantsOfUserKey(key)) + pausedText(key),
     ...[key.usedAt, key.expires].map((at) => at === null || isNever(at) ? "never" : timeText(at)),
     key.madeWith ?? key.madeBy ?? "",
   ]);

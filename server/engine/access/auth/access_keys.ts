@@ -13,6 +13,11 @@ import type { FormerKeys } from "../../cluster/membership/keyring.ts";
 import { checkedLabel, makerShape, randomKey } from "./credentials.ts";
 import { formerKeysOf, openingKeys } from "./former_keys.ts";
 import {
+  type PausedFolder,
+  pausedFoldersField,
+} from "../../../../shared/jobs/folders/pause_records.ts";
+import {
+  activeGrants,
   asGrant,
   checkedGrants,
   folderOfGrant,
@@ -50,6 +55,7 @@ import { randomBytes } from "../../../platform/work/random.ts";
 export interface KeyFacts extends AccessRights {
   readonly label?: string | undefined;
   readonly maker?: Maker | undefined;
+  readonly pausedFolders?: readonly PausedFolder[] | undefined;
 }
 
 /** A key in a list. Times in ms since the epoch. */
@@ -67,23 +73,26 @@ export interface LiveKey {
 }
 
 /** A wish for a key. Without `chosen`, its id and secret are new. */
-export interface KeyWish extends Omit<KeyFacts, "maker"> {
+export interface KeyWish extends Omit<KeyFacts, "maker" | "pausedFolders"> {
   readonly chosen?: AccessKey | undefined;
 }
+
+const madeKeyShape = v.object({
+  isAdmin: v.optional(v.boolean()),
+  label: v.optional(v.string()),
+  maker: v.optional(makerShape),
+  /** The fingerprint of the pool key from which its secret was derived. Absent before 0.9.0. */
+  keyMark: v.optional(v.string()),
+  pausedFolders: pausedFoldersField,
+});
 
 /** The records of derived keys, by key ID. */
 export const madeKeys = {
   folder: ownFolders.access,
-  shape: v.object({
-    isAdmin: v.optional(v.boolean()),
-    label: v.optional(v.string()),
-    maker: v.optional(makerShape),
-    /** The fingerprint of the pool key from which its secret was derived. Absent before 0.9.0. */
-    keyMark: v.optional(v.string()),
-  }),
+  shape: madeKeyShape,
   isUrgent: true,
-  keysOf: ({ maker }: Partial<KeyFacts>, id: string): string[] =>
-    searchKeysOf({ ...rightsOf(id), maker }),
+  keysOf: ({ maker, pausedFolders }: v.InferOutput<typeof madeKeyShape>, id: string): string[] =>
+    searchKeysOf({ ...rightsOf(id), maker, pausedFolders }),
 };
 const indexedChosenKeys = { ...chosenKeys, keysOf: searchKeysOf };
 /** A record here revokes the derived key with its ID, whatever its value is. */
@@ -220,17 +229,22 @@ export async function listKeys(
 
 /**
  * Finds the valid access keys with a permission on `folder`, on one of its ancestors, or anywhere
- * in `subtrees`.
+ * in `subtrees`. With `isPaused`, only paused permissions count.
  * @throws as Pool.entries()
  */
 export function keysNear(
   ports: KeyPorts,
-  { folder, subtrees }: { readonly folder: string; readonly subtrees: readonly string[] },
+  { folder, subtrees, isPaused = false }: {
+    readonly folder: string;
+    readonly subtrees: readonly string[];
+    readonly isPaused?: boolean;
+  },
 ): Promise<MadeKey[]> {
+  const by = isPaused ? "paused/" : "folder/";
   return findKeys(ports, (index) => [
-    ...index.above(`folder/${folder}`),
-    ...index.at(`folder/${folder}`),
-    ...subtrees.flatMap((subtree) => [...index.below(`folder/${subtree}`)]),
+    ...index.above(by + folder),
+    ...index.at(by + folder),
+    ...subtrees.flatMap((subtree) => [...index.below(by + subtree)]),
   ]);
 }
 
@@ -264,7 +278,7 @@ async function workingKeys(ports: KeyPorts, records: OwnRecord<unknown>[]): Prom
 export async function liveKey(ports: KeyPorts, id: string): Promise<LiveKey | undefined> {
   const key = await workingKey(ports, id);
   if (key === undefined || key.isSuspended) return undefined;
-  const grants = grantsOfKey(key.facts);
+  const grants = activeGrants(grantsOfKey(key.facts), key.facts);
   const caller: Caller = {
     kind: "access-key",
     keyId: id,
@@ -284,9 +298,12 @@ export function grantsOfKey({ buckets, mayWrite, grants }: Partial<AccessRights>
     folders.map((folder) => ({ folder, access: mayWrite ? "write" : "read" }));
 }
 
-function searchKeysOf({ maker, ...rights }: Partial<KeyFacts>): string[] {
-  const folders = grantsOfKey(rights).map((grant) => `folder/${folderOfGrant(grant)}`);
-  return maker === undefined ? folders : [...folders, `maker/${maker.name}`];
+function searchKeysOf({ maker, pausedFolders = [], ...rights }: Partial<KeyFacts>): string[] {
+  return [
+    ...grantsOfKey(rights).map((grant) => `folder/${folderOfGrant(grant)}`),
+    ...pausedFolders.map(({ folder }) => `paused/${folder}`),
+    ...maker === undefined ? [] : [`maker/${maker.name}`],
+  ];
 }
 
 interface FoundKey {

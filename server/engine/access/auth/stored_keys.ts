@@ -10,12 +10,14 @@ import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { makerShape } from "./credentials.ts";
 import { keyGrantShape } from "../../../../shared/access/people/key_grants.ts";
+import { pausedFoldersField } from "../../../../shared/jobs/folders/pause_records.ts";
 import { type AccessKey, rememberedSecret } from "./derived_keys.ts";
 
 const shape = v.object({
   buckets: v.optional(v.array(v.string())),
   mayWrite: v.boolean(),
   grants: v.optional(v.array(keyGrantShape)),
+  pausedFolders: pausedFoldersField,
   isAdmin: v.boolean(),
   label: v.optional(v.string()),
   maker: v.optional(makerShape),

@@ -1,6 +1,5 @@
-// Finds the name under which the pool keeps a content: as a file, as an earlier version, or in the
-// trash. A link to fixed versions works only while there is one. Blocks tell nothing about that,
-// since they outlive their files by a day or more.
+// Decides which of a link's fixed versions it serves: those that the pool keeps, and whose file has
+// not been deleted. Blocks tell nothing about that, since they outlive their files by a day or more.
 //
 // Mostly the link knows the name. After a rename, and for links of 0.1.0, the file index finds
 // it. That first needs the latest changes of all nodes, so the result is remembered.
@@ -10,7 +9,9 @@ import type { Cid } from "../../../../shared/base/ids.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { decodeEntry, type FileEntry, historyOf } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
-import { retainedFrom, versionKey } from "../../../../shared/files/linked_versions.ts";
+import { lastFileIdOf } from "../../../../shared/files/file_ids.ts";
+import { withSuccessors } from "../../../../shared/files/file_successors.ts";
+import { linkedFileIds, retainedFrom } from "../../../../shared/files/linked_versions.ts";
 import { FormerNames } from "../../../../shared/files/past/former_names.ts";
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
 import { Semaphore } from "../../../platform/work/semaphore.ts";
@@ -34,20 +35,38 @@ export interface SoughtContent {
   /** The versionKey() of each linked version, which identifies its file under any name. */
   readonly versions?: readonly string[] | undefined;
   /**
-   * When the link was created. A different file with the same content keeps the link working only
-   * if that file was written after this time.
+   * When the link was created. A link without file IDs accepts a file with the same content under
+   * another name only if that file was written after this time.
    */
   readonly since: number;
+  /** Whether a file in the trash counts too. Only a list of links may ask for that. */
+  readonly includesDeleted?: boolean;
   readonly mayRead: (name: string) => boolean;
 }
 
-/** Those of the contents that the pool keeps. @throws {SkyringError} not_ready */
+/** Those of the contents that their links serve. @throws {SkyringError} not_ready */
 export type FindContents = <Sought extends SoughtContent>(
   sought: readonly Sought[],
 ) => Promise<readonly Sought[]>;
 
 interface ContentPorts extends PoolPorts {
   readonly kept: Pick<KeptVersions, "list">;
+}
+
+/** Where a linked version is. */
+interface Place {
+  /** The name whose record keeps the version. */
+  readonly name: string;
+  /** The file's current name. It differs if a rename has left the version behind. */
+  readonly fileName: string;
+  /** The IDs that the file may have, or their first characters. Links before 0.7.0 have none. */
+  readonly ids: readonly string[];
+}
+
+/** The last place where a content was found, and the time until which it counts as gone. */
+interface Finding {
+  readonly place: Place | undefined;
+  readonly missingUntil: number;
 }
 
 /** How long a request waits for the file index, if recorded moves do not lead to the content. */
@@ -58,32 +77,36 @@ const missMs = 5_000;
 
 /** Creates the search. A node needs one. */
 export function createFindContents(ports: ContentPorts): FindContents {
-  /** The name that was found, or the time until which the content counts as gone. */
-  const known = new RecentMap<string, string | number>(rememberedMax);
-  const keyOf = ({ linkId, cid }: SoughtContent) => `${linkId} ${cid}`;
+  const known = new RecentMap<string, Finding>(rememberedMax);
+  const keyOf = ({ linkId, cid, name, includesDeleted = false }: SoughtContent) =>
+    `${linkId} ${cid} ${includesDeleted} ${name}`;
   /** undefined when only a search can tell. */
   const isKept = async (one: SoughtContent): Promise<boolean | undefined> => {
-    if (await keeps(ports, { ...one, since: 0 })) return true;
-    const last = known.get(keyOf(one));
-    if (typeof last === "string") return await keeps(ports, { ...one, name: last }) || undefined;
-    return last !== undefined && ports.now() < last ? false : undefined;
+    if (await isAt(ports, { ...one, since: 0 }, placeAt(one.name, one))) return true;
+    const { place, missingUntil = 0 } = known.get(keyOf(one)) ?? {};
+    if (place !== undefined && await isAt(ports, one, place)) return true;
+    return ports.now() < missingUntil ? false : undefined;
   };
   const search = async (sought: readonly SoughtContent[]): Promise<void> => {
     // The file may have been stored or renamed through another node a moment ago.
     const isFresh = await ports.freshCatalog();
     const open: SoughtContent[] = [];
     for (const one of sought) if (await isKept(one) === undefined) open.push(one);
-    const found = new Map<SoughtContent, string>();
+    const found = new Map<SoughtContent, Place>();
     for (const one of open) {
-      const name = await findName(ports, one);
-      if (name !== undefined) found.set(one, name);
+      const place = await findPlace(ports, one);
+      if (place !== undefined) found.set(one, place);
     }
     if (found.size < open.length && ports.catalog.rebuilding) {
       const text = "Cannot open link now: this node is still reading the list of files";
       throw new SkyringError("not_ready", text, { retriable: true });
     }
     const waitMs = isFresh ? missMs : 1_000;
-    for (const one of open) known.set(keyOf(one), found.get(one) ?? ports.now() + waitMs);
+    for (const one of open) {
+      // A deleted file keeps its last place, so that its link works as soon as it is restored.
+      const place = found.get(one) ?? known.get(keyOf(one))?.place;
+      known.set(keyOf(one), { place, missingUntil: found.has(one) ? 0 : ports.now() + waitMs });
+    }
   };
   /** One search at a time, so that many visits of one link cost one. */
   const searches = new Semaphore(() => 1);
@@ -99,42 +122,80 @@ export function createFindContents(ports: ContentPorts): FindContents {
   };
 }
 
-async function keeps(
-  { catalog, kept, retention, now }: ContentPorts,
-  { name, cid, versions, since, mayRead }: SoughtContent,
+function placeAt(name: string, { versions = [], cid }: SoughtContent): Place {
+  return { name, fileName: name, ids: linkedFileIds(versions, cid) };
+}
+
+async function isAt(
+  ports: ContentPorts,
+  sought: SoughtContent,
+  { name, fileName, ids }: Place,
 ): Promise<boolean> {
-  const value = (await catalog.whenCached(() => catalog.getAny(fileKey(name))))?.value;
-  if (value === undefined || isOwnRecord(name) || !mayRead(name)) return false;
-  const entry = decodeEntry(value);
-  const { fileId } = entry.current ?? entry.gone ?? {};
-  const isLinkedFile = fileId !== undefined && versions?.includes(versionKey(fileId, cid));
-  const counts = (version: { readonly cid: Cid }) =>
-    version.cid === cid && (isLinkedFile || value.stamp[0] >= since);
+  if (![name, fileName].every((one) => !isOwnRecord(one) && sought.mayRead(one))) return false;
+  const file = await readEntry(ports.catalog, fileName);
+  if (file.current === undefined && !sought.includesDeleted) return false;
+  const isIdentified = ids.length > 0;
+  // The trash keeps a deleted file even if another file has taken its name.
+  const isCovered = sought.includesDeleted && name === sought.name;
+  const isLinkedFile = isIdentified
+    ? hasId(fileName, { entry: file, ids }) || isCovered
+    : file.changedAt >= sought.since;
+  if (!isLinkedFile) return false;
+  const entry = name === fileName ? file : await readEntry(ports.catalog, name);
+  // Without an ID, a version that has ended may be that of any deleted file with this name.
+  const expiring = entry.expiring.filter(({ fate = "replaced" }) =>
+    fate === "replaced" || isIdentified || sought.includesDeleted
+  );
+  return await keeps(ports, { name, cid: sought.cid, entry: { ...entry, expiring } });
+}
+
+async function readEntry(catalog: ContentPorts["catalog"], name: string): Promise<FileEntry> {
+  return decodeEntry((await catalog.whenCached(() => catalog.getAny(fileKey(name))))?.value);
+}
+
+function hasId(
+  name: string,
+  { entry, ids }: { readonly entry: FileEntry; readonly ids: readonly string[] },
+): boolean {
+  const fileId = lastFileIdOf(name, entry);
+  return ids.some((id) => fileId?.startsWith(id));
+}
+
+async function keeps(
+  { kept, retention, now }: ContentPorts,
+  { name, cid, entry }: { readonly name: string; readonly cid: Cid; readonly entry: FileEntry },
+): Promise<boolean> {
   const history = historyOf(entry);
-  if (history.some((item) => item.kind === "file" && counts(item))) return true;
+  if (history.some((item) => item.kind === "file" && item.cid === cid)) return true;
   const earlier = entry.expiring.filter((one) => retention.keptUntil(retainedFrom(one)) > now());
-  if (earlier.some(counts)) return true;
+  if (earlier.some((version) => version.cid === cid)) return true;
   if (!history.some(({ kind }) => kind === "page")) return false;
   for await (const page of versionPages(kept, { prefix: name, isExact: true })) {
-    if (page.some(({ file }) => file !== undefined && counts(file))) return true;
+    if (page.some(({ file }) => file?.cid === cid)) return true;
   }
   return false;
 }
 
-async function findName(ports: ContentPorts, sought: SoughtContent): Promise<string | undefined> {
+async function findPlace(ports: ContentPorts, sought: SoughtContent): Promise<Place | undefined> {
   // Also follow moves from the paths that the file had before its folders were renamed. A move is
   // recorded under the path that the file had at the time.
   const lineage = (await ports.renames.lineage()).concerning(sought.name, 0);
   const formerNames = new FormerNames(lineage, await readSubfolders(ports.catalog, lineage));
-  for await (const { name } of followMoves(ports.catalog, formerNames.of(sought.name))) {
-    if (await keeps(ports, { ...sought, name })) return name;
+  const visited = await Array.fromAsync(followMoves(ports.catalog, formerNames.of(sought.name)));
+  const timelines = new Map(visited.map(({ name, entry }) => [name, timelineOf(entry)]));
+  const ids = withSuccessors(placeAt(sought.name, sought).ids, timelines);
+  const live = visited.find(({ name, entry }) => entry.current && hasId(name, { entry, ids }));
+  for (const { name } of visited) {
+    const place = { name, fileName: live?.name ?? name, ids };
+    if (await isAt(ports, sought, place)) return place;
   }
   // Search the index by CID, and then by base name. A file in a versioned bucket can store its
   // older versions outside its record, and the index lacks the CIDs of those versions.
   for (const key of [sought.cid, pagedVersionsKey(sought.name)]) {
     const records = recordsByContent(ports.catalog.index, { prefixes: [""], key }, indexWaitMs);
     for await (const { name } of records) {
-      if (await keeps(ports, { ...sought, name })) return name;
+      const place = { name, fileName: name, ids };
+      if (await isAt(ports, sought, place)) return place;
     }
   }
   return undefined;

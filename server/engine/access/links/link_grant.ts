@@ -20,8 +20,8 @@ export interface Grant {
   readonly name: string;
 }
 
-/** Why a link opens nothing. */
-export type LinkFault = "damaged" | "expired" | "ended" | "deleted" | "paused";
+/** Why a link opens nothing. With `noAccess`, its creator is suspended or lacks a permission. */
+export type LinkFault = "damaged" | "expired" | "ended" | "deleted" | "paused" | "noAccess";
 
 const faultWords: Readonly<Record<LinkFault, string>> = {
   damaged: "it is incomplete or has been replaced; ask its owner for the current URL",
@@ -29,14 +29,16 @@ const faultWords: Readonly<Record<LinkFault, string>> = {
   ended: "it was revoked",
   deleted: "its file was deleted",
   paused: "its folder was deleted",
+  noAccess: "it is paused, because its creator has no access",
 };
 const unlistedMark = "-old";
 
 /** The error of a link that opens nothing. */
 export function linkRefused(fault: LinkFault, data: { expires?: number } = {}): SkyringError {
   const code = fault === "deleted" ? "not_found" : "forbidden";
+  const why = fault === "noAccess" ? { fault: "paused", lacksAccess: true } : { fault };
   return new SkyringError(code, `Cannot open link: ${faultWords[fault]}`, {
-    data: { ...data, fault },
+    data: { ...data, ...why },
   });
 }
 

@@ -22,22 +22,20 @@ import {
   type LinkPorts,
   type LinkRecord,
   linkRecords,
-  makerOfLink,
 } from "./link_records.ts";
 import { dropUnfinished } from "./link_uploads.ts";
 import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { type OwnRecord, sortedById } from "../../files/own/record_index.ts";
 import { readLinkList } from "./open_link.ts";
+import { type LinkState, withStates } from "./link_states.ts";
 
 /** A link as its maker sees it. */
-export interface ListedLink extends Omit<LinkRecord, "password"> {
+export interface ListedLink extends Omit<LinkRecord, "password">, LinkState {
   readonly id: string;
   /** Its path; "" for a caller who may revoke it, but not open all its files. */
   readonly url: string;
   readonly expiresAt: number;
   readonly hasPassword: boolean;
-  /** True if the link tracks a file that is now deleted. Restoring the file revives the link. */
-  readonly isFileDeleted?: boolean;
 }
 
 /** Who lists or revokes links. */
@@ -84,7 +82,7 @@ export async function listLinks(
       keys.flatMap((key) => [...index.at(key, last).filter(isListed).take(wanted + 1)]),
     );
     const links = await Promise.all(found.slice(0, wanted).map((one) => listedLink(ports, one)));
-    for (const link of await working(ports, links)) {
+    for (const link of await withStates(ports, links)) {
       items.push(await withCurrentName(ports, { caller, link: shownTo(caller, link) }));
     }
     if (found.length <= wanted) return { items, next: null, stale };
@@ -108,7 +106,7 @@ export async function linksToFiles(
     return [...unkeyed, ...fileId ? index.below(linkKeys.version + versionKey(fileId)) : []];
   }).filter(({ id, value }) => expiryOf(id, value) > ports.now() && mayRevoke(value, caller));
   const links = await Promise.all(sortedById(records).map((one) => listedLink(ports, one)));
-  const active = await working(ports, links);
+  const active = await withStates(ports, links);
   return await Promise.all(
     active.map((link) => withCurrentName(ports, { caller, link: shownTo(caller, link) })),
   );
@@ -164,7 +162,9 @@ export async function findLink(
   if (record === undefined || record.value.endedAt !== undefined || !isOf(record.value, caller)) {
     throw unknownLink();
   }
-  const link = await withCurrentName(ports, { caller, link: await listedLink(ports, record) });
+  const stored = await listedLink(ports, record);
+  const [known = stored] = await withStates(ports, [stored]);
+  const link = await withCurrentName(ports, { caller, link: known });
   if (link.url === "") throw unknownLink();
   return link;
 }
@@ -257,33 +257,6 @@ function shownTo(caller: Caller, link: ListedLink): ListedLink {
   return { ...link, url: "", names };
 }
 
-/** Omits links whose creator or only file is gone, or whose password can no longer be checked. */
-async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<ListedLink[]> {
-  const rights = await Promise.all(links.map((link) => ports.rightsOf(makerOfLink(link))));
-  const single = links.flatMap((link, at) =>
-    link.kind !== "files" || link.files > 1 || link.fileId !== undefined ? [] : {
-      linkId: link.id,
-      cid: asCid(link.subject),
-      name: link.folder + link.name,
-      versions: link.versions,
-      since: link.createdAt,
-      // A link stays in the list while its maker lacks a right, since that may come back.
-      mayRead: (name: string) =>
-        name === link.folder + link.name || !!rights[at]?.may("read", name),
-    }
-  );
-  const gone = new Set(single.map(({ linkId }) => linkId));
-  // While the file index is being built, it may be unknown whether a link's file still exists. Keep
-  // such links in the list, so that they can be revoked.
-  const found = await undefinedIf("not_ready", ports.findContents(single)) ?? single;
-  for (const { linkId } of found) gone.delete(linkId);
-  for (const { id, hasPassword, keyMark } of links) {
-    if (!hasPassword || keyMark === undefined || keyMark === ports.keyMark()) continue;
-    if (!await ports.hasEarlierKey(id)) gone.add(id);
-  }
-  return links.filter(({ id }, at) => rights[at] !== undefined && !gone.has(id));
-}
-
 /** For a link that tracks a file, fills in the file's current name if the caller may read it. */
 async function withCurrentName(
   { files }: LinkPorts,
@@ -291,13 +264,12 @@ async function withCurrentName(
 ): Promise<ListedLink> {
   const { fileId, location = link.names[0] ?? "" } = link;
   if (fileId === undefined) return link;
-  const current = await files.nameOf(link);
-  const [name, isFileDeleted] = [current ?? location, current === undefined];
-  if (may(caller, "read", name)) return { ...link, names: [name], isFileDeleted };
+  const name = await files.nameOf(link) ?? location;
+  if (may(caller, "read", name)) return { ...link, names: [name] };
   // The caller cannot read the file's current location, so hide the link's URL, except from admins
   // and the link's creator.
   const mayOpen = caller.role === "admin" || link.maker?.id === caller.id;
-  return { ...link, url: mayOpen ? link.url : "", isFileDeleted };
+  return { ...link, url: mayOpen ? link.url : "" };
 }
 
 async function fixedContentsOf(

@@ -4,7 +4,7 @@
 // a link ends with a slash, so a link to one file never opens as a list.
 
 import { expiryWithin, type Maker } from "../../../../shared/access/people/rights.ts";
-import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { versionKey } from "../../../../shared/files/linked_versions.ts";
 import { isOwnName, isOwnRecord, ownNameRefused } from "../../../../shared/names/own_names.ts";
@@ -78,6 +78,13 @@ export async function createLink(
     ? await sharedFiles(ports, { picked, maker, id, follow })
     : await liveFolder(kind, { picked, maker });
   if (kind === "upload") await keepFolder(target.folder.slice(0, -1), maker.pool);
+  if (kind === "folder") {
+    // The folder stays visible if it is emptied. A creator who may only read cannot ensure that.
+    await undefinedIf(
+      isRefusal,
+      keepFolder(target.folder.slice(0, -1), maker.pool, { implied: true }),
+    );
+  }
   const showsSince = kind === "folder" ? ports.own.clock.tick() : createdAt;
   const record: LinkRecord = {
     kind,

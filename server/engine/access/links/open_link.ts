@@ -1,6 +1,6 @@
 // What a visitor gets through a link.
 //
-// Invariant: a link gives only what its maker may read now, and only what the pool still keeps.
+// Invariant: a link gives only what its maker may read now, and nothing of a deleted file.
 
 import * as v from "valibot";
 import { joined } from "../../../../shared/base/bytes.ts";
@@ -11,6 +11,7 @@ import type { OpenFile } from "../../files/pool.ts";
 import { openIfThere } from "../../files/pool_reads.ts";
 import { type Grant, isUnlisted, type LinkFault, linkRefused } from "./link_grant.ts";
 import {
+  blankLink,
   expiryOf,
   type LinkPorts,
   type LinkRecord,
@@ -18,6 +19,7 @@ import {
   makerOfLink,
   type MakerRights,
 } from "./link_records.ts";
+import type { SoughtContent } from "./kept_contents.ts";
 import type { PickedFile } from "./picked_files.ts";
 import { folderIsSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 
@@ -50,13 +52,19 @@ export async function openLink(ports: LinkPorts, grant: Grant): Promise<OpenLink
   if (ports.now() >= expiresAt) throw linkRefused("expired", { expires: expiresAt });
   const isEnded = record === undefined ? !isUnlisted(id) : record.endedAt !== undefined;
   const maker = isEnded ? undefined : await ports.rightsOf(record && makerOfLink(record));
-  if (maker === undefined || maker.isSuspended) throw linkRefused("ended");
+  if (maker === undefined) throw linkRefused("ended");
   if (record?.pause) throw linkRefused("paused");
-  const isLive = record !== undefined && record.kind !== "files";
-  if (isLive && !maker.may(record.kind === "upload" ? "create" : "read", record.folder)) {
-    throw linkRefused("ended");
-  }
+  if (lacksAccess(maker, record)) throw linkRefused("noAccess");
   return { ...grant, record, maker, expiresAt };
+}
+
+/** Whether a link's creator is suspended, or may not use the folder that the link opens. */
+export function lacksAccess(
+  maker: MakerRights,
+  { kind, folder }: Pick<LinkRecord, "kind" | "folder"> = blankLink,
+): boolean {
+  if (maker.isSuspended) return true;
+  return kind !== "files" && !maker.may(kind === "upload" ? "create" : "read", folder);
 }
 
 /**
@@ -125,8 +133,8 @@ async function openFollowed(
     if (isRetry) await ports.files.refresh();
     const name = await ports.files.nameOf(link);
     if (name === undefined) continue;
-    if (!rights.may("read", name) || await isInForeignHome(ports, link, name)) {
-      fault = "ended";
+    if (!await mayFollow(ports, link, name)) {
+      fault = "noAccess";
       continue;
     }
     const file = await openIfThere(name, rights.pool);
@@ -136,17 +144,36 @@ async function openFollowed(
 }
 
 /**
- * Whether a linked file has moved into another user's home folder. That user can neither see nor
- * revoke the link.
+ * Whether a link may serve the file that it follows under this name. It may not in another user's
+ * home folder, since that user can neither see nor revoke the link.
  */
-async function isInForeignHome(
+export async function mayFollow(
   { isUser }: LinkPorts,
-  { folder, maker }: LinkRecord,
+  { folder, maker, rights }: Pick<LinkRecord, "folder" | "maker"> & {
+    readonly rights: MakerRights;
+  },
   name: string,
 ): Promise<boolean> {
+  if (!rights.may("read", name)) return false;
   const top = topFolderOf(name);
-  return top !== undefined && top !== topFolderOf(folder) && top !== maker?.name &&
-    await isUser(top);
+  return top === undefined || top === topFolderOf(folder) || top === maker?.name ||
+    !await isUser(top);
+}
+
+/** What findContents() needs to look for some or all files of a link. */
+export function soughtFiles<File extends Pick<PickedFile, "cid" | "name">>(
+  files: readonly File[],
+  { id: linkId, record, mayRead }: Pick<SoughtContent, "mayRead"> & {
+    readonly id: string;
+    readonly record: Pick<LinkRecord, "folder" | "versions" | "createdAt"> | undefined;
+  },
+): (SoughtContent & { readonly file: File })[] {
+  const { folder = "", versions: all, createdAt: since = 0 } = record ?? {};
+  return files.map((file, at) => {
+    // The keys are in the order of the files. That tells two files with the same content apart.
+    const versions = all?.length === files.length ? all.slice(at, at + 1) : all;
+    return { file, linkId, cid: file.cid, name: folder + file.name, versions, since, mayRead };
+  });
 }
 
 async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(
@@ -154,15 +181,12 @@ async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(
   { link: { id, record, maker }, files }: { link: OpenLink; files: readonly File[] },
 ): Promise<File[]> {
   const mayRead = (name: string) => maker.may("read", name);
-  const { folder = "", versions, createdAt: since = 0 } = record ?? {};
-  const sought = files.map((file) => (
-    { file, linkId: id, cid: file.cid, name: folder + file.name, versions, since, mayRead }
-  ));
+  const sought = soughtFiles(files, { id, record, mayRead });
   const kept = await findContents(sought);
   for (const { name } of new Set(sought).difference(new Set(kept))) {
     const split = await findSplit(name);
     if (split !== undefined && mayRead(name) && !mayRead(split.other)) throw folderIsSplit();
   }
   if (kept.length > 0) return kept.map(({ file }) => file);
-  throw linkRefused(sought.some(({ name }) => mayRead(name)) ? "deleted" : "ended");
+  throw linkRefused(sought.some(({ name }) => mayRead(name)) ? "deleted" : "noAccess");
 }

@@ -18,7 +18,7 @@ import {
   idleMinutesRange,
   loginPolicyShape,
 } from "../../../../shared/access/people/login_policy.ts";
-import { pauseShape } from "../../../../shared/jobs/folders/access_pause.ts";
+import { pausedFoldersField, pauseShape } from "../../../../shared/jobs/folders/pause_records.ts";
 import {
   readablePart,
   storedField,
@@ -46,6 +46,7 @@ const key = v.looseObject({
   grants: v.optional(v.array(keyGrantShape)),
   /** Whether `grants` replace `folder` only until an unfinished rename leaves one name again. */
   hadFolder: v.optional(v.boolean()),
+  pausedFolders: pausedFoldersField,
   /** None if the admin token made it, or its user in the dashboard. */
   maker: v.optional(makerShape),
   expiresAt: v.optional(v.number()),

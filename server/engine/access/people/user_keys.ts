@@ -3,7 +3,12 @@
 
 import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 import { keyRightsText } from "../../../../shared/words/key_words.ts";
-import { type KeyRow, madeByOf, type NewKey } from "../../../../shared/api/people_answers.ts";
+import {
+  type KeyRow,
+  madeByOf,
+  type NewKey,
+  pausedInOf,
+} from "../../../../shared/api/people_answers.ts";
 import { type Directory, hasItsMaker } from "./directory.ts";
 import {
   allowsChanges,
@@ -191,6 +196,7 @@ export async function userKeyRow(key: StoredKey, accounts: Accounts): Promise<Ke
   const usedAt = await accounts.usedAt(id) ?? null;
   const more = {
     ...key.grants && { grants: key.grants },
+    ...pausedInOf(key),
     ...madeByOf(key.maker),
     ...key.isPaused && { state: key.hash === "" ? "disabled" : "paused" } as const,
   };

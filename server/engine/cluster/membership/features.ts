@@ -79,6 +79,11 @@ export class Features {
     if (refusal !== undefined) throw refusal;
   }
 
+  /** Whether every member supports a feature, even if it is not on. */
+  isKnown(name: string): boolean {
+    return this.isOn(name) || this.#refusal(name) === undefined;
+  }
+
   /** Whether a feature is on. If not, it asks for it, without waiting. */
   ask(name: string): boolean {
     if (this.isOn(name)) return true;

@@ -38,7 +38,9 @@ export async function changeSettings(
         const changed = edit(settings);
         if (changed.quota === 0 && settings.quota !== 0) throw zeroQuotaRefused(bucket);
         checkOpening(changed, { bucket, settings });
-        const next = { ...settings, ...changed };
+        // Whoever sets or removes public access decides anew, so no restore may add to that.
+        const isDecided = "policy" in changed || "acl" in changed;
+        const next = { ...settings, ...isDecided && { pausedPublic: undefined }, ...changed };
         if (next.policy === undefined && next.acl === undefined) return next;
         if (!addsGrant(next, { bucket, settings })) {
           return { ...next, accessChangedAt: settings.accessChangedAt ?? lastAt };

@@ -144,7 +144,7 @@ export async function addRecord(
 ): Promise<RestoredRecord> {
   const isSettings = record.name.startsWith(settingsFolder);
   const name = isSettings ? await restoredSettingsName(ports.own, record.name) : record.name;
-  await ports.own.prepareFor(name);
+  await ports.own.prepareFor(name, record.headers);
   const subject = subjectOfRecord(name, record.headers[valueHeader]);
   const content = new Blob([Buffer.from(record.content, "base64")]);
   try {

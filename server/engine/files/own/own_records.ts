@@ -91,6 +91,7 @@ export interface OwnPorts {
   /** Gives the record of a name to the catalogs of the other members. */
   readonly spread?: (name: string) => Promise<void>;
   readonly useFeature?: (name: string, signal: AbortSignal) => Promise<void>;
+  readonly isFeatureKnown?: (name: string) => boolean;
 }
 
 /** All methods throw as those of Pool, and `corrupt` when a value does not have its shape. */
@@ -270,10 +271,18 @@ export class OwnRecords {
   }
 
   /** Switches on what a new record needs. Call it before a write to `files`. @throws as change() */
-  async prepareFor(name: string): Promise<void> {
-    for (const feature of featuresOfOwnRecord(name)) {
-      await this.#ports.useFeature?.(feature, new AbortController().signal);
-    }
+  async prepareFor(name: string, headers?: KnownFile["headers"]): Promise<void> {
+    for (const feature of featuresOfOwnRecord(name, headers)) await this.useFeature(feature);
+  }
+
+  /** Switches on a feature that a value is about to need. @throws as change() */
+  async useFeature(name: string): Promise<void> {
+    await this.#ports.useFeature?.(name, new AbortController().signal);
+  }
+
+  /** Whether every node of the pool supports a feature. */
+  isFeatureKnown(name: string): boolean {
+    return this.#ports.isFeatureKnown?.(name) ?? true;
   }
 
   /** Changes a record as change() does. @returns false when there is none */

@@ -1,10 +1,14 @@
 // Copies, moves and ends attachments in the records that hold them. Each change can be repeated, so
 // an order that broke off does the same again. Nothing here checks the caller's rights.
 
-import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
+import {
+  bucketRecords,
+  type BucketSettings,
+} from "../../../../shared/files/buckets/bucket_settings.ts";
 import {
   type Attachment,
   attachmentLine,
+  isKey,
   parentOf,
   renamed,
   topOf,
@@ -36,7 +40,9 @@ import {
 } from "../../access/people/account_records.ts";
 import { actionsOf, type Caller, owns } from "../../../../shared/access/people/rights.ts";
 import { PolicyStore } from "../../upkeep/policies/policy_store.ts";
-import { type FolderPorts, keyPortsFor } from "./attachments.ts";
+import { type FolderPorts, keyPortsFor, pausedAttachments } from "./attachments.ts";
+import { isActive } from "../../../../shared/jobs/folders/access_pause.ts";
+import type { PausedFolder } from "../../../../shared/jobs/folders/pause_records.ts";
 
 const auditedMax = 20;
 const linksAtOnce = 16;
@@ -57,6 +63,7 @@ export async function copyAttachments(
     const edit = () => ({ ...settingsForBucket(old, { ids, bucket }), ...since });
     await changeSettings(ports, { bucket, edit });
   }
+  await revokePausedGrants(ports, { ...pair, keys: items.filter(isKey) });
   for (const item of items) {
     const folder = renamed(item.folder, pair);
     if (item.kind === "storage-policy") await copyPolicy(ports, { from: item.folder, to: folder });
@@ -74,9 +81,24 @@ export async function copyAttachments(
   }
 }
 
+/** A key's grant replaces its paused ones on the new name, whose pause would cover it too. */
+async function revokePausedGrants(
+  ports: FolderPorts,
+  { keys, ...pair }: Pair & { readonly keys: readonly Attachment[] },
+): Promise<void> {
+  if (keys.length === 0) return;
+  const items = (await pausedAttachments(ports, pair.to)).filter((paused) =>
+    keys.some(({ kind, id, folder }) =>
+      kind === paused.kind && id === paused.id && renamed(folder, pair) === paused.folder
+    )
+  );
+  await releaseAccess(ports, { from: pair.to, items });
+}
+
 /**
  * Takes away who reaches a folder by its name. With `to`, keys, links and rules for a prefix go to
- * that name, and all else was copied before. Without it, they end.
+ * that name, and so do paused keys and public access. All else was copied before. Without `to`,
+ * they end.
  */
 export async function releaseAccess(
   ports: FolderPorts,
@@ -102,7 +124,9 @@ export async function releaseAccess(
       await editGrants(ports, item, (grants) => grants.filter((one) => one.folder !== folder));
     } else if (kind === "derived-key") await revokeKey(keyPortsFor(ports), id);
     else if (kind === "stored-key") {
-      await editStoredKey(ports, item, () => []);
+      await editStoredKey(ports, item, isActive(item) ? () => [] : move);
+    } else if (kind === "setting" && !isActive(item)) {
+      await movePausedPublic(ports, { folder, to: move(folder)[0] });
     } else if (kind === "setting" && parentOf(from) !== "") {
       const edit = (settings: object) => withPrefixMoved(settings, { id, from, to });
       await changeSettings(ports, { bucket: topOf(from), edit });
@@ -171,7 +195,8 @@ export async function editGrants(
   });
 }
 
-async function editUserIfThere(
+/** Edits a user's record, if they still exist. */
+export async function editUserIfThere(
   { own }: FolderPorts,
   name: string,
   edit: (user: StoredUser) => StoredUser,
@@ -207,7 +232,12 @@ async function changeUserKey(
   let isKept = true;
   await editUserIfThere(ports, item.users?.[0] ?? "", (user) => {
     const keys = user.keys.flatMap((key) =>
-      key.id === item.id ? withFolders(key, { folder: item.folder, edit }) ?? [] : key
+      key.id === item.id
+        ? withFolders(withPausesMoved(key, { folder: item.folder, edit }), {
+          folder: item.folder,
+          edit,
+        }) ?? []
+        : key
     );
     isKept = keys.some(({ id }) => id === item.id);
     return { ...user, keys };
@@ -284,13 +314,53 @@ async function editStoredKey(
   await own.changeIfThere(chosenKeys, {
     id,
     edit: (key) => ({
-      ...key,
+      ...withPausesMoved(key, { folder, edit }),
       buckets: key.buckets && [...new Set(key.buckets.flatMap(edited))],
       grants: key.grants && withPrefixes(key.grants, { folder, edit }),
     }),
   });
   const { buckets, grants = [] } = (await own.get(chosenKeys, id))?.value ?? {};
   if (buckets?.length === 0 && grants.length === 0) await own.remove(chosenKeys, id);
+}
+
+/** The pause of a key's grants in a folder goes wherever `edit` puts those grants. */
+function withPausesMoved<Key extends { readonly pausedFolders?: PausedFolder[] | undefined }>(
+  key: Key,
+  { folder, edit }: { readonly folder: string; readonly edit: (prefix: string) => string[] },
+): Key {
+  const moved = (key.pausedFolders ?? []).flatMap((one) =>
+    one.folder === folder ? edit(folder).map((name) => ({ ...one, folder: name })) : one
+  );
+  return { ...key, pausedFolders: moved.length === 0 ? undefined : moved };
+}
+
+/** Gives the paused public access of a folder another name. Without `to`, it is removed. */
+async function movePausedPublic(
+  ports: FolderPorts,
+  { folder, to }: { readonly folder: string; readonly to: string | undefined },
+): Promise<void> {
+  const { pausedPublic = [] } = await currentSettings(ports.own, topOf(folder));
+  const part = pausedPublic.find((one) => one.folder === folder);
+  if (part === undefined) return;
+  const without = (settings: BucketSettings, name: string) =>
+    settings.pausedPublic?.filter((one) => one.folder !== name) ?? [];
+  if (to !== undefined) {
+    const bucket = topOf(to);
+    const { policy } = topOf(folder) === bucket
+      ? withPrefixMoved(part, { id: "public", from: folder, to })
+      : settingsForBucket(part, { ids: ["public"], bucket });
+    const edit = (settings: BucketSettings) => ({
+      pausedPublic: [...without(settings, to), { ...part, folder: to, policy }],
+    });
+    await changeSettings(ports, { bucket, edit });
+  }
+  await ports.own.changeIfThere(bucketRecords, {
+    id: topOf(folder),
+    edit(settings) {
+      const left = without(settings, folder);
+      return { ...settings, pausedPublic: left.length === 0 ? undefined : left };
+    },
+  });
 }
 
 /** The copy keeps `setAt`. Files with a form of their own refer to the policy by that time. */

@@ -2,17 +2,23 @@
 // removal of a user and the views of a folder all ask here, so a new kind of attachment is added in
 // this file and in attachment_changes.ts.
 
-import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
+import {
+  bucketRecords,
+  type BucketSettings,
+} from "../../../../shared/files/buckets/bucket_settings.ts";
 import {
   attachedWithin,
   type Attachment,
   topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
-import { settingAttachments } from "../../../../shared/jobs/folders/folder_settings.ts";
+import {
+  pausedSettings,
+  settingAttachments,
+} from "../../../../shared/jobs/folders/folder_settings.ts";
 import { formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
 import { policyRecords } from "../../../../shared/upkeep/policies/policy.ts";
 import { folderOfGrant, grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
-import { type Grant, prefixAt } from "../../../../shared/access/people/rights.ts";
+import { type Caller, type Grant, prefixAt } from "../../../../shared/access/people/rights.ts";
 import { rightsOf } from "../../access/auth/derived_keys.ts";
 import {
   grantsOfKey,
@@ -24,10 +30,13 @@ import { linkRecords } from "../../access/links/link_records.ts";
 import { callerOfKey, type Directory } from "../../access/people/directory.ts";
 import type { PeoplePorts } from "../../access/people/user_changes.ts";
 import { FolderLinks } from "./folder_links.ts";
-import type { Pause, PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
+import type { PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
+import type { Pause, PausedFolder } from "../../../../shared/jobs/folders/pause_records.ts";
 
 /** A node's records, and who asks. `pool` applies the caller's rights. */
 export type FolderPorts = PeoplePorts & Pick<KeyPorts, "rootKey">;
+
+type MaybePaused = Attachment & { readonly pause?: Pause };
 
 interface AttachmentQuery {
   readonly folder: string;
@@ -37,6 +46,13 @@ interface AttachmentQuery {
   /** Selects which of the folder's share links to include. By default, all are included. */
   readonly selectLinks?: (links: FolderLinks) => Iterable<Attachment>;
 }
+
+/** The settings of buckets, indexed by their top-level folder if they have paused public access. */
+const pausedBuckets = {
+  ...bucketRecords,
+  keysOf: ({ pausedPublic }: BucketSettings, id: string): string[] =>
+    pausedPublic ? [`${id}/`] : [],
+};
 
 /**
  * Active attachments of a folder, of those below it and of those above it, the outermost first. The
@@ -68,7 +84,9 @@ export async function attachmentsOf(
   const accessKeys = await keysNear(keyPortsFor(ports), { folder, subtrees });
   const all: Attachment[] = [
     ...ofPeople(directory, { folder, now: now() }).filter(({ pause }) => !pause),
-    ...ofAccessKeys(accessKeys, { asked: folder, showsIds: ports.caller.role === "admin" }),
+    ...ofAccessKeys(accessKeys, { asked: folder, caller: ports.caller }).filter(({ pause }) =>
+      !pause
+    ),
     ...[...selected.values()].sort((one, other) => one.id < other.id ? -1 : 1),
     ...settingAttachments(settings?.value ?? {}, bucket)
       .map((item) => item.id === "public" ? { ...item, showsSince: publicAt } : item),
@@ -84,16 +102,28 @@ export async function attachmentsOf(
   ).sort((one, other) => one.folder < other.folder ? -1 : Number(one.folder > other.folder));
 }
 
-/** The paused links and permissions within a prefix and above it, from this node's catalog. */
+/** The paused access within a prefix and above it, from this node's catalog. */
 export async function pausedAttachments(
-  { own, accounts, now }: FolderPorts,
+  ports: FolderPorts,
   prefix: string,
 ): Promise<PausedAttachment[]> {
+  const { own, accounts, now, caller } = ports;
   const index = await own.index(linkRecords, { tolerate: true });
   const directory = await accounts.directory();
-  const permissions = ofPeople(directory, { folder: prefix, now: now() })
-    .flatMap(({ pause, ...item }) => pause ? [{ ...item, pause }] : []);
-  return [...permissions, ...new FolderLinks(index, { directory, now: now() }).paused(prefix)]
+  const accessKeys = await keysNear(keyPortsFor(ports), {
+    folder: prefix,
+    subtrees: [prefix],
+    isPaused: true,
+  });
+  const buckets = await own.index(pausedBuckets, { tolerate: true });
+  const all: MaybePaused[] = [
+    ...ofPeople(directory, { folder: prefix, now: now() }),
+    ...ofAccessKeys(accessKeys, { asked: prefix, caller }),
+    ...new FolderLinks(index, { directory, now: now() }).paused(prefix),
+    ...[...buckets.above(prefix), ...buckets.below(prefix)]
+      .flatMap(({ id, value }) => pausedSettings(value, id)),
+  ];
+  return all.flatMap(({ pause, ...item }) => pause ? [{ ...item, pause }] : [])
     .filter(({ folder }) => folder.startsWith(prefix) || prefix.startsWith(folder));
 }
 
@@ -116,7 +146,7 @@ export function keyPortsFor(
 function* ofPeople(
   directory: Directory,
   { folder: asked, now }: { readonly folder: string; readonly now: number },
-): Generator<Attachment & { readonly pause?: Pause }> {
+): Generator<MaybePaused> {
   const { users, groups } = directory;
   const isNear = (folder: string): boolean => folder.startsWith(asked) || asked.startsWith(folder);
   for (const { name, stored, caller } of users.values()) {
@@ -136,7 +166,9 @@ function* ofPeople(
       const { id, label } = key;
       const grants = grantsOfUserKey(key).filter(({ folder }) => folder !== "");
       if (grants.length === 0 || callerOfKey(directory, { id, now }) === undefined) continue;
-      for (const place of placesOf(grants, { holder: `key "${label}" of ${name}`, asked })) {
+      for (
+        const place of placesOf(grants, { ...key, holder: `key "${label}" of ${name}`, asked })
+      ) {
         yield { ...user, kind: "user-key", id, ...place };
       }
     }
@@ -159,26 +191,31 @@ function* ofPeople(
  */
 function placesOf(
   grants: readonly Grant[],
-  { holder, asked }: { readonly holder: string; readonly asked: string },
-): Pick<Attachment, "folder" | "access" | "text">[] {
+  { holder, asked, pausedFolders = [] }: {
+    readonly holder: string;
+    readonly asked: string;
+    readonly pausedFolders?: readonly PausedFolder[] | undefined;
+  },
+): Pick<MaybePaused, "folder" | "access" | "text" | "pause">[] {
   return grants.filter((grant) => asked === "" || prefixAt(grant, asked) !== undefined)
     .map((grant) => {
       const folder = folderOfGrant(grant);
       const rest = grant.folder.slice(folder.length);
       const what = (grant.actions?.join(", ") ?? grant.access) + (rest && ` below ${rest}`);
-      return { folder, access: grant.access, text: `${holder} may ${what}` };
+      const { pause } = pausedFolders.find((one) => one.folder === folder) ?? {};
+      return { folder, access: grant.access, text: `${holder} may ${what}`, ...pause && { pause } };
     });
 }
 
 /** Hides access key IDs from members, since only admins can manage those keys. */
 function ofAccessKeys(
   keys: readonly MadeKey[],
-  { asked, showsIds }: { readonly asked: string; readonly showsIds: boolean },
-): Attachment[] {
+  { asked, caller }: { readonly asked: string; readonly caller: Caller },
+): MaybePaused[] {
   return keys.flatMap(({ id, ...rights }) => {
     const kind = rightsOf(id) === undefined ? "stored-key" : "derived-key";
-    const holder = showsIds ? `access key ${id}` : "an access key";
-    const places = placesOf(grantsOfKey(rights), { holder, asked });
-    return places.map((place): Attachment => ({ kind, id, ...place }));
+    const holder = caller.role === "admin" ? `access key ${id}` : "an access key";
+    const places = placesOf(grantsOfKey(rights), { ...rights, holder, asked });
+    return places.map((place): MaybePaused => ({ kind, id, ...place }));
   });
 }

@@ -1,6 +1,5 @@
 // Deletes folders, and deals with what is attached to their names. A deletion can be undone from
-// the trash, and programs delete a folder to fill it anew. So attachments stay unless they are
-// paused or removed on request, and whoever deletes is told of them.
+// the trash, so access is paused rather than removed, unless the request says otherwise.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { moveHeader } from "../../../../shared/files/file_labels.ts";
@@ -27,7 +26,7 @@ import { auditWords, releaseAccess, releaseSettings } from "./attachment_changes
 import { type FolderPorts, pausedAttachments, revocableAttachments } from "./attachments.ts";
 import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
 import { otherNamesOf } from "./rename_records.ts";
-import { pauseAccess } from "./paused_access.ts";
+import { findPausable, pauseAccess, preparePause } from "./paused_access.ts";
 import { isActive } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** What to put into the trash. */
@@ -38,8 +37,8 @@ export interface DeleteRequest extends Deletion {
    * "settings" leaves all that grants access.
    */
   readonly detaches?: "access" | "settings" | "all" | undefined;
-  /** Whether to pause the folders' links and permissions until they are restored. */
-  readonly pausesAccess?: boolean | undefined;
+  /** Pauses nothing, so that the folders can be refilled for the same people and programs. */
+  readonly keepsAccess?: boolean | undefined;
   /** When the command began that this deletion finishes, in ms. Newer files are kept. */
   readonly startedAt?: number | undefined;
   /** Only removes the attachments. The folders must have no files. */
@@ -53,11 +52,13 @@ interface Detachment {
   readonly folder: string;
   readonly items: readonly Attachment[];
   readonly audit: PreparedEntry;
+  readonly wasMissing?: boolean;
 }
 
 /** The plan for executing a delete request that has passed validation. */
-export interface DeletePlan extends Plan, Deletion, Pick<DeleteRequest, "pausesAccess"> {
+export interface DeletePlan extends Plan, Deletion {
   readonly folders: readonly Detachment[];
+  readonly pausesAccess?: boolean | undefined;
 }
 
 /** Chooses the attachments to remove, of those that the caller may remove. */
@@ -77,14 +78,17 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
 
   async plan({ ports, names: known }, { names: given, seenUntil, detaches, ...request }) {
     given.forEach(assertNotOwn);
+    const pausesAccess = !request.keepsAccess && !request.keepsNames;
     const folders: Detachment[] = [];
     for (const name of given.filter(isFolder)) {
       await assertNotMoving(ports, name);
       if (request.keepsNames) await assertEmpty(ports, name);
-      const exists = await hasFolder(ports.pool, name);
+      const wasMissing = !await hasFolder(ports.pool, name);
       const folder = name.normalize("NFC");
-      const chosen = await planDetachment(ports, { folder, ends: detaches && choices[detaches] });
-      if (request.mustExist && !exists && chosen.items.length === 0) {
+      const ends = detaches && choices[detaches];
+      const chosen = { ...await planDetachment(ports, { folder, ends }), wasMissing };
+      const paused = pausesAccess ? await planPause(ports, chosen) : [];
+      if (request.mustExist && wasMissing && chosen.items.length + paused.length === 0) {
         const text = `Cannot find folder ${name}: it has no files`;
         throw new SkyringError("not_found", text, { data: { name } });
       }
@@ -103,7 +107,7 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
       // The timeline does not show an upload of the same content, but the record's stamp does.
       seenUntil: seenUntil ?? begunAt,
       folders,
-      pausesAccess: request.pausesAccess,
+      pausesAccess,
     };
   },
 
@@ -112,10 +116,12 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     ...plan.folders.map((chosen) =>
       // The caller's own key may be among the attachments.
       step(async () => {
+        const isComplete = work.tally.failed === 0;
         if (plan.pausesAccess) {
-          await pauseAccess(work.ports, { folder: chosen.folder, operation: work.operation });
+          const revokes = (item: Attachment) => isComplete && isAmong(chosen.items, item);
+          await pauseAccess(work.ports, { ...chosen, operation: work.operation, revokes });
         }
-        if (work.tally.failed > 0) return;
+        if (!isComplete) return;
         const { stay } = await detach(work.ports, chosen);
         if (plan.names.length > 0) await keepOpenFolders(work.pool, stay.filter(isActive));
       }, { mustFinish: true })
@@ -198,6 +204,17 @@ async function assertEmpty({ caller, pool }: FolderPorts, folder: string): Promi
     const text = `Cannot detach ${folder}: it still has files`;
     throw new SkyringError("conflict", text, { data: { name: folder } });
   }
+}
+
+/** Refuses, before anything is deleted, if the pool cannot pause what the deletion would leave. */
+async function planPause(ports: FolderPorts, chosen: Detachment): Promise<Attachment[]> {
+  const revokes = (item: Attachment) => isAmong(chosen.items, item);
+  const { pausable } = await findPausable(ports, { ...chosen, revokes });
+  await preparePause(ports, pausable, {
+    refusal: `Cannot delete ${chosen.folder}`,
+    otherwise: "use `rm -r` with --keep-access or --detach",
+  });
+  return pausable;
 }
 
 async function planDetachment(

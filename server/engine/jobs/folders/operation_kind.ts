@@ -51,7 +51,7 @@ export interface Remarks {
   readonly detached?: readonly Attachment[];
   readonly attached?: readonly Attachment[];
   readonly hasHidden?: boolean;
-  /** The links and permissions that a deletion has paused, or that a restore has not resumed. */
+  /** The access that a deletion has paused, or that a restore has not resumed. */
   readonly paused?: readonly Attachment[];
   /** The files that a restore left in the trash. */
   readonly skipped?: SkippedFiles;

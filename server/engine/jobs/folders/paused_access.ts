@@ -1,24 +1,30 @@
-// Pauses the links and permissions of a deleted folder, and changes the paused ones. Each change
-// can be repeated. It edits only items that still exist, so it never revives a revoked one.
+// Pauses the access to a deleted folder, for every kind of deletion, and resumes, moves and revokes
+// paused access. Each change can be repeated.
 
-import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { deletionPausesFeature } from "../../../../shared/base/version.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import {
   followsRename,
-  mayPause,
   mayShareAgain,
-  type Pause,
   type PausedAttachment,
+  pausedByDeletion,
 } from "../../../../shared/jobs/folders/access_pause.ts";
 import {
   attachedWithin,
   type Attachment,
+  isAccessKey,
+  isKey,
   isRight,
   mayEnd,
+  needsPauseFeature,
   opensFolder,
+  parentOf,
   renamed,
+  topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
-import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { linkRecords } from "../../access/links/link_records.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { withAudit } from "../../access/people/pending_commands.ts";
@@ -27,27 +33,91 @@ import { requireWhole } from "../../files/pool_reads.ts";
 import type { Pair } from "../bulk/work.ts";
 import { auditWords, editGrants, releaseAccess } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
+import { editPauses } from "./pause_edits.ts";
 import { findSplit } from "./split_folders.ts";
 
-const linksAtOnce = 16;
+/** The deletion of one folder. */
+export interface FolderDeletion {
+  readonly folder: string;
+  readonly operation?: string | undefined;
+  /** True if there was no such folder. An access key for a future bucket is then left alone. */
+  readonly wasMissing?: boolean | undefined;
+  /** Whether the deletion revokes an item, which therefore needs no pause. */
+  readonly revokes?: (item: Attachment) => boolean;
+}
+
+/** The access in a folder, and the part of it that the caller's deletion pauses. */
+export async function findPausable(
+  ports: FolderPorts,
+  { folder, wasMissing, revokes }: FolderDeletion,
+): Promise<{ readonly attached: Attachment[]; readonly pausable: Attachment[] }> {
+  const { caller, accounts } = ports;
+  const attached = attachedWithin(await attachmentsOf(ports, { folder, isSure: true }), folder);
+  const user = (await accounts.directory()).users.get(caller.name ?? "")?.caller ?? caller;
+  const isForFutureBucket = (item: Attachment) =>
+    wasMissing && isAccessKey(item) && parentOf(folder) === "";
+  const pausable = pausedByDeletion(attached, { caller, user })
+    .filter((item) => !isForFutureBucket(item) && !revokes?.(item));
+  return { attached, pausable };
+}
 
 /**
- * Pauses the links and permissions in a deleted folder, except on subfolders that still exist.
- * @returns the paused items
+ * Makes sure that every node will honor the pause of some items.
+ * @throws {SkyringError} conflict, which begins with `refusal`, and names the nodes to upgrade
+ */
+export async function preparePause(
+  { own }: FolderPorts,
+  items: readonly Attachment[],
+  { refusal, otherwise }: { readonly refusal: string; readonly otherwise: string },
+): Promise<void> {
+  if (!items.some(needsPauseFeature)) return;
+  try {
+    await own.useFeature(deletionPausesFeature);
+  } catch (error) {
+    if (!hasCode(error, "conflict") || !Array.isArray(error.data["upgrade"])) throw error;
+    const text = `${refusal}: its keys and public access can be paused only when every node is ` +
+      `upgraded. Upgrade and start ${listed(error.data["upgrade"])}, or ${otherwise}`;
+    throw new SkyringError("conflict", text, { data: error.data });
+  }
+}
+
+/**
+ * Pauses the access to a deleted folder, except on subfolders that still exist.
+ * @returns the paused items @throws as preparePause(), after pausing the links and permissions
  */
 export async function pauseAccess(
   ports: FolderPorts,
-  { folder, operation }: { readonly folder: string; readonly operation?: string | undefined },
+  deletion: FolderDeletion,
 ): Promise<Attachment[]> {
-  const { own, caller } = ports;
-  const attached = attachedWithin(await attachmentsOf(ports, { folder, isSure: true }), folder);
-  const pausable = attached.filter((item) => mayPause(caller, item));
+  const { attached, pausable } = await findPausable(ports, deletion);
   const absent = new Set<string>();
   for (const name of new Set(pausable.map((item) => item.folder))) {
     if (await isAbsent(ports, name)) absent.add(name);
   }
   const items = pausable.filter((item) => absent.has(item.folder));
-  if (items.length === 0) return [];
+  const refusal = `Cannot pause all access to ${deletion.folder}`;
+  try {
+    await preparePause(ports, items, { refusal, otherwise: "revoke them" });
+  } catch (error) {
+    await pauseItems(ports, items.filter((item) => !needsPauseFeature(item)), deletion);
+    throw error;
+  }
+  await pauseItems(ports, items, deletion);
+  const stillOpen = attached.filter((item) => opensFolder(item) && !pausable.includes(item));
+  for (const name of absent.difference(new Set(stillOpen.map((item) => item.folder)))) {
+    await removePlaceholder(ports, name);
+  }
+  return items;
+}
+
+/** Pauses items in a folder that is being deleted. Call preparePause() first. */
+export async function pauseItems(
+  ports: FolderPorts,
+  items: readonly Attachment[],
+  { folder, operation }: FolderDeletion,
+): Promise<void> {
+  if (items.length === 0) return;
+  const { own } = ports;
   const at = Math.max(own.clock.cutoff(), await own.facts.lastDeletedAt(folder) ?? 0);
   const depthOf = (item: Attachment): number =>
     item.folder.slice(folder.length).split("/").length - 1;
@@ -56,11 +126,6 @@ export async function pauseAccess(
     { action: "folder.pause", subject: folder, detail: auditWords("paused", items) },
     () => editPauses(ports, items, (item) => ({ at, depth: depthOf(item), operation })),
   );
-  const stillOpen = attached.filter((item) => opensFolder(item) && !mayPause(caller, item));
-  for (const name of absent.difference(new Set(stillOpen.map((item) => item.folder)))) {
-    await removePlaceholder(ports, name);
-  }
-  return items;
 }
 
 /**
@@ -70,7 +135,9 @@ export async function pauseAccess(
 export async function pauseIfAbsent(ports: FolderPorts, folder: string): Promise<Attachment[]> {
   assertMay(ports.caller, "write", folder);
   requireWhole(await ports.pool.find([]));
-  return await isAbsent(ports, folder) ? await pauseAccess(ports, { folder }) : [];
+  if (!await isAbsent(ports, folder)) return [];
+  const wasMissing = await ports.own.facts.lastDeletedAt(folder) === undefined;
+  return await pauseAccess(ports, { folder, wasMissing });
 }
 
 /** Resumes paused items of one folder. It does not check the caller's permissions. */
@@ -88,7 +155,7 @@ export async function resumeAccess(
 }
 
 /**
- * Applies the paused links and permissions of a name to the folder that has this name now.
+ * Applies the paused access of a name to the folder that has this name now.
  * @returns the resumed items @throws {SkyringError} forbidden, not_found, no_quorum
  */
 export async function shareAsBefore(ports: FolderPorts, folder: string): Promise<Attachment[]> {
@@ -96,17 +163,21 @@ export async function shareAsBefore(ports: FolderPorts, folder: string): Promise
   const { membersShare } = await accounts.directory();
   const isAllowed = (item: Attachment): boolean => mayShareAgain(caller, { item, membersShare });
   const items = await requirePaused(ports, { folder, verb: "resume", isAllowed });
-  // The links never showed the files that were deleted during the pause. With a new start time,
+  // Links and public access never showed the files that were deleted during the pause. With a new start time,
   // restoring those files needs a confirmation.
   const movedAt = own.clock.tick();
   for (const { id } of items.filter(({ kind }) => kind === "link")) {
     await own.changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, movedAt }) });
   }
+  if (items.some(({ kind }) => kind === "setting")) {
+    const change = { accessChangedAt: movedAt };
+    await own.changeIf(bucketRecords, { id: topOf(folder), test: () => true, change });
+  }
   await resumeAccess(ports, { folder, items });
   return items;
 }
 
-/** Revokes the paused links and permissions of a name. @throws as shareAsBefore() */
+/** Revokes the paused access of a name. @throws as shareAsBefore() */
 export async function revokePaused(ports: FolderPorts, folder: string): Promise<Attachment[]> {
   const isAllowed = (item: Attachment): boolean => mayEnd(ports.caller, item);
   const items = await requirePaused(ports, { folder, verb: "revoke", isAllowed });
@@ -134,7 +205,18 @@ export async function markForeignFiles(ports: FolderPorts, { from, to }: Pair): 
 export async function movePaused(ports: FolderPorts, pair: Pair): Promise<void> {
   const items = attachedWithin(await pausedAttachments(ports, pair.from), pair.from)
     .filter((item) => followsRename(item, { ...pair, caller: ports.caller }));
-  await releaseAccess(ports, { ...pair, items: items.filter((item) => !isRight(item)) });
+  // The pause would also cover a grant that the same key already has on the new name.
+  const active = items.some(isKey)
+    ? await attachmentsOf(ports, { folder: pair.to, isSure: false })
+    : [];
+  const isTaken = ({ kind, id, folder }: Attachment) =>
+    active.some((one) =>
+      isKey(one) && one.kind === kind && one.id === id && one.folder === renamed(folder, pair)
+    );
+  await releaseAccess(ports, {
+    ...pair,
+    items: items.filter((item) => !isRight(item) && !isTaken(item)),
+  });
   for (const item of items.filter(isRight)) {
     const folder = renamed(item.folder, pair);
     await editGrants(ports, item, (grants) => {
@@ -172,24 +254,6 @@ async function requirePaused(
   if (paused.some(isAllowed)) return paused.filter(isAllowed);
   const text = `Cannot ${verb} access to ${folder}`;
   throw paused.length === 0
-    ? new SkyringError("not_found", `${text}: it has no paused links or shares`)
+    ? new SkyringError("not_found", `${text}: it has no paused access`)
     : new SkyringError("forbidden", `${text}: you are not allowed to change who can access it`);
-}
-
-async function editPauses(
-  ports: FolderPorts,
-  items: readonly Attachment[],
-  edit: (item: Attachment, pause: Pause | undefined) => Pause | undefined,
-): Promise<void> {
-  const edited = <Stored extends { folder: string; pause?: Pause | undefined }>(
-    stored: Stored,
-    item: Attachment,
-  ): Stored =>
-    stored.folder === item.folder ? { ...stored, pause: edit(item, stored.pause) } : stored;
-  await forEachConcurrent(items.filter((item) => !isRight(item)), linksAtOnce, async (item) => {
-    await ports.own.changeIfThere(linkRecords, { id: item.id, edit: (link) => edited(link, item) });
-  });
-  for (const item of items.filter(isRight)) {
-    await editGrants(ports, item, (grants) => grants.map((grant) => edited(grant, item)));
-  }
 }

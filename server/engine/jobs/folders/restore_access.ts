@@ -55,7 +55,7 @@ export class RestoreAccess {
       .map((item) => warningAbout(item, { caller: this.#ports.caller, effect: appliesWords }));
   }
 
-  /** Includes the paused links and permissions, because the restore may resume them. */
+  /** Includes paused access, because the restore may resume it. */
   async #read(
     folder: string,
     selectLinks: (links: FolderLinks) => Iterable<Attachment>,

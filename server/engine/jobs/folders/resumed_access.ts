@@ -1,4 +1,4 @@
-// Resumes the paused links and permissions of the folders that a restore brings back.
+// Resumes the paused access to the folders that a restore brings back.
 //
 // Invariant: nothing resumes on a folder that has received other files since its deletion, even if
 // they are in the trash by now. That is checked before the restore, which mixes old and new files.
@@ -9,9 +9,9 @@ import type { TrashSelection } from "../../../../shared/files/trash_level.ts";
 import {
   deletedFolderOf,
   isRestoredSince,
-  type Pause,
   type PausedAttachment,
 } from "../../../../shared/jobs/folders/access_pause.ts";
+import type { Pause } from "../../../../shared/jobs/folders/pause_records.ts";
 import { isKnownTo } from "../../../../shared/jobs/folders/attachment.ts";
 import { entryOf } from "../../files/file_records.ts";
 import { filePages, requireWhole } from "../../files/pool_reads.ts";

@@ -11,6 +11,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   type Attachment,
   attachmentLine,
+  isAccessKey,
   opensFolder,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
@@ -18,8 +19,9 @@ import { type BucketPorts, removeBucket } from "../../files/buckets/buckets.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { changeSettings } from "../../files/buckets/settings.ts";
 import { auditWords, releaseAccess } from "./attachment_changes.ts";
-import { type FolderPorts, revocableAttachments } from "./attachments.ts";
+import { type FolderPorts, pausedAttachments, revocableAttachments } from "./attachments.ts";
 import { endChosen } from "./folder_removal.ts";
+import { findPausable, pauseItems, preparePause, resumeAccess } from "./paused_access.ts";
 
 /** The deleted buckets for which access keys are left. The id of a record is the bucket's name. */
 export const deletedBuckets = {
@@ -42,7 +44,8 @@ export function addUser(
 
 /**
  * Runs `create` for a missing bucket. A key that was made for a bucket before the bucket itself is
- * meant for it. @throws {SkyringError} conflict if keys of a deleted one are left
+ * meant for it. Keeping the keys of a deleted bucket resumes them.
+ * @throws {SkyringError} conflict if keys of a deleted one are left
  */
 export async function claimBucket(
   ports: FolderPorts,
@@ -58,6 +61,10 @@ export async function claimBucket(
   await claim(ports, { name, formerAccess, what: "bucket" });
   // The record of the deleted bucket goes last, so that a retry asks about its keys again.
   await create();
+  const paused = (await pausedAttachments(ports, `${name}/`)).filter(isAccessKey);
+  for (const [folder, items] of Map.groupBy(paused, (item) => item.folder)) {
+    await resumeAccess(ports, { folder, items });
+  }
   await ports.own.remove(deletedBuckets, name);
 }
 
@@ -88,7 +95,8 @@ export async function deleteEmptyBucket(
 
 /**
  * Revokes the permissions, user keys and links on a bucket that is about to be deleted. Its access
- * keys stay, since programs delete their bucket and create it again.
+ * keys are paused, except the caller's, since programs delete their bucket and create it again.
+ * @throws as preparePause(), before it changes anything
  */
 export async function releaseBucket(ports: FolderPorts, name: string): Promise<void> {
   // The name is still in use: a member's delete leaves their folder, and a user keeps their own.
@@ -96,14 +104,16 @@ export async function releaseBucket(ports: FolderPorts, name: string): Promise<v
   const ends = (item: Attachment) =>
     opensFolder(item) && item.kind !== "setting" && !isAccessKey(item);
   const admin = { ...ports, caller: { ...tokenHolder, name: ports.caller.name } };
-  const { stay } = await endChosen(admin, { folder: `${name}/`, ends });
+  const folder = `${name}/`;
+  const keys = (await findPausable(admin, { folder })).pausable
+    .filter((item) => isAccessKey(item) && item.id !== ports.caller.keyId);
+  const refusal = `Cannot delete bucket ${name}`;
+  await preparePause(ports, keys, { refusal, otherwise: "revoke its access keys first" });
+  const { stay } = await endChosen(admin, { folder, ends });
+  await pauseItems(admin, keys, { folder });
   if (stay.some(isAccessKey)) {
     await ports.own.change(deletedBuckets, { id: name, edit: () => ({}) });
   }
-}
-
-function isAccessKey({ kind }: Attachment): boolean {
-  return kind === "stored-key" || kind === "derived-key";
 }
 
 async function claim(

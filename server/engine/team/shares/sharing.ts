@@ -5,17 +5,22 @@
 import type { RightOrder, Sharing, UserChange } from "../../../../shared/api/people_answers.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { attachmentLine, isRight, topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { folderOfRight } from "../../../../shared/access/people/account_forms.ts";
 import {
   type Caller,
+  controls,
   owns,
   sees,
   tokenHolder,
   whyNotShare,
 } from "../../../../shared/access/people/rights.ts";
 import { releaseAccess } from "../../jobs/folders/attachment_changes.ts";
-import { type FolderPorts, revocableAttachments } from "../../jobs/folders/attachments.ts";
+import {
+  attachmentsOf,
+  type FolderPorts,
+  revocableAttachments,
+} from "../../jobs/folders/attachments.ts";
 import { type OtherName, otherNamesOf, presentName } from "../../jobs/folders/rename_records.ts";
 import {
   groupRecords,
@@ -24,9 +29,10 @@ import {
   type StoredGroup,
   type StoredUser,
 } from "../../access/people/account_records.ts";
-import { requireGroup } from "../../access/people/groups.ts";
+import { removeGroup, requireGroup } from "../../access/people/groups.ts";
 import {
   beginCommand,
+  discardIfRejected,
   findCommand,
   finishCommand,
   listCommands,
@@ -168,12 +174,67 @@ export async function changeRight(
 }
 
 /**
+ * Runs an admin's change of a user or group. A share that it removes ends as in changeRight().
+ * @throws as `apply`, and {SkyringError} forbidden, bad_name, no_quorum
+ */
+export async function changeHolder<Change extends Pick<UserChange, "grants">, Result>(
+  ports: FolderPorts,
+  { holder, change: given }: { readonly holder: Holder; readonly change: Change },
+  apply: (change: Change) => Promise<Result>,
+): Promise<Result> {
+  const change = await withOtherNames(ports, { holder, change: given });
+  if (!change.grants?.some(({ access }) => access === "none")) return await apply(change);
+  const { grants = [] } = await undefinedIf("not_found", requireHolder(ports, holder)) ?? {};
+  const last = new Map(change.grants.map(({ folder, access }) => [folderOfRight(folder), access]));
+  const shares = grants.filter(({ folder, isShared }) => isShared && last.get(folder) === "none");
+  // The change may still be refused, so the links and keys are revoked only afterwards.
+  const revocations = shares.map(({ folder }) => ({ folder, shares: [folder] }));
+  return await runRevocations(ports, { holder, revocations }, () => apply(change));
+}
+
+/** Removes a group. Its shares end as in changeRight(). @throws as removeGroup() */
+export async function removeGroupAndShares(ports: FolderPorts, name: string): Promise<void> {
+  assertAdmin(ports.caller);
+  const losing = { kind: "group", name } as const;
+  const { grants = [] } = await undefinedIf("not_found", requireHolder(ports, losing)) ?? {};
+  const folders = grants.flatMap(({ folder, isShared }) => isShared ? folder : []);
+  await revokeDependents(ports, { folders, losing });
+  await removeGroup(ports, name);
+  await revokeDependents(ports, { folders });
+}
+
+/**
+ * How a user or group can still reach a folder or a part of it, as one line for each permission.
+ * @throws {SkyringError} forbidden unless the caller could revoke that holder's share there
+ */
+export async function remainingAccess(
+  ports: FolderPorts,
+  order: Omit<RightOrder, "access">,
+): Promise<string[]> {
+  const [{ caller }, { user, group }] = [ports, order];
+  const folder = checkedFolder({ ...order, access: "none" });
+  if (caller.isLimited || !controls(caller, folder) && user !== (caller.name ?? null)) {
+    throw new SkyringError(
+      "forbidden",
+      `Cannot list others' access to ${folder}: you do not own it`,
+    );
+  }
+  const isAdmin = (await ports.accounts.directory()).users.get(user ?? "")?.caller.role === "admin";
+  const held = (await attachmentsOf(ports, { folder, isSure: false, selectLinks: () => [] }))
+    .filter((item) =>
+      user === undefined
+        ? item.kind === "group-right" && item.id === group
+        : (isRight(item) || item.kind === "own-folder") && item.users?.includes(user)
+    );
+  return [...isAdmin ? [`${user} is an admin`] : [], ...held.map(attachmentLine)];
+}
+
+/**
  * Extends an admin's change of a user or group, so that a permission that it revokes or reduces
  * also changes on the folder's other name in an unfinished rename. It first finishes interrupted
  * revocations of the permissions that it grants.
- * @throws {SkyringError} forbidden, bad_name, no_quorum
  */
-export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
+async function withOtherNames<Change extends Pick<UserChange, "grants">>(
   ports: FolderPorts,
   { holder, change }: { readonly holder: Holder; readonly change: Change },
 ): Promise<Change> {
@@ -258,18 +319,43 @@ async function revoke(
   { holder, folder, edit, revoked, resumes }: Revocation,
 ): Promise<void> {
   const shares = revoked.some(({ isShared }) => isShared) ? revoked.map((one) => one.folder) : [];
-  const namedAt = ports.own.clock.tick();
-  const pending = await beginCommand(ports, {
-    key: revocationKey({ holder, folder }),
-    deed: { action: "folder.unshare", subject: folder, detail: `${holder.kind} ${holder.name}` },
-    cleanup: shares,
-    grant: { holderId: (await requireHolder(ports, holder)).id, namedAt },
+  await runRevocations(ports, { holder, revocations: [{ folder, shares, resumes }] }, async () => {
+    await revokeDependents(ports, { folders: shares, losing: holder });
+    await editGrants(ports, { holder, edit });
   });
-  await revokeDependents(ports, { folders: shares, losing: holder });
-  await editGrants(ports, { holder, edit });
-  // The holder could create links and keys until the previous write.
-  await revokeDependents(ports, { folders: shares });
-  await finishCommand(ports, { ...resumes ?? pending, key: pending.key });
+}
+
+/**
+ * Runs the write that removes permissions, and then revokes what depended on those that were
+ * shares. Pending commands let the pool finish that after a crash, before anyone can share again.
+ */
+async function runRevocations<Result>(
+  ports: FolderPorts,
+  { holder, revocations }: {
+    readonly holder: Holder;
+    readonly revocations:
+      readonly (Pick<Revocation, "folder" | "resumes"> & { readonly shares: string[] })[];
+  },
+  write: () => Promise<Result>,
+): Promise<Result> {
+  const begun = await Array.fromAsync(revocations, async ({ folder, shares, resumes }) => {
+    const namedAt = ports.own.clock.tick();
+    const pending = await beginCommand(ports, {
+      key: revocationKey({ holder, folder }),
+      deed: { action: "folder.unshare", subject: folder, detail: `${holder.kind} ${holder.name}` },
+      cleanup: shares,
+      grant: { holderId: (await requireHolder(ports, holder)).id, namedAt },
+    });
+    return { ...resumes ?? pending, key: pending.key };
+  });
+  const result = await begun.reduce(
+    (step, pending) => discardIfRejected(ports, { pending, refusals: [], step }),
+    write(),
+  );
+  // The holder could create links and keys until that write.
+  await revokeDependents(ports, { folders: revocations.flatMap(({ shares }) => shares) });
+  for (const pending of begun) await finishCommand(ports, pending);
+  return result;
 }
 
 /** Finishes a revocation whose permission is already gone. @returns whether there was one */

@@ -49,7 +49,7 @@ export async function removeUser(
     closeFolder: () => wasClosed ? Promise.resolve() : closeUserFolder(ports, removal.name),
     async trashFolder() {
       const detaches = wasClosed ? "settings" : "all";
-      const deletion = { kind: "delete", names, detaches, startedAt } as const;
+      const deletion = { kind: "delete", names, detaches, startedAt, keepsAccess: true } as const;
       assertNoFailure((await ports.operations.run(ports.caller, deletion)).stayed);
     },
   });

@@ -17,7 +17,7 @@ import { tagsOf } from "../../../../shared/files/buckets/tags.ts";
 import { writtenAtOf } from "../../files/file_info.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { moveHeader } from "../../../../shared/files/file_labels.ts";
-import type { Caller } from "../../../../shared/access/people/rights.ts";
+import { isSharedFolder, type SharePorts } from "../../access/links/shared_folders.ts";
 import { systemClock } from "../../../platform/work/clock.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { KnownFile, VersionInfo } from "../../files/pool.ts";
@@ -28,11 +28,8 @@ import { dropUpload, uploadsTo } from "../../files/buckets/uploads.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 
-export interface ExpiryPorts extends Omit<BucketPorts, "now"> {
+export interface ExpiryPorts extends Omit<BucketPorts, "now">, SharePorts {
   readonly catalog: ScanPorts["catalog"];
-  readonly accounts: {
-    directory(): Promise<{ readonly users: ReadonlyMap<string, { readonly caller: Caller }> }>;
-  };
   readonly now: () => TrustedTime;
 }
 
@@ -99,7 +96,7 @@ async function expireVersions(walk: Walk): Promise<number> {
 }
 
 async function expire(
-  { pool, accounts, bucket, signal, now }: Walk,
+  { pool, own, accounts, bucket, signal, now }: Walk,
   { version, rules, mayBeAlone }: {
     readonly version: Ranked;
     readonly rules: readonly LifecycleRule[];
@@ -130,7 +127,7 @@ async function expire(
         !one.isLatest && one.writtenAt === writtenAt && isOld(one.file);
       await pool.kept.remove(name, { versionId, signal, allows });
     } else if (isLatest && isOver(version.file)) {
-      if (await isNeededMarker(accounts, version)) return false;
+      if (await isNeededMarker({ own, accounts }, version)) return false;
       const condition = { kind: "judged", allows: isOver } as const;
       await pool.remove(name, { signal, condition, isRoutine: true });
     } else if (isLatest && version.file === undefined && mayBeAlone && isSpent()) {
@@ -151,13 +148,11 @@ async function expire(
 
 /** The marker of a shared folder keeps it visible, and an unfinished rename needs its markers. */
 async function isNeededMarker(
-  accounts: ExpiryPorts["accounts"],
+  ports: SharePorts,
   { name, file }: VersionInfo,
 ): Promise<boolean> {
   if (!name.endsWith("/") || file?.size !== 0) return false;
-  if (file.headers?.[moveHeader] !== undefined) return true;
-  const { users } = await accounts.directory();
-  return users.values().some(({ caller }) => caller.grants.some(({ folder }) => folder === name));
+  return file.headers?.[moveHeader] !== undefined || await isSharedFolder(ports, name);
 }
 
 async function emptyTrash({ catalog, pool, bucket, signal }: Walk, until: number): Promise<void> {

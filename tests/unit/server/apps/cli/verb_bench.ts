@@ -81,7 +81,6 @@ export async function withVerbs(
           quiet: false,
           errorIsTerminal: output.showsProgress,
           outputIsTerminal: output.isTerminal,
-          wasTyped: () => output.isTerminal,
           columns: 80,
           say: (line: string) => void lines.push(line),
           give: (value: unknown) => void given.push(value),
