@@ -30,7 +30,8 @@ import { decodeTicket, encodeTicket } from "../../shared/peer/ticket_text.ts";
 import * as repair from "../../shared/upkeep/replication/repair_message.ts";
 import { decodeSetRequest, encodeSetRequest } from "../../shared/files/sets/set_message.ts";
 import { decodeSetRecord, encodeSetRecord } from "../../shared/files/sets/set_record.ts";
-import { pauseShape } from "../../shared/jobs/folders/pause_records.ts";
+import { accessFields } from "../../shared/files/buckets/public_access.ts";
+import { pausedFoldersField, pauseShape } from "../../shared/jobs/folders/pause_records.ts";
 import { samples } from "./format_samples.ts";
 
 /** `read` also gets the sample, for what a real reader knows from elsewhere, such as a count. */
@@ -63,10 +64,9 @@ const codecs: Record<keyof typeof samples, Codec> = {
   "set record": [encodeSetRecord, decodeSetRecord],
   "stored value": [encodeValue, decodeValue],
   "roster": [roster.encodeRoster, roster.decodeRoster],
-  "pause of a link or permission": [
-    (pause) => JSON.stringify(v.parse(pauseShape, pause)),
-    (bytes) => v.parse(pauseShape, JSON.parse(textOf(bytes))),
-  ],
+  "pause of a link or permission": asJson(pauseShape),
+  "paused folders of a key": asJson(pausedFoldersField),
+  "paused public access": asJson(accessFields.pausedPublic),
   "council state": [roster.encodeCouncilState, roster.decodeCouncilState],
   "record of a backup": [
     (record) => JSON.stringify(jsonOfRecord(record)),
@@ -181,4 +181,12 @@ function readShards(bytes: Uint8Array, { cid, need }: Shards): unknown {
     points: shards.map(pointOfShard),
     leaf: decodeLeaf(storedIdOf(cid, need), { shards }),
   };
+}
+
+/** The codec of a field in an internal record. */
+function asJson(shape: v.GenericSchema) {
+  return [
+    (value: unknown) => JSON.stringify(v.parse(shape, value)),
+    (bytes: Uint8Array) => v.parse(shape, JSON.parse(textOf(bytes))),
+  ];
 }

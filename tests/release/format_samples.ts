@@ -297,6 +297,11 @@ export const samples = {
     plain: { at, depth: 0 },
     full: { at, depth: 2, operation: "0a1b2c3d", hasForeignFiles: true },
   },
+  "paused folders of a key": { one: [{ folder: "site/", pause: { at, depth: 0 } }] },
+  "paused public access": {
+    acl: [{ folder: "site/", pause: { at, depth: 0 }, acl: "public-read" }],
+    policy: [{ folder: "site/a/", pause: { at, depth: 1 }, policy: '{"Statement":[]}' }],
+  },
   "council state": { accepted: { promised: seat, accepted: { ballot: [4, b, 1], roster } } },
   "record of a backup": {
     key: {

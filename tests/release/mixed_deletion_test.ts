@@ -1,0 +1,41 @@
+// Deleting a public folder in a pool in which one node still runs the last release.
+
+import assert from "node:assert/strict";
+import { NodePool } from "../e2e/node_pool.ts";
+import { needing } from "../gate/needs.ts";
+import { currentCli, lastRelease, presentProgram, programOf } from "./releases.ts";
+import { ask, outcomeOf, post, put, withJson } from "./requests.ts";
+import { tomorrow } from "./stored/kind.ts";
+
+Deno.test({
+  ...needing(["git"], "a mixed pool deletes a folder only if it can pause all its access"),
+  fn: async () =>
+    await NodePool.with({ nodes: 2, program: await programOf(lastRelease) }, async (pool) => {
+      const [old, upgraded] = pool.nodes;
+      const upgrade = async (node) => {
+        await node.stop();
+        node.program = presentProgram;
+        await node.start();
+        await pool.settled({ membersOnly: true });
+      };
+      const remove = (node, folder: string) =>
+        currentCli({ url: node.url, folder: pool.folder })("rm", "-r", folder);
+      for (const name of ["site/a", "trip/a"]) await put(old, `/api/files/${name}`, "shared");
+      await ask(old, "/api/buckets/site", withJson("PATCH", { public: "download" }));
+      const link = { kind: "folder", names: ["trip/"], expires: tomorrow() };
+      const { url } = await post(old, "/api/links", link);
+      await upgrade(upgraded);
+
+      await assert.rejects(remove(upgraded, "site"), new RegExp(`${old.name}.*--keep-access`));
+      await assert.rejects(remove(old, "site"), /not deleted.*a node runs/);
+      assert.equal(await outcomeOf(`${old.url}/site/a`), "shared");
+      await remove(upgraded, "trip");
+      await put(old, "/api/files/trip/private", "private");
+      assert.equal(await outcomeOf(`${old.url}${url}private`), 403);
+
+      await upgrade(old);
+      await remove(old, "site");
+      await put(old, "/api/files/site/private", "private");
+      assert.equal(await outcomeOf(`${upgraded.url}/site/private`), 403);
+    }),
+});
