@@ -117,6 +117,13 @@ export function changeRight(
   if (endsShare) endCredentials(model, (one) => isStranded(model, { one, folder }));
 }
 
+/** The shares of a group end with it. */
+export function deleteGroup(model: Model, name: string): void {
+  const shares = sharesOf(model.groups.get(name) ?? { grants: new Map() });
+  model.groups.delete(name);
+  endCredentials(model, (one) => shares.some((folder) => isStranded(model, { one, folder })));
+}
+
 /** Whether it is a link or key for a place in the folder, which its user no longer reaches. */
 function isStranded(model: Model, { one, folder }: { one: Credential; folder: string }): boolean {
   const place = one.folder ?? (one.file && parentOf(one.file.name));

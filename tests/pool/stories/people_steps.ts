@@ -6,6 +6,7 @@ import { inheritedBy, may, token, topOf } from "./model.ts";
 import {
   changeRight,
   credentialsOn,
+  deleteGroup,
   endAttachments,
   endSharing,
   hasAttachments,
@@ -247,7 +248,7 @@ export const peopleSteps: Step[] = [{
         if (admin.way === "api") return visitor.api("DELETE", `/api/groups/${group}`);
         return visitor.form("/ui/group/delete", { name: group });
       },
-      apply: ({ groups }) => void groups.delete(group),
+      apply: (model) => deleteGroup(model, group),
     };
   },
 }];
