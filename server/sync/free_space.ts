@@ -117,13 +117,14 @@ async function fetchConfirmedContent(
 ): Promise<Content> {
   const base = database.synced.get(name);
   const pooled = `${folder}/${database.remote.get(name)?.spelling || name}`;
-  const describe = (version?: string) => undefinedIf("not_found", files.info(pooled, { version }));
+  const describe = (version?: string) =>
+    undefinedIf("not_found", files.info(pooled, { version, stale: true }));
   const synced = base && await describe(base.cid);
   const file = synced ?? await describe();
   if (file === undefined) {
     throw base ? new Error("renamed or deleted in the pool") : changedMeanwhile(name);
   }
-  if (file.size > 0 && file.replicas.least === 0) {
+  if (file.stale || file.size > 0 && file.replicas.least === 0) {
     throw new Error("the pool cannot confirm a complete copy now");
   }
   return base?.cid === file.cid ? base : file;

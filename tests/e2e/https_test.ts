@@ -43,7 +43,10 @@ Deno.test(
         `SKYRING_HOME=~ ${variables} skyring ${words} ${common} --https ${name},old.example`,
       );
     let pebble = await startPebble(laptop, { server: first, validSeconds: 9 });
-    const node = start(first, "node --host 0.0.0.0");
+    // The test's own requests and the gateway use plain HTTP. The laptop may not.
+    const trusted = [first.address.replace(/\d+$/, "254"), front.address].join();
+    const line = "--line-host 0.0.0.0 --line-port 7200";
+    const node = start(first, `node --host 0.0.0.0 --https-lan --trusted-proxy ${trusted} ${line}`);
     const [adminUrl, detail] = [`http://${first.address}:8080`, node.output];
     const health = async () => await (await fetchWithToken(`${adminUrl}/api/health`)).text();
     const trust = `export CURL_CA_BUNDLE=${pebble.rootFile} NODE_EXTRA_CA_CERTS=${pebble.rootFile}`;
@@ -82,7 +85,7 @@ Deno.test(
     );
 
     await t.step(
-      "HTTP is redirected, and old addresses keep working",
+      "HTTP is redirected, and credentials are refused without TLS",
       () => checkRedirects(visit, first),
     );
 
@@ -236,6 +239,7 @@ async function renewDuringDownload(server: LabHost): Promise<void> {
   assert.ok(stored.ok, `${stored.status} ${await stored.text()}`);
   const options = {
     headers: { authorization: `Bearer ${testToken}` },
+    servername: name,
     rejectUnauthorized: false,
     agent: false,
   };
@@ -267,14 +271,29 @@ async function checkRedirects({ host, trust, adminUrl }: Visit, node: LabHost): 
     await curl(`${asBrowser} http://${name}:8080/s/x`),
     / 307 .*: https:\/\/files.example\/s\/x\r/s,
   );
-  for (const base of [origin, `${origin}:8080`, `http://${name}:8080`, adminUrl]) {
+  for (const base of [origin, `${origin}:8080`]) {
     const response = await curl(`${asProgram} ${base}/api/me`);
-    assert.match(response, /^HTTP\/1.1 200/);
-    assert.equal(
-      /strict-transport-security: max-age=31536000/i.test(response),
-      base.startsWith("https"),
-    );
+    assert.match(response, /^HTTP\/1.1 200.*strict-transport-security: max-age=31536000/is);
   }
+  for (const base of [`http://${name}:8080`, adminUrl]) {
+    assert.match(await curl(`${asProgram} ${base}/api/me`), /^HTTP\/1.1 403.*--trusted-proxy/s);
+    assert.match(await curl(`${base}/ready`), /^HTTP\/1.1 200/);
+  }
+  const line = await mustRun(
+    host,
+    `echo AUTH ${testToken} | curl -s telnet://${node.address}:7200`,
+  );
+  assert.match(line, /^ERR with --https/);
+  // Clients fail over to the node's own address, with the certificate of the pool CA.
+  const lanUrl = adminUrl.replace("http", "https");
+  await mustRun(
+    host,
+    `curl -fsS ${adminUrl}/skyring-ca.crt | openssl x509 -inform der -out ca.pem`,
+  );
+  const offer = await curl(
+    `${asProgram} -H 'Skyring-Addresses: none' --cacert ca.pem ${lanUrl}/api/me`,
+  );
+  assert.ok(offer.includes(`"urls":["${lanUrl}"]`), offer);
   const link = await mustRun(node, "SKYRING_HOME=~ skyring share film");
   assert.match(link, /^https:\/\/files.example\/s\//m);
 }

@@ -251,6 +251,7 @@ export function createFixture(
     blockMap: () => Promise.resolve(undefined),
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => pool.holds(cid),
+    httpsOnlyOf: () => undefined,
     providers: () => Promise.resolve([{ id: "12D3KooWB", addresses: ["/ip4/127.0.0.1/tcp/1"] }]),
     ...wholePoolServices(ports, own),
     shareKey: () => new Uint8Array(32).fill(7),

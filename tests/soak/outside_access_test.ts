@@ -51,7 +51,9 @@ Deno.test(
     const { rootFile: ca } = await startPebble(authority, { server: rented, validSeconds: 86_400 });
     await mustRun(authority, `cat api.pem ${ca} > ${home.home}/roots.pem`);
     await startTunnel({ home, rented });
-    const flags = `--https ${publicName} --proxy-protocol 127.0.0.1`;
+    // The test manages the node over its own wire, in plain HTTP.
+    const wire = home.reachedAt.replace(/\d+$/, "254");
+    const flags = `--https ${publicName} --proxy-protocol 127.0.0.1 --trusted-proxy ${wire}`;
     const { output } = home.start(`${variables} NODE_EXTRA_CA_CERTS=~/roots.pem ${node} ${flags}`);
     await useFromOutside(lab, { server: home, front: rented, ca, output });
   },

@@ -1,6 +1,7 @@
 // The node's side of shared/api/pool_addresses.ts: it lists the pool's addresses for a client, and
 // proves that it belongs to that client's pool.
 
+import { withScheme } from "../../../shared/access/address/origins.ts";
 import type { Caller } from "../../../shared/access/people/rights.ts";
 import {
   addressesHeader,
@@ -35,7 +36,7 @@ export function offerAddresses(services: Services, { request, response, caller, 
   // A node that has just started lacks some profiles, even its own. The client would forget those
   // addresses.
   if (nodes.some(({ state, version }) => state === "alive" && version === "")) return;
-  const urls = urlsFor(addressOf(request, { ...services, connection }), nodes);
+  const urls = urlsFor(addressOf(request, { ...services, connection }), { ...services, nodes });
   const listFor = (id: string): PoolAddresses => ({ urls, id, secret: secretOf(id, key) });
   const tag = request.headers.get(addressesHeader) ?? "";
   if (isSame(tag, tagOf(listFor(tag.split(".")[0] ?? "")))) return;
@@ -56,17 +57,31 @@ function secretOf(id: string, key: string): string {
 }
 
 /** The origins for the client at an IP address. If there are too many, live nodes are preferred. */
-function urlsFor(client: string, nodes: readonly NodeSnapshot[]): string[] {
+function urlsFor(
+  client: string,
+  { nodes, httpsOnlyOf }: Pick<Services, "httpsOnlyOf"> & {
+    readonly nodes: readonly NodeSnapshot[];
+  },
+): string[] {
   // Nodes may reach each other on a network of their own, so add their address on the client's.
   const networkOf = (host: string) => host.split(".", 2).join();
   const urls = nodes
     .toSorted((one, other) => Number(other.state === "alive") - Number(one.state === "alive"))
-    .flatMap(({ http, addresses }) => {
+    .flatMap(({ id, http, addresses }) => {
       if (http === null || !URL.canParse(http)) return [];
       const near = hostsOf(addresses)
         .filter((host) => !isLoopback(host) && networkOf(host) === networkOf(client));
-      return [http, ...near.map((host) => httpAt({ http, addresses }, [host]))];
+      return [http, ...near.map((host) => httpAt({ http, addresses }, [host]))]
+        .flatMap((url) => usableForm(url, httpsOnlyOf(id)));
     })
     .filter((url) => isLoopback(client) || !isLoopback(new URL(url).hostname));
   return [...new Set(urls.map((url) => new URL(url).origin))].slice(0, addressesMax).sort();
+}
+
+/** A client must not fail over to an address at which its credential would be sent in vain. */
+function usableForm(url: string, httpsOnly: ReturnType<Services["httpsOnlyOf"]>): string[] {
+  if (httpsOnly === undefined || url.startsWith("https:") || isLoopback(new URL(url).hostname)) {
+    return [url];
+  }
+  return httpsOnly === "lan" ? [withScheme(url, "https")] : [];
 }

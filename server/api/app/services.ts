@@ -184,6 +184,8 @@ export interface Services {
   ) => Promise<readonly (readonly string[])[]>;
   /** Whether a block lies on this node (`Cache-Control: only-if-cached`). */
   readonly holds: (cid: Cid) => boolean;
+  /** Set for a member that refuses plain HTTP; "lan" if it has HTTPS at its own addresses. */
+  readonly httpsOnlyOf: (id: string) => "public" | "lan" | undefined;
   readonly providers: (cid: Cid, signal: AbortSignal) => Promise<readonly ContentProvider[]>;
   /** The secret key of the group's share links, 32 bytes. @throws {SkyringError} not_ready */
   readonly shareKey: () => Uint8Array;

@@ -8,7 +8,8 @@ import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { httpStopGraceMs } from "../../../shared/base/limits.ts";
 import { lowPortAdvice, lowPortsEnd } from "../../platform/net/bind_check.ts";
 import type { Log } from "../../platform/work/log.ts";
-import type { ManagedHttps } from "./managed_https.ts";
+import type { TlsPair } from "../../engine/access/https/pem.ts";
+import { certificatesOf, type ManagedHttps } from "./managed_https.ts";
 import { acceptProxyProtocol } from "./proxy_protocol.ts";
 import { acceptTls } from "./tls_detection.ts";
 
@@ -32,7 +33,11 @@ export function managePorts(
   const timeoutMs = node.headersTimeout;
   let closeProxied: (() => void) | undefined;
   const closePending = https &&
-    acceptTls(node, { pair: () => https.certificate.pair, timeoutMs });
+    acceptTls(node, {
+      pairFor: (name = "") => pairFor(https, name.toLowerCase()),
+      hasTwoCertificates: https.lanCertificate !== undefined,
+      timeoutMs,
+    });
   const servers: Server[] = [node];
   const listenPublicly = async (host: string, port: number) => {
     const server = createServer({ allowHalfOpen: true, noDelay: true });
@@ -43,7 +48,7 @@ export function managePorts(
   };
   return {
     async start() {
-      await https?.certificate.load();
+      for (const certificate of certificatesOf(https)) await certificate.load();
       if (proxies.length > 0) {
         const publicPorts = https?.configuredPorts ?? [];
         closeProxied ??= acceptProxyProtocol(node, { proxies, publicPorts, timeoutMs, log });
@@ -67,6 +72,10 @@ export function managePorts(
       clearTimeout(timer);
     },
   };
+}
+
+function pairFor({ certificate, lanCertificate }: ManagedHttps, name: string): TlsPair | undefined {
+  return certificate.covers(name) ? certificate.pair : lanCertificate?.pair ?? certificate.pair;
 }
 
 async function listen(server: Server, { host, port, log }: PortOptions): Promise<number> {

@@ -5,7 +5,7 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { nextTick } from "node:process";
-import { createServer } from "node:tls";
+import { createSecureContext, createServer, type SecureContext, type TlsOptions } from "node:tls";
 import type { TlsPair } from "../../engine/access/https/pem.ts";
 import { endpointsOf } from "./http_sockets.ts";
 
@@ -19,7 +19,12 @@ const handshakeRecord = 22;
  */
 export function acceptTls(
   server: Server,
-  { pair, timeoutMs }: { readonly pair: () => TlsPair | undefined; readonly timeoutMs: number },
+  { pairFor, hasTwoCertificates, timeoutMs }: {
+    /** The certificate for a host name; a client that connects by IP address sends none. */
+    readonly pairFor: (name?: string) => TlsPair | undefined;
+    readonly hasTwoCertificates: boolean;
+    readonly timeoutMs: number;
+  },
 ): () => void {
   const httpListeners = server.listeners("connection");
   const pending = new Map<string, Socket>();
@@ -27,14 +32,21 @@ export function acceptTls(
     pending.delete(endpointsOf(socket));
     for (const listener of httpListeners) listener.call(server, socket);
   };
-  const tls = createServer({ ALPNProtocols: ["http/1.1"] }, (socket) => {
+  const contexts = new WeakMap<TlsPair, SecureContext>();
+  const SNICallback: TlsOptions["SNICallback"] = (name, done) => {
+    const pair = pairFor(name);
+    if (pair !== undefined && !contexts.has(pair)) contexts.set(pair, createSecureContext(pair));
+    done(null, pair && contexts.get(pair));
+  };
+  const byName = hasTwoCertificates ? { SNICallback } : {};
+  const tls = createServer({ ALPNProtocols: ["http/1.1"], ...byName }, (socket) => {
     server.emit("secureConnection", socket);
     serveHttp(socket);
   });
   tls.on("tlsClientError", (_error, socket) => socket.destroy());
   let installed: TlsPair | undefined;
   const serveTls = (socket: Socket) => {
-    const current = pair();
+    const current = pairFor();
     if (current === undefined || socket.destroyed) return void socket.destroy();
     if (current !== installed) tls.setSecureContext(current);
     installed = current;

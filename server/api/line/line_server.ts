@@ -6,6 +6,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { lineConnectionsMax } from "../../../shared/base/limits.ts";
 import { Places } from "../../../shared/base/places.ts";
 import type { Log } from "../../platform/work/log.ts";
+import { allowsPlainText, type PlainTextRule } from "../http/plain_refusal.ts";
 import { createLineService, type LineServiceOptions } from "./line_service.ts";
 import { runSession } from "./line_session.ts";
 import { LineSocket } from "./line_socket.ts";
@@ -16,6 +17,8 @@ export interface LineServerOptions extends LineServiceOptions {
   readonly port: number;
   /** Whether connections need no AUTH. */
   readonly open: boolean;
+  /** With --https, other machines cannot use this protocol, which has no encryption. */
+  readonly https?: PlainTextRule | undefined;
   readonly log: Log;
   /** Called when bytes of a file have left: their buffer may be reused. */
   readonly onWritten?: (bytes: Uint8Array) => void;
@@ -44,6 +47,7 @@ export function createLineServer(options: LineServerOptions): LineServer {
     const session = runSession(socket, {
       ...options,
       service,
+      isExposed: !allowsPlainText(raw, options.https),
       onAdmitted: () => places.trust(socket),
       onBusy: (busy) => places.setBusy(socket, busy),
     })

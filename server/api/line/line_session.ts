@@ -30,6 +30,8 @@ export interface SessionOptions {
   readonly otherTokens?: readonly string[];
   /** Whether commands need no AUTH before them. */
   readonly open: boolean;
+  /** True if this client must not send the token in plain text. */
+  readonly isExposed: boolean;
   /** Called when the client has shown the token. */
   readonly onAdmitted: () => void;
   /** Called when a command begins or ends. */
@@ -48,6 +50,7 @@ interface Session extends SessionOptions {
 /** What the session does after a command. */
 type After = "next" | "end";
 
+const exposed = "with --https, only this machine and those in --trusted-proxy may use this port";
 const authNeeded = "AUTH is needed first: send the line `AUTH TOKEN`, with the admin token";
 
 /** Serves one connection until it is over. @throws never */
@@ -97,6 +100,7 @@ async function obey(session: Session, command: LineCommand): Promise<After> {
     session.socket.destroy();
     return "end";
   }
+  if (session.isExposed) return await refuse(session, exposed, "end");
   if (command.kind === "auth") return await authenticate(session, command.token);
   if (!session.admitted) return await refuse(session, authNeeded, "end");
   if (command.kind === "file_push") return await push(session, command);

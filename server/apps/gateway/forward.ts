@@ -76,10 +76,12 @@ const askedMax: Readonly<Record<string, number>> = {
   not_ready: Infinity,
   stopped: Infinity,
   read_only: Infinity,
-  no_quorum: 3,
+  no_quorum: 2,
   ServiceUnavailable: 3,
   SlowDown: 3,
 };
+/** More than the minority of the largest council. */
+const readsAskedMax = 4;
 const bodiless: ReadonlySet<number> = new Set([204, 205, 304]);
 
 /** Answers through a node. @throws as carry() */
@@ -144,7 +146,9 @@ async function askInTurn(passage: Carried): Promise<Response> {
       }
       refusal = await refusalOf(passage, answer);
       leave();
-      if (++refusals >= (askedMax[refusal.code] ?? 1)) break;
+      // A read changes nothing, and any node that is not cut off can confirm it.
+      const isRead = safe && refusal.code === "no_quorum";
+      if (++refusals >= (isRead ? readsAskedMax : askedMax[refusal.code] ?? 1)) break;
     } catch (error) {
       leave();
       if (passage.signal.aborted || !(error instanceof UpstreamFailure)) throw error;

@@ -36,7 +36,11 @@ import { joinUpgrades } from "./upgrades.ts";
 import { answerAtEntrance } from "./entrance.ts";
 import { codesThrough, loginThrough, visitorsOf } from "./node_visitors.ts";
 import { requestCertificate } from "./node_certificates.ts";
-import type { ManagedHttps } from "../../api/http/managed_https.ts";
+import {
+  certificatesOf,
+  lanCertificateOf,
+  type ManagedHttps,
+} from "../../api/http/managed_https.ts";
 
 /** Routes that the gateway answers itself, and their description. */
 export interface OwnRoutes {
@@ -136,6 +140,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
       return nodes.token;
     },
     open: !options.lineAuth,
+    https,
     log,
   });
   const leaveUpgrades = joinUpgrades(http.node, {
@@ -144,7 +149,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     isOwnHost: (name) => isAllowed(name, config),
   });
   const stop = async () => {
-    https?.certificate.stop();
+    for (const certificate of certificatesOf(https)) certificate.stop();
     leaveUpgrades();
     await line.stop();
     await http.stop();
@@ -154,7 +159,9 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     await nodes.start();
     await http.start();
     await line.start();
-    https?.certificate.start((request, signal) => requestCertificate(request, { nodes, signal }));
+    for (const certificate of certificatesOf(https)) {
+      certificate.start((request, signal) => requestCertificate(request, { nodes, signal }));
+    }
   } catch (error) {
     await stop();
     throw error;
@@ -181,7 +188,7 @@ function accessOf(options: GatewayOptions, nodes: NodeSet): HttpConfig & S3Domai
     loopback: isLoopback(options.host),
     allowHosts: options.allowHosts.map((name) => name.toLowerCase()),
     tls: options.tls !== undefined,
-    poolCaFor: options.https?.certificate.poolCaFor,
+    poolCaFor: lanCertificateOf(options.https)?.poolCaFor,
   };
 }
 

@@ -30,6 +30,7 @@ import {
   proofHeader,
   TokenProver,
 } from "../../api/http/token_proof.ts";
+import { httpsOnlyHeader, plainTextReason } from "../../api/http/plain_refusal.ts";
 import { unreachable } from "../../../web/client/answer_error.ts";
 import { nodeAnswer } from "../../../shared/api/node_answers.ts";
 import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
@@ -416,12 +417,15 @@ export class NodeSet {
   ): Promise<boolean> {
     const proofs = proofsIn(answer.headers);
     const isProven = await this.#prover.isProven(answer.challenge, ...proofs);
-    const isNode = answer.headers.has("skyring-version");
+    const httpsUrl = answer.headers.get(httpsOnlyHeader);
+    const isNode = answer.headers.has("skyring-version") && httpsUrl === null;
     const hasProof = proofs.length > 0;
     if (isProven) [entry.trusted, entry.proof] = [false, "own"];
     else if (hasProof) entry.proof = ["own", "lost"].includes(entry.proof) ? "lost" : "other";
     if (isProven || (isNode && !hasProof && entry.trusted)) return true;
-    const why = hasProof
+    const why = httpsUrl !== null
+      ? plainTextReason(httpsUrl)
+      : hasProof
       ? "it has a different token"
       : "it did not prove that it has the admin token";
     if (!entry.isDoubted) this.#log("gateway_node_not_believed", entry, new Error(why));

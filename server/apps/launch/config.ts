@@ -297,8 +297,8 @@ function checkTogether(config: Config): void {
   if ((config.tlsCert === undefined) !== (config.tlsKey === undefined)) {
     throw badUse("Cannot serve HTTPS: tls-cert and tls-key must be given together", "tls-cert");
   }
-  if ([config.https.length > 0, config.httpsLan, config.tlsCert].filter(Boolean).length > 1) {
-    throw badUse("Cannot serve HTTPS: use only one of https, https-lan and tls-cert", "https");
+  if (config.tlsCert !== undefined && (config.https.length > 0 || config.httpsLan)) {
+    throw badUse("Cannot serve HTTPS: tls-cert excludes https and https-lan", "https");
   }
   const tunnel = config.proxyProtocol.find((range) => isLoopback(range.replace(/\/\d+$/, "")));
   if (tunnel !== undefined && config.https.length === 0) {

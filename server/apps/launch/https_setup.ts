@@ -14,25 +14,55 @@ import { diskNumberVariable } from "./disk_plan.ts";
 import { isForPerson, tellPerson } from "./process_output.ts";
 import { supervisedVariable } from "./supervisor.ts";
 
-/**
- * Builds the HTTPS setup for --https or --https-lan; undefined if neither flag is set. The caller
- * must start the certificate's renewal.
- */
-export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, log }: {
+/** The node or gateway that serves HTTPS. */
+interface HttpsServer {
   readonly folder: string;
   /** The server's ordinary HTTP port. */
   readonly port: number;
   readonly ownsPublicPorts: boolean;
   readonly log: Log;
-}): ManagedHttps | undefined {
+}
+
+/**
+ * Builds the HTTPS setup for --https or --https-lan; undefined if neither flag is set. The caller
+ * must start the certificate's renewal.
+ */
+export function managedHttpsOf(config: Config, server: HttpsServer): ManagedHttps | undefined {
   const publicUrl = httpsUrlOf(config);
   if (publicUrl === undefined && !config.httpsLan) return undefined;
+  const certificate = createCertificate(config, { ...server, publicUrl, file: "https.json" });
+  const lanCertificate = publicUrl !== undefined && config.httpsLan
+    ? createCertificate(config, { ...server, publicUrl: undefined, file: "https-lan.json" })
+    : undefined;
+  const configuredPorts = publicUrl ? [config.httpsPort, config.redirectPort] : [];
+  const ports = new Set(server.ownsPublicPorts ? configuredPorts : []);
+  ports.delete(server.port);
+  return {
+    certificate,
+    lanCertificate,
+    publicUrl,
+    publicPorts: [...ports],
+    configuredPorts,
+    publicHost: publicHostOf(config),
+    trustedProxies: config.trustedProxies,
+  };
+}
+
+/** Creates the certificate of --https or, without `publicUrl`, that of --https-lan. */
+function createCertificate(
+  config: Config,
+  { folder, port, ownsPublicPorts, log, publicUrl, file }: HttpsServer & {
+    readonly publicUrl: string | undefined;
+    /** The name of its copy in `folder`. */
+    readonly file: string;
+  },
+): ManagedCertificate {
   // The pool's name is added to the configuration later, so the first certificate may lack it.
-  const ownNames = configuredNames(config);
+  const ownNames = configuredNames(config).filter((name) => !config.https.includes(name));
   const certificate = new ManagedCertificate({
     acme: publicUrl ? { directory: config.acmeDirectory, email: config.acmeEmail } : undefined,
     names: () => publicUrl ? config.https : lanNames(config),
-    cachePath: join(folder, "https.json"),
+    cachePath: join(folder, file),
     log,
     onReady(fingerprint) {
       const url = publicUrl ?? localUrl({ host: lanHost(config, ownNames), port, isSecure: true });
@@ -53,11 +83,7 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
     const why = "the pool CA signs only private addresses, and names such as nas.local or nas.lan";
     log.warn("certificate_omits_names", { names: skipped.join(), why });
   }
-  const configuredPorts = publicUrl ? [config.httpsPort, config.redirectPort] : [];
-  const ports = new Set(ownsPublicPorts ? configuredPorts : []);
-  ports.delete(port);
-  const publicHost = publicHostOf(config);
-  return { certificate, publicUrl, publicPorts: [...ports], configuredPorts, publicHost };
+  return certificate;
 }
 
 /** The address on which the ports of --https listen; undefined for all addresses. */

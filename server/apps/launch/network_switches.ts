@@ -12,12 +12,12 @@ export const dashboardOrigin = "the dashboard";
 
 const allInterfaces = "0.0.0.0";
 
-/** `base` with the switches. A chosen network interface or another kind of HTTPS is kept. */
+/** `base` with the switches. A chosen network interface or an own certificate is kept. */
 export function withSwitches(base: Config, { network, httpsLan }: NetworkSwitches): Config {
   const isFree = (flag: string): boolean =>
     !base.settings.some((setting) => setting.flag === flag && isPinned(setting));
   const opens = network && isLoopback(base.host) && isFree("host");
-  const encrypts = httpsLan && httpsModeOf(base) === null && isFree("https-lan");
+  const encrypts = httpsLan && base.tlsCert === undefined && !base.httpsLan && isFree("https-lan");
   const values = new Map<string, string>();
   if (opens) values.set("host", allInterfaces);
   if (encrypts) values.set("https-lan", "true");

@@ -393,7 +393,7 @@ export const settingTable = {
     readItem: readHostName,
   }),
   trustedProxies: list("trusted-proxy", {
-    help: "remote proxies whose X-Forwarded-For header is trusted",
+    help: "remote proxies whose X-Forwarded-For is trusted; with --https, they may use plain HTTP",
     allowed: "IP addresses or ranges such as 172.17.0.0/16, separated by commas",
     readItem: readAddressRange,
   }),

@@ -20,6 +20,7 @@ import { codesOfNode, type LoginCodes } from "../../api/http/login_codes.ts";
 import type { App } from "../../api/app/routes.ts";
 import type { Services } from "../../api/app/services.ts";
 import { isSame, sign } from "../../engine/access/auth/signing.ts";
+import { lanCertificateOf } from "../../api/http/managed_https.ts";
 import { createProver } from "../../api/http/token_proof.ts";
 import { createLineServer, type LineServer } from "../../api/line/line_server.ts";
 import type { CommonParts } from "./engine_parts.ts";
@@ -156,6 +157,7 @@ function makeServices(
     walk: () => engines.chord.walk(),
     fingers: (node) => engines.chord.fingersOf(asNodeId(node)),
     peers: () => network.host.peers(),
+    httpsOnlyOf: (id) => network.netmap.profileOf(asNodeId(id))?.report?.httpsOnly,
     relayedBytes: () => network.host.relayedBytes(),
     tabs: makeTabService(network, engines),
     workers,
@@ -257,7 +259,7 @@ function httpConfigOf(
     },
     hasLanHttps: config.httpsLan,
     poolOrigin: (visit) => address.originFor(visit),
-    poolCaFor: network.http.https?.certificate.poolCaFor,
+    poolCaFor: lanCertificateOf(network.http.https)?.poolCaFor,
   };
 }
 
@@ -326,6 +328,7 @@ export function makeLine(
       return tokens.others;
     },
     open: !config.lineAuth,
+    https: network.http.https,
     log,
   });
 }

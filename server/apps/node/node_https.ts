@@ -2,6 +2,7 @@
 
 import { reportedFailureCharactersMax } from "../../../shared/cluster/membership/node_report.ts";
 import { httpsFolder } from "../../../shared/names/own_names.ts";
+import { certificatesOf } from "../../api/http/managed_https.ts";
 import { issueInWorker } from "../../engine/access/https/issuer.ts";
 import { PoolCertificates } from "../../engine/access/https/pool_certificates.ts";
 import type { CommonParts } from "./engine_parts.ts";
@@ -12,13 +13,17 @@ type HttpsParts = Pick<CommonParts, "network" | "log"> & { readonly engines: Nod
 /** Creates the certificate service. Every node has one, because a gateway may ask any node. */
 export function makeCertificates({ engines: { own }, network, log }: HttpsParts): PoolCertificates {
   const certificates = new PoolCertificates({ own, log, issue: issueInWorker, now: Date.now });
-  const [fromFiles, managed] = [network.http.certificate, network.http.https?.certificate];
+  const [fromFiles, managed] = [network.http.certificate, certificatesOf(network.http.https)];
+  const { publicUrl, lanCertificate } = network.http.https ?? {};
   network.report.add(() => ({
-    certificateEndsAt: (fromFiles ?? managed)?.nearEnd(Date.now()) ??
-      certificates.failure()?.endsAt,
+    certificateEndsAt:
+      [fromFiles, ...managed].map((one) => one?.nearEnd(Date.now())).find(Boolean) ??
+        certificates.failure()?.endsAt,
     certificateUnusable: fromFiles?.isUnusable || undefined,
-    certificateFailure: (managed?.failure ?? certificates.failure()?.text)
-      ?.slice(0, reportedFailureCharactersMax),
+    certificateFailure:
+      (managed.find(({ failure }) => failure)?.failure ?? certificates.failure()?.text)
+        ?.slice(0, reportedFailureCharactersMax),
+    httpsOnly: publicUrl === undefined ? undefined : lanCertificate ? "lan" : "public",
   }));
   return certificates;
 }
@@ -30,8 +35,8 @@ export function makeCertificates({ engines: { own }, network, log }: HttpsParts)
 export function startHttps(
   { engines, network, certificates }: HttpsParts & { readonly certificates: PoolCertificates },
 ): () => Promise<void> {
-  const managed = network.http.https?.certificate;
-  if (managed !== undefined) {
+  const own = certificatesOf(network.http.https);
+  for (const managed of own) {
     managed.start((request) => certificates.request(request));
     // Recheck the certificate when the pool's HTTPS records change: another node may have renewed
     // it, or a merge of pools may have replaced the CA.
@@ -40,7 +45,7 @@ export function startHttps(
     });
   }
   return () => {
-    managed?.stop();
+    for (const managed of own) managed.stop();
     return certificates.stop();
   };
 }

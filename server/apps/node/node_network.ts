@@ -24,6 +24,7 @@ import { createReach, type Reach } from "../../engine/cluster/membership/reach.t
 import { createOwnReport, type OwnReport } from "../../engine/cluster/membership/own_report.ts";
 import { type Opinions, opinionsOf, othersVote } from "../../engine/cluster/membership/opinions.ts";
 import { VotedChanges } from "../../engine/names/voted_changes.ts";
+import { lanCertificateOf } from "../../api/http/managed_https.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import type { App } from "../../api/app/routes.ts";
 import type { S3Handler } from "../../api/http/raw_request.ts";
@@ -377,7 +378,7 @@ function makeHttp(
   };
   const setPoolHosts = (names: readonly string[]) => {
     allowHosts.splice(config.allowHosts.length, Infinity, ...names);
-    http.https?.certificate.checkNames();
+    lanCertificateOf(http.https)?.checkNames();
   };
   return { http, serve, allowHosts, setPoolHosts, directSockets: new DirectSockets() };
 }

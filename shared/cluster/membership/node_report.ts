@@ -166,6 +166,8 @@ export const nodeReportShape = v.object({
   links: fact(v.object({ relayed: nodes, direct: nodes })),
   /** Present with --no-relay. */
   noRelay: fact(v.literal(true)),
+  /** Present with --https; "lan" if its own addresses have HTTPS too. It then has no `mdns`. */
+  httpsOnly: fact(v.picklist(["public", "lan"])),
   /** Whether the node runs with --stale-reads. A node of 0.10.0 does not say, and always does. */
   staleReads: fact(v.boolean()),
   /** Present while other sites can find the pool only at the IP address of this node's router. */
@@ -226,7 +228,8 @@ export function briefReport(
   { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, absent: _absent, ...longer }: NodeReport,
 ): NodeReport {
   const { tabsSent: _tabsSent, killed: _killed, ...shorter } = longer;
-  const { timeGap: _timeGap, strictTime: _strictTime, ...report } = shorter;
+  const { timeGap: _timeGap, strictTime: _strictTime, staleReads: _staleReads, ...report } =
+    shorter;
   const { awaited, collectorWaits, keysOfOldSecret, mdns, refused, stoppedWorkers } = report;
   const reason = "they may belong to files whose metadata was lost";
   return {

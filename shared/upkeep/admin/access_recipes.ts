@@ -54,7 +54,7 @@ export function flagsFor(
   }
   const { add: portFlags, ports } = usablePorts(name, current);
   const add = [...extend("https", names, name), ...portFlags];
-  const remove = ["https-lan", ...ownCertificate];
+  const remove = ownCertificate;
   // An explicit loopback host would also apply to ports 80 and 443.
   if (way === "port") {
     return { add, remove: host === undefined ? [...remove, "host"] : remove, ports };

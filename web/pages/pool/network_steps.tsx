@@ -61,8 +61,8 @@ export function PortSteps({ name, setup }: PublicSetup) {
       </li>
       <li>
         <b>Forward TCP ports 80 and 443</b> to ports {portsOf(setup)} of{" "}
-        {setup.node.name}'s machine, and open them in its firewall. Do not forward the dashboard's
-        usual port, which accepts unencrypted logins.
+        {setup.node.name}'s machine, and open them in its firewall. Other machines then cannot use
+        plain HTTP, so give programs the new address, and name gateways in --trusted-proxy.
         {setup.current?.restart?.flags.some((flag) => flag.startsWith("--https-port=")) && (
           <p>
             This node may not open ports 80 and 443 itself. If no router is in front of it, run it

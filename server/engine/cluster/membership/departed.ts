@@ -59,6 +59,7 @@ const credentialNames = [
   "token",
   "pool-token.json",
   "https.json",
+  "https-lan.json",
   "seen-secrets",
   "retired-secrets",
   "missed-revocation.json",

@@ -86,7 +86,10 @@ Deno.test("a gateway passes on a stale read of 0.10.0 only if its client has ask
     assert.equal(await read(), "200 null text", "the other node has a quorum");
     staleAnswers = Infinity;
     assert.match(await read(), /^503 null .*\?stale=1/);
-    assert.match(await talk(linePort, "FILE PULL f\n"), /^ERR .*--stale-reads\n$/);
+    assert.match(
+      new TextDecoder().decode(await talk(linePort, "FILE PULL f\n")),
+      /^ERR .*--stale-reads\n$/,
+    );
     assert.equal(await read("?stale=1"), "200 1 text");
   });
 });

@@ -321,7 +321,9 @@ Deno.test("--https takes public names, and excludes other sources of a certifica
   for (const name of ["nas", "nas.local", "192.168.1.2", "*.example.org", "example.org:8443"]) {
     assert.match(refusal(() => resolve(["--https", name])), /use --https-lan/, name);
   }
-  assert.match(refusal(() => resolve(["--https=a.example", "--https-lan"])), /only one of/);
+  assert.equal(resolve(["--https=a.example", "--https-lan"]).httpsLan, true);
+  const own = ["--tls-cert=a", "--tls-key=b"];
+  assert.match(refusal(() => resolve(["--https=a.example", ...own])), /tls-cert excludes/);
 });
 
 Deno.test("the line port requires the token unless --no-line-auth opens it on loopback", () => {

@@ -91,7 +91,7 @@ Deno.test("restartForAccess() replaces conflicting flags, and keeps a chosen int
         "--https-port=8443 --https=b.example,a.example",
       ],
       ["--host=10.0.0.2", "tunnel", "--host=10.0.0.2 --https=a.example --proxy-protocol=10.0.0.2"],
-      ["--https-lan", "tunnel", "--https=a.example --proxy-protocol=127.0.0.1"],
+      ["--https-lan", "tunnel", "--https-lan --https=a.example --proxy-protocol=127.0.0.1"],
     ]
   ) {
     const { command } = restartOf(way, { args: given.split(" ") }).start;
@@ -119,10 +119,10 @@ Deno.test("restartForAccess() gives a node only ports that it may open", () => {
 
 Deno.test("restartForAccess() considers settings outside the command, and a finished setup", () => {
   assert.deepEqual(restartOf("lan", { file: { host: "10.8.0.2" } }).flags, ["--https-lan"]);
-  const { unset } = restartOf("port", { file: { "https-lan": true } });
-  assert.deepEqual(unset, ['"https-lan" from /home/skyring.json']);
-  const environment = { SKYRING_STAY_DOWN: "true", SKYRING_HTTPS_LAN: "true" };
-  assert.deepEqual(restartOf("port", { environment }).unset, ["the variable SKYRING_HTTPS_LAN"]);
+  const { unset } = restartOf("lan", { file: { https: "a.example" } });
+  assert.deepEqual(unset, ['"https" from /home/skyring.json']);
+  const environment = { SKYRING_STAY_DOWN: "true", SKYRING_HTTPS: "a.example" };
+  assert.deepEqual(restartOf("lan", { environment }).unset, ["the variable SKYRING_HTTPS"]);
   assert.equal(restartOf("port", { args: ["--https=b.example,a.example"] }), null);
 });
 
