@@ -1,7 +1,7 @@
 // The answers about files, the trash and share links.
 
 import * as v from "valibot";
-import { answer, bytes, cid, count, link, listOf, text, texts, time } from "./fields.ts";
+import { answer, bytes, cid, count, listOf, text, texts, time } from "./fields.ts";
 
 const runningJob = v.pipe(
   v.optional(v.object({ id: text, done: count, total: count })),
@@ -138,12 +138,6 @@ export const trashDoneAnswer = answer(
 
 /** The warnings to confirm before a deleted file or an earlier version is restored. */
 export const restoreObstaclesAnswer = answer("RestoreObstacles", v.object({ obstacles: texts }));
-
-/** A link that needs no token. */
-export const shareAnswer = answer(
-  "Share",
-  v.object({ ...link, id: v.optional(text), cid, expires: time }),
-);
 
 /** The answer of a file with ?view=versions. `cid` and `writtenAt` are null if it is deleted. */
 export const versionsShape = v.object({

@@ -10,6 +10,7 @@ const linkShape = v.object({
   id: text,
   kind: v.picklist(linkKinds),
   ...link,
+  cid: v.optional(v.pipe(text, v.description("The content of a new link to fixed versions"))),
   names: v.pipe(texts, v.description("The first three files or folders that the link covers")),
   files: v.pipe(
     count,

@@ -132,6 +132,9 @@ Deno.test("POST /api/shares refuses unknown names and times that are no future",
   const status = async (body: unknown) => (await share(fixture, body)).status;
   assert.equal(await status({ name: "none", expires: now + 1_000 }), 404);
   assert.equal(await status({ name: "../a", expires: now + 1_000 }), 422);
+  for (const names of [{}, { name: "a", names: ["a"] }]) {
+    assert.equal(await status({ ...names, expires: now + 1_000 }), 422);
+  }
   for (const expires of [now, now - 1, now + 1e12, "never", null]) {
     assert.equal(await status({ name: "a", expires }), 422, String(expires));
   }

@@ -59,8 +59,8 @@ export interface LinkOptions extends WriteOptions {
   /** The old name of a file that is renamed: its earlier versions get the new name, too. */
   readonly formerly?: string | undefined;
   /**
-   * Also removes the name `formerly`, which otherwise remains as a copy with a new file ID. On
-   * nodes since 0.8.0, the rename is then atomic.
+   * Also removes the name `formerly`, which otherwise remains as a copy with a new file ID. The
+   * rename is then atomic.
    */
   readonly move?: boolean | undefined;
   /** The name of a file with this content. Its copies or shards serve the new name too. */
@@ -275,7 +275,7 @@ export class Files {
     name: string,
     { copies = true, version, ...options }: CallOptions & {
       readonly copies?: boolean | "estimate";
-      /** The CID of an earlier version to describe. A node of 0.8.0 describes the current one. */
+      /** The CID of an earlier version to describe. */
       readonly version?: string | undefined;
     } = {},
   ): Promise<FileInfo & Doubts> {
@@ -297,7 +297,7 @@ export class Files {
   async find(
     names: readonly string[],
     { onUnreadableBlocks, onDoubts, ...options }: CallOptions & Pick<ListOptions, "onDoubts"> & {
-      /** Called if the pool has unreadable blocks, in any file. A node of 0.9.0 does not say. */
+      /** Called if the pool has unreadable blocks, in any file. */
       readonly onUnreadableBlocks?: (cause: "lost" | "offline") => void;
     } = {},
   ): Promise<readonly KnownFile[]> {

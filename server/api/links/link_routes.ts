@@ -1,11 +1,9 @@
-// /api/links: creates, lists and ends links. /api/shares creates a plain one, as it did before
-// links had records.
+// /api/links: creates, lists and ends links.
 
 import * as v from "valibot";
 import type { Shaped } from "../../../shared/api/fields.ts";
-import { shareAnswer } from "../../../shared/api/file_answers.ts";
 import { linkAnswer, linkKinds, linkListAnswer } from "../../../shared/api/link_answers.ts";
-import { counted } from "../../../shared/base/words.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { sizeInput } from "../../../shared/api/inputs.ts";
 import {
   changeExpiry,
@@ -28,13 +26,10 @@ import { linkMakerOf, linkPortsOf, ownerOf } from "./link_ports.ts";
 const expires = v.union([v.number(), v.string()]);
 /** A slash ends the names of folders. */
 const names = v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(sharedFilesMax));
-const shareBody = v.union([
-  v.strictObject({ name: v.string(), expires }),
-  v.strictObject({ names, expires }),
-]);
 const linkBody = v.strictObject({
   kind: v.optional(v.picklist(linkKinds), "files"),
-  names,
+  names: v.optional(names),
+  name: v.optional(v.pipe(v.string(), v.description("A single name, instead of `names`"))),
   expires,
   password: v.optional(v.string()),
   bytesMax: v.optional(v.pipe(sizeInput, v.minValue(1))),
@@ -47,37 +42,29 @@ const changeBody = v.strictObject({ expires });
 /** Adds the routes. */
 export function routeLinks(app: App, services: Services): void {
   const ports = linkPortsOf(services);
-  const create = ({ expires, ...wish }: v.InferOutput<typeof linkBody>, { signal }: Request) =>
-    createLink(ports, {
-      wish: { ...wish, expiresAt: timeOf(expires) },
-      maker: linkMakerOf(services, signal),
+  for (const path of ["links", "shares"] as const) {
+    route(app, `POST /api/${path}`, {
+      summary: path === "links"
+        ? "Creates a link that shares files, shares a folder, or accepts uploads"
+        : "Another name for /api/links",
+      access: "member",
+      body: linkBody,
+      gives: linkAnswer,
+      statuses: [201],
+      handle: async ({ req: { raw } }) => {
+        const { name, names, expires, ...wish } = await readJson(raw, linkBody);
+        if ((name === undefined) === (names === undefined)) {
+          throw new SkyringError("bad_setting", "Cannot use body: expected either names or name");
+        }
+        const link = await createLink(ports, {
+          wish: { ...wish, names: names ?? [name ?? ""], expiresAt: timeOf(expires) },
+          maker: linkMakerOf(services, raw.signal),
+        });
+        const fixed = wish.kind === "files" && !wish.follow && { cid: link.subject };
+        return jsonResponse({ ...answerOf(link, raw, services), ...fixed }, created(link));
+      },
     });
-  route(app, "POST /api/shares", {
-    summary: `Creates a link to the current versions of at most ${counted(sharedFilesMax, "file")}`,
-    access: "member",
-    body: shareBody,
-    gives: shareAnswer,
-    statuses: [201],
-    handle: async ({ req: { raw } }) => {
-      const body = await readJson(raw, shareBody);
-      const names = "names" in body ? body.names : [body.name];
-      const link = await create({ kind: "files", names, expires: body.expires }, raw);
-      const { id, url, subject: cid, expiresAt: expires } = link;
-      const place = linkFields(url, raw, services.config);
-      return jsonResponse({ ...place, id, cid, expires }, created(link));
-    },
-  });
-  route(app, "POST /api/links", {
-    summary: "Creates a link that shares files, shares a folder, or accepts uploads",
-    access: "member",
-    body: linkBody,
-    gives: linkAnswer,
-    statuses: [201],
-    handle: async ({ req: { raw } }) => {
-      const link = await create(await readJson(raw, linkBody), raw);
-      return jsonResponse(answerOf(link, raw, services), created(link));
-    },
-  });
+  }
   routeExistingLinks(app, services);
 }
 

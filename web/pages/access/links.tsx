@@ -255,7 +255,7 @@ function EndByAddress() {
       <summary>Revoke a link that is not listed</summary>
       <form method="post" action="/ui/links/end" class="tools">
         <InputField
-          label="Its address. Links from Skyring 0.1.0 are not listed."
+          label="Its address"
           name="link"
           required
           autocomplete="off"

@@ -61,7 +61,7 @@ export function routePicked(app: App, ui: Ui): void {
     return await remove(ui, order, { offersUndo: false });
   });
   openTo(app, "member").post("/ui/files/paused", ({ req }) => changePaused(ui, req.raw));
-  const selected = "/ui/files/:order{move|copy|delete|archive|share|revert|undo}";
+  const selected = "/ui/files/:order{move|copy|delete|archive|share|undo}";
   openTo(app, "member").post(selected, async ({ req }) => {
     const fields = await readForm(req.raw, picksBytesMax);
     const picks = await picksOf(fields, ui.services.pool);
@@ -85,8 +85,6 @@ export function routePicked(app: App, ui: Ui): void {
         return await share(ui, order);
       case "delete":
         return await remove(ui, order);
-      // "revert" is the route's name up to 0.6.0.
-      case "revert":
       case "undo":
         return await revert(ui, order);
       default:

@@ -79,7 +79,6 @@ export const linksVerb: Verb = {
 
 async function share(command: Command): Promise<void> {
   const { client, terminal, args: { flags, operands } } = command;
-  // Scripts from before `--for` say `--expires`.
   const ms = parseLifetime(flags.get("for") ?? flags.get("expires") ?? "1d");
   const live = await followedFile(command) ?? liveFolder(command);
   const names = live?.names ?? operands.map((one) => one.endsWith("/") ? one : checkedName(one));
@@ -88,12 +87,8 @@ async function share(command: Command): Promise<void> {
   const crowd = flags.has("crowd") || undefined;
   if (crowd && flags.has("upload")) throw misuse("Cannot use --crowd together with --upload");
   const password = newPassword(command, "Password for the link");
-  // Only the first route tells the CID, which scripts read with --json.
-  const [path, wish] = live === undefined && password === undefined && !crowd
-    ? ["/api/shares", what]
-    : ["/api/links", { names, ...live, password, crowd }];
-  const json = { ...wish, expires: Date.now() + ms };
-  const answer = await client.json("POST", path, { json }).catch(async (error) => {
+  const json = { names, ...live, password, crowd, expires: Date.now() + ms };
+  const answer = await client.json("POST", "/api/links", { json }).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
   const link = sharedLinkIn(answer, command);
@@ -165,7 +160,7 @@ function parseLifetime(text: string): number {
 
 /**
  * Returns the link options if `--follow` names a single file, and otherwise undefined. If a folder
- * has the same name as the file, the folder takes precedence, as in earlier releases.
+ * has the same name as the file, the folder takes precedence.
  */
 async function followedFile(
   { client, args: { flags, operands: [name = "", ...others] } }: Command,
