@@ -222,7 +222,6 @@ export function createFixture(
     undoFor,
     operations,
     poolRecords: noPoolRecords,
-    hasSecret: () => true,
     sets: noSets,
     keys: createKeyPool(() => now).keys,
     config: { ...usualConfig, ...config },

@@ -7,7 +7,7 @@ import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { join } from "node:path";
 import { createHttpServer } from "../../server/api/http/server.ts";
-import { maySocketOpen } from "../../server/api/http/socket_origins.ts";
+import { isProxied } from "../../server/platform/net/loopback.ts";
 import { visitorAddress } from "../../server/api/app/gateway_word.ts";
 import { ManagedCertificate } from "../../server/engine/access/https/managed_certificate.ts";
 import { createCa, signLeaf } from "../../server/engine/access/https/pool_ca.ts";
@@ -147,10 +147,9 @@ Deno.test("a public port upgrades only over TLS, and a stop closes its connectio
 Deno.test("a client of a public port is not trusted as local, even through a tunnel", async () => {
   await using server = await startServer(["127.0.0.1"]);
   const host = "127.0.0.1";
-  const node = { host, port: server.port, allowHosts: [], hasSecret: false, members: () => [] };
-  const admitted: boolean[] = [];
+  const areLocal: boolean[] = [];
   server.http.node.on("upgrade", ({ headers }, socket) => {
-    admitted.push(maySocketOpen(headers, node));
+    areLocal.push(!isProxied(Object.keys(headers)));
     socket.end("HTTP/1.1 101 OK\r\n\r\n");
   });
   for (const port of [server.port, server.publicPort]) {
@@ -163,7 +162,7 @@ Deno.test("a client of a public port is not trusted as local, even through a tun
     await once(socket, "close");
   }
   assert.deepEqual(server.clients, ["192.0.2.1", host]);
-  assert.deepEqual(admitted, [true, false]);
+  assert.deepEqual(areLocal, [true, false]);
 });
 
 Deno.test("a renewal logs only the names that were certified", async () => {

@@ -202,12 +202,6 @@ Deno.test("Network access shows each way's steps, and accepts only a public name
   }
   const reopened = await ask("/ui/network/address?way=lan");
   assert.equal(reopened.headers.get("location"), "/ui/network?way=lan");
-  for (const hasSecret of [false, true]) {
-    const page = await createFixture({}, { hasSecret: () => hasSecret }).ask(
-      `/ui/network?way=proxy&name=${name}`,
-    );
-    assert.equal((await page.text()).includes("Create the secret"), !hasSecret);
-  }
   const use = (name) =>
     ask("/ui/network/address", {
       method: "POST",

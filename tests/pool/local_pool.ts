@@ -8,6 +8,7 @@
 //   } });
 
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { getPriority, setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
@@ -28,6 +29,9 @@ import { currentProcess, type Machine, type Process, type World } from "../sim/w
 
 /** Options for `Deno.test`: timers of libp2p may end later than their node. */
 export const inProcess = { sanitizeOps: false, sanitizeResources: false } as const;
+
+/** The secret of a pool whose nodes have no flag for one. */
+export const testSecret = "the-secret-of-a-local-pool-0123456789";
 
 /** The data folders of a simulated pool whose nodes have stopped cleanly. */
 export interface SavedPool {
@@ -135,7 +139,15 @@ export class LocalNode {
 
   async #start(flags: readonly string[], process?: Process): Promise<void> {
     const args = this.#args.filter((arg) => !this.omitted.includes(arg.replace(/=.*/, "")));
-    const config = { ...readProcessConfig([...args, ...flags]), ...this.overrides };
+    const given = readProcessConfig([...args, ...flags]);
+    const isNew = ["secret", "skyring.db"].every((name) => !existsSync(join(this.folder, name)));
+    // Each node has a home of its own, so a new one gets the secret as if from an invitation.
+    const config = {
+      ...given,
+      dataRoot: `${this.folder}-home`,
+      invitedSecret: given.invitedSecret ?? (isNew && !given.secrets ? testSecret : undefined),
+      ...this.overrides,
+    };
     const seat = await takeSeat(config, Date.now, process && noClaims);
     const write = (line: string) => {
       if (process?.isAlive === false) return;
@@ -147,7 +159,9 @@ export class LocalNode {
       const node = await startNode({ config, seat, log, transports });
       this.#started = { seat, node };
       // Nodes under data/ find each other by this file.
-      if (this.overrides.dataRoot) await seat.lock.publish({ ...seat.info, p2p: [...node.p2p] });
+      if (this.overrides.dataRoot) {
+        await seat.lock.publish({ ...seat.info, id: node.id, http: node.http, p2p: [...node.p2p] });
+      }
     } catch (error) {
       await seat.lock.release();
       throw error;

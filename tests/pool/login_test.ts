@@ -50,7 +50,6 @@ Deno.test({
       lineHost: "127.0.0.1",
       linePort: freePort(),
       lineAuth: true,
-      hasSecret: false,
       isPublic: false,
       trustNodes: true,
       token: testToken,

@@ -1,4 +1,4 @@
-// A pool without a secret derives its keys from its lineage, which read-only callers must not see.
+// Older pools derived their keys from their lineage, which read-only callers must not see.
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";

@@ -164,7 +164,7 @@ export interface Services {
   /** What pages that seed need. */
   readonly tabs: TabService;
   readonly workers: Pick<Workers, "snapshot" | "setPaused" | "completedAt">;
-  /** A token with addresses and secret; null when the node has no secret to share. */
+  /** An invitation, with addresses and the pool secret. */
   readonly invite: () => Promise<string>;
   /** Names in the catalog, without walking it. */
   readonly fileCount: () => number;
@@ -198,8 +198,6 @@ export interface Services {
   /** Defined while links and keys await their carry-over to the pool's first secret. */
   readonly formerKeys: () => FormerKeys | undefined;
   readonly revocations: Revocations;
-  /** Whether these keys follow from a secret of the group, and not from the pool's id. */
-  readonly hasSecret: () => boolean;
   /** What operators do to nodes; and jobs. */
   readonly nodeActions: NodeActions;
   /**

@@ -58,8 +58,7 @@ export function lanCertificateOf(https: ManagedHttps | undefined): ManagedCertif
  * tunnel such as `ssh -R` delivers remote requests from loopback, and those must not be trusted.
  */
 export function markAsRemote({ headers, socket }: IncomingMessage): void {
-  // Mark the request as proxied. A pool without a secret trusts loopback requests unless they have
-  // a proxy header.
+  // A request from loopback counts as local unless it has a proxy header.
   headers["x-forwarded-proto"] = "https";
   if (isLoopback(socket.remoteAddress ?? "")) delete headers["x-forwarded-for"];
 }

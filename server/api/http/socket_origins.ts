@@ -3,35 +3,22 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
-import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
 
 /** The node that is asked. It listens at `host` and `port`. */
 interface SocketHost {
   readonly host: string;
   readonly port: number;
   readonly allowHosts: readonly string[];
-  readonly hasSecret: boolean;
   readonly members: () => readonly Pick<NodeSnapshot, "http" | "addresses">[];
 }
 
 /** Whether a request with these headers may become a WebSocket. */
 export function maySocketOpen(
-  { origin, ...headers }: IncomingHttpHeaders,
+  { origin, host }: IncomingHttpHeaders,
   node: SocketHost,
 ): boolean {
-  const isKnown = origin === undefined || isOwnOrigin(origin, node) ||
-    isOriginOfHost(origin, headers.host, node);
-  return isKnown && (node.hasSecret || comesDirectly(headers));
-}
-
-/**
- * A group without a secret admits every peer of this machine, and a peer behind a local proxy looks
- * like one. So only peers that surely come directly are admitted.
- */
-function comesDirectly(headers: IncomingHttpHeaders): boolean {
-  const host = `http://${headers.host ?? ""}`;
-  return URL.canParse(host) && isLoopback(new URL(host).hostname) &&
-    !isProxied(Object.keys(headers));
+  return origin === undefined || isOwnOrigin(origin, node) || isOriginOfHost(origin, host, node);
 }
 
 /** A page may open a socket only if this node or another member served it. */

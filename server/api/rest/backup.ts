@@ -58,11 +58,11 @@ export function routeBackup(app: App, services: Services): void {
     summary: "The keys that another pool needs to restore this pool's encrypted records",
     gives: poolKeysAnswer,
     handle: async () => {
-      const { accessKeys, shareKey, hasSecret } = services;
+      const { accessKeys, shareKey } = services;
       await audit(services, { action: "backup.keys", subject: "" });
       const text = (key: Uint8Array) => Buffer.from(key).toString("base64");
       const keys = { access: accessKeys().map(text), links: text(shareKey()) };
-      return jsonResponse({ keys, hasSecret: hasSecret() });
+      return jsonResponse({ keys, hasSecret: true });
     },
   });
 }

@@ -14,7 +14,7 @@ import { sayFailure } from "../launch/plain_or_json.ts";
 import { readProcessConfig } from "../launch/process_config.ts";
 import { userFolder } from "../../platform/program/program.ts";
 import { type Cluster, type ClusterNode, nodeUrl, startCluster } from "./cluster.ts";
-import { type ClusterPlan, planCluster, plannedNode, requireFreePorts } from "./cluster_plan.ts";
+import { type ClusterPlan, planCluster, requireFreePorts } from "./cluster_plan.ts";
 import { startClusterOutput } from "./cluster_output.ts";
 import { type GatewayChild, startGatewayChild } from "./gateway_child.ts";
 import { startProcessGuard } from "./process_guard.ts";
@@ -23,37 +23,36 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { askLine, isYes } from "../../platform/work/question.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
-import { ensurePoolSecret } from "../../platform/disk/generated_secret.ts";
-import { markIfFirstSecret } from "../../platform/disk/first_secret.ts";
-import { choosePoolSecret, outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
+import { outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
+import { choosePool } from "../../../shared/cluster/membership/pool_choice.ts";
+import { readHomeFolders } from "../node/home_folders.ts";
+import { describeStart } from "../node/neighbours.ts";
+import { takePoolSecret } from "../node/secret_choice.ts";
 
 const parentPollMs = 500;
 
-/** The common token and secret of all nodes. The data folder `founder` keeps them. */
+/** The common token and secret of all nodes. The first of their data folders keeps them. */
 export async function shareSecrets(
   config: Config,
-  founder: string,
-): Promise<Config & { readonly token: string }> {
-  const beyond = !isLoopback(config.host);
+  [founder = "", ...others]: readonly string[],
+): Promise<Config & { readonly token: string; readonly secrets: readonly string[] }> {
   await Deno.mkdir(founder, { recursive: true, mode: 0o700 });
-  const isInvited = config.invitedSecret !== undefined;
-  if (beyond || isInvited) await markIfFirstSecret(founder, Date.now());
-  if (isInvited) {
-    const chosen = await choosePoolSecret(founder, config);
-    const outdated = outdatedInvitationWarning(config, { folder: founder, chosen });
-    if (outdated !== undefined) console.error(`skyring: ${outdated.why}; ${outdated.help}`);
-  }
-  // With --https, generate a pool secret only for a new pool. Adding a secret to an existing pool
-  // would lock out its other nodes.
-  const isExistingWithoutSecret = await readSecret(founder, "secret") === undefined &&
-    (config.join.length > 0 || await readSecret(founder, "token") !== undefined);
-  const needsSecret = beyond || isInvited || (config.https.length > 0 && !isExistingWithoutSecret);
-  const secrets = config.secrets ??
-    (needsSecret ? [await ensurePoolSecret(founder, Date.now())] : undefined);
-  if (config.token !== undefined) return { ...config, secrets, token: config.token };
-  const token = await ensureSecret(founder, "token");
-  if (token.made && beyond) console.log(`token ${token.text} (shown once)`);
-  return { ...config, secrets, token: token.text };
+  const own = await describeStart(config, founder);
+  // The cluster's nodes can read only the folders under data/, and so join only those.
+  const nearby = await readHomeFolders({ ...config, folder: founder });
+  const { kind, folders } = choosePool(own, nearby.filter(({ isBeside }) => isBeside));
+  const running = kind === "join" ? folders[0] : undefined;
+  // A first node that has lost its folder must return to the pool of the others.
+  const source = others.map((folder) => nearby.find((other) => other.folder === folder))
+    .find((other) => other?.hasPool && other.secrets.length > 0) ?? running;
+  const secrets = await takePoolSecret(config, { folder: founder, source: source?.folder });
+  const outdated = outdatedInvitationWarning(config, { folder: founder, chosen: secrets[0] });
+  if (outdated !== undefined) console.error(`skyring: ${outdated.why}; ${outdated.help}`);
+  const given = config.token ?? await readSecret(founder, "token") ?? source?.tokens[0];
+  if (given !== undefined) return { ...config, secrets, token: given };
+  const { text: token } = await ensureSecret(founder, "token");
+  if (!isLoopback(config.host)) console.log(`token ${token} (shown once)`);
+  return { ...config, secrets, token };
 }
 
 function watchEnds(stop: AbortController): void {
@@ -112,7 +111,7 @@ async function runPlanned(
   const { say } = output;
   requireFreePorts(plan, given.host);
   if (plan.wipe) await confirmWipe(plan, signal);
-  const config = await shareSecrets(given, plannedNode(0, { ...plan, dataRoot }).folder);
+  const config = await shareSecrets(given, plan.nodes.map(({ folder }) => folder));
   const guard = startProcessGuard((line) => say("cluster", line));
   let cluster: Cluster | undefined;
   let gateway: GatewayChild | undefined;
@@ -143,7 +142,7 @@ async function runPlanned(
       environment: {
         ...output.environment,
         SKYRING_TOKEN: config.token,
-        ...(config.secrets === undefined ? {} : { SKYRING_SECRET: config.secrets.join() }),
+        SKYRING_SECRET: config.secrets.join(),
       },
       say,
       onChange: changed,

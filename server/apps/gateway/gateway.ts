@@ -65,8 +65,6 @@ export interface GatewayOptions
   /** The user named the nodes: see NodeSetOptions. */
   readonly trustNodes: boolean;
   readonly tokenSource?: TokenSource | undefined;
-  /** The group has a secret that peers must prove. */
-  readonly hasSecret: boolean;
   readonly tls?: TlsSource | undefined;
   readonly https?: ManagedHttps | undefined;
   readonly log: Log;
@@ -145,7 +143,6 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   });
   const leaveUpgrades = joinUpgrades(http.node, {
     nodes,
-    hasSecret: options.hasSecret,
     isOwnHost: (name) => isAllowed(name, config),
   });
   const stop = async () => {

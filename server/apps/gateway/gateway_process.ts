@@ -31,7 +31,7 @@ const help = `Usage: deno task gateway [--port 8000] [--nodes URL,URL] [flags]
   --token, --token-file: the nodes' token (default: from a node under data/)
   --host, --line-host, --no-line-auth, --allow-host, --trusted-proxy, --advertise, --public,
   --https, --https-lan, --https-port, --redirect-port, --acme-directory, --acme-email,
-  --proxy-protocol, --secret, --tls-cert, --tls-key, --log, --log-level, --config: as for a node`;
+  --proxy-protocol, --tls-cert, --tls-key, --log, --log-level, --config: as for a node`;
 
 /** Runs a gateway until it is told to stop. @returns the exit code; never throws */
 export async function runGatewayProcess(
@@ -141,7 +141,6 @@ export async function startSeated(
       siteDomains: config.siteDomains,
       isPublic: config.public,
       publicUrl: httpsUrlOf(config) ?? publicUrlOf(config),
-      hasSecret: (config.secrets ?? config.invitedSecret) !== undefined,
       tls: tlsOf(config),
       https: managedHttpsOf(config, { folder, port, log, ownsPublicPorts: true }),
       log,

@@ -2,11 +2,8 @@
 // upgrade, the gateway joins the client's socket with one to that node. It waits for this, because
 // the client could otherwise send another request unchecked.
 //
-// A group without a secret admits every peer from loopback, and the gateway would make everybody
-// look like one. So it joins other clients only when the group has a secret, which they must prove
-// to the node. A page must belong to the gateway or to a node: the gateway checks its Origin and
-// replaces it by the node's. Without a secret, only names of this machine count, because an
-// attacker can make any other name point here.
+// A page must belong to the gateway or to a node: the gateway checks its Origin and replaces it by
+// the node's. Peers then prove the pool secret or a ticket to the node, so the gateway needs neither.
 
 import type { IncomingMessage, Server } from "node:http";
 import type { Socket } from "node:net";
@@ -21,8 +18,6 @@ import { requestHeaders } from "./passed_headers.ts";
 
 export interface UpgradeOptions {
   readonly nodes: NodeSet;
-  /** The group has a secret that peers must prove. */
-  readonly hasSecret: boolean;
   /** Whether the gateway may be reached under a host name. */
   readonly isOwnHost: (host: string) => boolean;
   /** Lower, for tests. */
@@ -58,17 +53,19 @@ export function joinUpgrades(server: Server, options: UpgradeOptions): () => voi
 }
 
 function refusalOf(incoming: IncomingMessage, options: UpgradeOptions): string | undefined {
-  const { headers, socket, url } = incoming;
+  const { headers, url } = incoming;
   if (url !== path) return "404 Not Found";
   const host = headers.host ?? "";
   if (!options.isOwnHost(host)) return "403 Forbidden";
-  const near = isLoopback(socket.remoteAddress ?? "") && !isProxied(Object.keys(headers));
-  if (!near && !options.hasSecret) return "403 Forbidden";
   const { origin } = headers;
   if (origin === undefined || options.nodes.hasOrigin(origin)) return undefined;
-  const sure = options.hasSecret || isLoopback(new URL(`http://${host}`).hostname);
-  const own = sure && [`http://${host}`, `https://${host}`].includes(origin);
-  return own ? undefined : "403 Forbidden";
+  return [`http://${host}`, `https://${host}`].includes(origin) ? undefined : "403 Forbidden";
+}
+
+/** Whether the client is surely on this machine. An attacker can make other names point here. */
+function isLocal({ headers, socket }: IncomingMessage): boolean {
+  return isLoopback(socket.remoteAddress ?? "") && !isProxied(Object.keys(headers)) &&
+    isLoopback(URL.parse(`http://${headers.host}`)?.hostname ?? "");
 }
 
 async function join(
@@ -135,7 +132,10 @@ function dial(node: KnownNode): Promise<Socket | undefined> {
 function headOf(incoming: IncomingMessage, node: KnownNode): string {
   const url = new URL(node.base);
   const given = new Headers(headersAsSent(incoming));
-  const lines = Object.entries(requestHeaders(given))
+  // The node must not take a remote client for a local one. Without a pool secret, a node of 0.10.0
+  // would admit it.
+  const mark = isLocal(incoming) ? {} : { forwarded: "for=unknown" };
+  const lines = Object.entries({ ...requestHeaders(given), ...mark })
     .map(([name, value]) => `${name}: ${value}\r\n`);
   const origin = given.has("origin") ? `Origin: ${url.origin}\r\n` : "";
   return `GET ${path} HTTP/1.1\r\nHost: ${url.host}\r\nConnection: Upgrade\r\n` +

@@ -1,10 +1,11 @@
 // Derives the permissions of a node or gateway from its settings, such as a data folder on another
 // disk. Node.js runs this file too.
 
-import { lstatSync, readdirSync } from "node:fs";
+import { lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { readTextFile } from "../../platform/disk/text_file.ts";
+import { usedNotesFolder } from "../../platform/disk/used_notes.ts";
 import { type Config, resolveConfig, takeFlags } from "./config.ts";
 import { gatewayRights, nodeRights } from "./permissions.ts";
 import { homeFolder, pathPlaces, programFolder } from "../../platform/program/program.ts";
@@ -14,9 +15,26 @@ export function rightsOfNode(args: readonly string[]): string[] {
   const { config, read } = readSettings(args);
   const write = writablePaths(config);
   return nodeRights({
-    read: [programFolder, ...read, ...write, ...pathsIn(config.dataRoot).filter(isLink)],
+    read: [
+      programFolder,
+      ...read,
+      ...write,
+      ...pathsIn(config.dataRoot).filter(isLink),
+      ...notedFolders(config),
+    ],
     write,
     chain: config.tlsCert,
+  });
+}
+
+/** The home's data folders outside data/, among which a node looks for its pool. */
+function notedFolders({ dataRoot }: Config): string[] {
+  return pathsIn(usedNotesFolder(dataRoot)).flatMap((note) => {
+    try {
+      return readFileSync(note, "utf8").split("\n")[0] || [];
+    } catch {
+      return []; // the node cannot read this note either
+    }
   });
 }
 

@@ -96,7 +96,7 @@ export async function runNodes(given: readonly string[]): Promise<number> {
     const child = start();
     ends.push(keepRunning(child, { ...launch, disk, start }));
     const started = await whenListening(child, disk);
-    // The disks of a pool without a secret each generate one for --host, and then agree on one.
+    // The disks of an older pool without a secret may each generate one, and then agree on one.
     if (started && sibling && started.secret !== sibling.secret && !withoutSecret.includes(disk)) {
       say(
         `${disk} has a different pool secret than the other disks. If it was first started ` +

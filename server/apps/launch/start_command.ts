@@ -116,6 +116,13 @@ export function commandWithDisk(
   });
 }
 
+/** The command with the same flags for other data folders, which keep their nodes' names. */
+export function commandWithFolders(start: Start, disks: readonly string[]): string {
+  const flags = start.flags.filter((flag) => !flag.startsWith("--name="));
+  const kind = start.kind === "cluster" ? "terminal" : start.kind;
+  return commandOf({ ...start, kind, flags, disks }).command;
+}
+
 /** A size in the largest unit that needs no rounding. */
 function exactSize(bytes: number): string {
   const units = { TiB: 2 ** 40, TB: 1e12, GiB: 2 ** 30, GB: 1e9, MiB: 2 ** 20, MB: 1e6 };

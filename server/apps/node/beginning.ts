@@ -3,8 +3,10 @@
 import { toHex } from "../../../shared/base/hash.ts";
 import { secretRefusals } from "../../../shared/peer/admission.ts";
 import type { ConsensusBeginning } from "../../engine/cluster/consensus/consensus_driver.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
+import { usesDiscovery } from "./neighbours.ts";
 import type { NodeDisk } from "./node_disk.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { Seat } from "./seat.ts";
@@ -13,12 +15,12 @@ type Founds = Extract<ConsensusBeginning, { kind: "begin" }>["founds"];
 
 /** A node that knows of a pool founds none, unless an operator says that it has ended. */
 export function foundsOf({ config, seat, disk }: {
-  readonly config: Pick<Config, "noMdns" | "newPool">;
+  readonly config: Pick<Config, "noMdns" | "host" | "newPool">;
   readonly seat: Pick<Seat, "join" | "sibling">;
   readonly disk: Pick<NodeDisk, "returns">;
 }): Founds {
   if (seat.join.length > 0 || disk.returns) return config.newPool ? "if alone" : "never";
-  return config.noMdns && seat.sibling.length === 0 ? "at once" : "if alone";
+  return !usesDiscovery(config) && seat.sibling.length === 0 ? "at once" : "if alone";
 }
 
 /** The order to join a pool, or to found one. */
@@ -32,18 +34,20 @@ export function beginningOf(
 }
 
 /**
- * A new node that meets its group under another secret founds no second pool, because its files
- * would be in the wrong one. Call it when a peer was refused. @throws never
+ * A new node that meets its group on the network under another secret founds no second pool,
+ * because its files would be in the wrong one. Call it when a peer was refused.
+ * @throws never
  */
 export function yieldToOtherPool(
   { network: { host, consensus }, disk, config, seat, log }: {
     readonly network: Pick<NodeNetwork, "host" | "consensus">;
     readonly disk: Pick<NodeDisk, "blocks" | "returns">;
-    readonly config: Pick<Config, "group">;
-    readonly seat: Pick<Seat, "zone">;
+    readonly config: Pick<Config, "group" | "host">;
+    readonly seat: Pick<Seat, "zone" | "apartFrom">;
     readonly log: Log;
   },
 ): void {
+  if (isLoopback(config.host) || seat.apartFrom !== undefined) return;
   const isOther = secretRefusals.some((reason) => host.refusals().has(reason));
   const { roster, founds } = consensus.status();
   if (!isOther || roster !== undefined || !founds || disk.returns) return;

@@ -62,7 +62,7 @@ export function makeAdmin(
   log.secrets = () => [
     tokens.own,
     ...tokens.others,
-    ...seat.secrets ?? [],
+    ...seat.secrets,
     ...parts.network.keyring.secrets(),
     config.readToken,
     config.secretKey,
@@ -155,7 +155,6 @@ function networkCalls(
   return {
     "network.read": (wish) => readNetwork(parts, wish),
     "network.save": (wish) => parts.settings.saveNetwork(wish),
-    "network.secret": () => parts.network.handover.generate(),
     "network.plan": (wish) => planNetwork(restartPorts(parts, router()), wish),
     async "network.job"(wish) {
       const job = await prepareNetworkJob(restartPorts(parts, router()), wish);
@@ -165,7 +164,7 @@ function networkCalls(
 }
 
 function readNetwork(
-  { config, settings, network, disk }: AdminParts,
+  { config, settings, disk }: AdminParts,
   wish: NetworkSwitches,
 ): CallOutput<"network.read"> {
   const next = withSwitches(settings.base, wish);
@@ -173,7 +172,7 @@ function readNetwork(
     ...settings.network(),
     ...obstacleTo(wish, { base: settings.base, kind: startOf(config).kind }),
     bootId: disk.identity.bootId,
-    hasSecret: network.keyring.secrets().length > 0,
+    hasSecret: true,
     isOpen: !isLoopback(config.host),
     isPublic: config.public,
     mode: httpsModeOf(config),

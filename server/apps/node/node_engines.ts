@@ -60,7 +60,8 @@ import { ChangeLog } from "../../engine/names/change_log.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { waitUntilResumed } from "../../engine/cluster/membership/netmap.ts";
 import { Presence, presenceChannelLimits } from "../../engine/team/computers/presence.ts";
-import { neighboursOf } from "./seat.ts";
+import type { PoolCredentials } from "../../../shared/cluster/membership/pool_choice.ts";
+import { readHomeFolders } from "./home_folders.ts";
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 import type { PoolPorts } from "../../engine/files/pool_ports.ts";
 import { type EarlyPurge, earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
@@ -336,10 +337,14 @@ function makeMesh(options: EngineParts): Mesh {
     database,
     log,
     join: [...seat.join, ...seat.sibling],
-    neighbours: async () =>
-      seat.awaits === "local pool"
-        ? (await neighboursOf(config, seat.lock.folder)).flatMap(({ p2p }) => p2p)
-        : [],
+    async neighbours() {
+      const nearby = await readHomeFolders({ ...config, folder: seat.lock.folder });
+      const ids: readonly string[] | undefined = netmap.roster()?.members.map(({ id }) => id);
+      const isAwaited = ({ secrets }: PoolCredentials): boolean =>
+        seat.awaits === "local pool" && secrets.includes(network.keyring.secrets()[0] ?? "");
+      return nearby.filter((other) => ids?.includes(other.holder?.id ?? "") ?? isAwaited(other))
+        .flatMap(({ p2p }) => p2p);
+    },
     members: () => (netmap.roster()?.members ?? []).map(({ id }) => id).filter((id) => id !== self),
     isMember: () => consensus.status().member,
     addressesOf: (id) => dialAddressesOf(netmap.profileOf(id) ?? { http: null, addresses: [] }),

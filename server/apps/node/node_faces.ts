@@ -181,7 +181,6 @@ function makeServices(
     links: engines.links,
     crowds: makeCrowds(network),
     revocations: makeRevocations(options),
-    hasSecret: () => network.keyring.secrets().length > 0,
     rootKey: config.rootKey,
     callNode: options.callNode,
     nodeActions: options.control.actions,

@@ -141,19 +141,13 @@ function taskReport({ workers, engines }: HealthParts): NodeReport {
 }
 
 function withAdvice(report: HealthReport, parts: HealthParts): HealthReport {
-  const { config, address, seat: { emptyPoolWarning } } = parts;
+  const { config, address } = parts;
   const advice = [
-    ...emptyPoolWarning && isEmptyAndAlone(parts) ? [emptyPoolWarning] : [],
     // A node cannot know how many machines serve the domain of --https.
     ...config.https.length > 0 ? [] : address.pool.status().advice,
     ...staleReadsAdvice(advisedMembers(parts)),
   ];
   return advice.length === 0 ? report : { ...report, advice: [...advice, ...report.advice ?? []] };
-}
-
-function isEmptyAndAlone({ view, network, engines }: HealthParts): boolean {
-  const zones = new Set(network.netmap.roster()?.members.map(({ zone }) => zone));
-  return zones.size <= 1 && engines.store.use().blockBytes === 0 && view.fileCount() === 0;
 }
 
 function advisedMembers({ network: { netmap } }: HealthParts): AdvisedMember[] {

@@ -36,7 +36,9 @@ import { urlAddress } from "../../platform/net/address.ts";
 import { createHost, type Host, type HostOptions } from "../../platform/net/host.ts";
 import { swimChannelLimits, SwimDriver } from "../../engine/cluster/membership/swim_driver.ts";
 import type { NodeDisk } from "./node_disk.ts";
-import { neighboursOf, type Seat } from "./seat.ts";
+import type { Seat } from "./seat.ts";
+import { readHomeFolders } from "./home_folders.ts";
+import { usesDiscovery } from "./neighbours.ts";
 import { SecretHandover } from "../../engine/cluster/membership/secret_handover.ts";
 import { readCursorGrace } from "../../platform/disk/cursor_grace.ts";
 import { openFirstSecret } from "../../platform/disk/first_secret.ts";
@@ -215,7 +217,7 @@ function configuredGraceMs(live: LiveSettings): number | undefined {
 async function currentSecrets(
   { config, seat, log }: NodeNetworkOptions,
 ): Promise<readonly string[]> {
-  const secrets = await withoutRetired(seat.lock.folder, seat.secrets ?? []);
+  const secrets = await withoutRetired(seat.lock.folder, seat.secrets);
   if (config.secrets?.some((secret) => !secrets.includes(secret))) {
     const help = "`skyring revoke` has replaced the pool secret, so --secret is ignored; " +
       "the current one is in the data folder's `secret` file";
@@ -263,7 +265,7 @@ async function makeKeys(
 }
 
 async function openHandover(
-  { config, seat: { lock: { folder } }, log, disk: { identity } }: NodeNetworkOptions,
+  { config, seat: { lock: { folder }, join }, log, disk: { identity } }: NodeNetworkOptions,
   { consensus, host, keyring }: Pick<
     NodeNetwork,
     "consensus" | "host" | "keyring"
@@ -277,10 +279,12 @@ async function openHandover(
     host,
     roster: () => consensus.roster(),
     isConfigured: config.secrets !== undefined,
-    neighbours: async () =>
-      await Promise.all(
-        (await neighboursOf(config, folder)).map((other) => readGeneratedSecret(other.folder)),
-      ),
+    async neighbourSecret(peer) {
+      if (join.length === 0) return undefined;
+      const nearby = await readHomeFolders({ ...config, folder });
+      const other = nearby.find(({ holder }) => holder?.id === peer);
+      return other && await readGeneratedSecret(other.folder);
+    },
     log,
   });
   await handover.open();
@@ -393,7 +397,7 @@ async function makeHost(
     },
 ): Promise<Host> {
   const { config, seat, disk: { database, blocks }, log, speaks, transports = sockets } = options;
-  const host: Host = await transports.createHost({
+  return await transports.createHost({
     ...bareHostOptions(options, secrets),
     holds: (cid) => blocks.has(cid),
     onChannelFailure: (channel, error) => log.warn("channel_failed", { channel, error }),
@@ -412,14 +416,12 @@ async function makeHost(
           host: config.host,
           port: seat.port,
           allowHosts,
-          hasSecret: host.keys.current.proofs.length > 0,
           members: () => origins().snapshot(),
         }),
     },
-    mdns: !config.noMdns,
+    mdns: usesDiscovery(config),
     public: config.public,
   });
-  return host;
 }
 
 function bareHostOptions(

@@ -15,7 +15,6 @@ import { banner, isForPerson, isRelayed, newsMark, tellPerson } from "../launch/
 import { supervisedVariable } from "../launch/supervisor.ts";
 import type { Seat } from "./seat.ts";
 import { outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
-import { emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
 import { startOf } from "../launch/start_command.ts";
 
 const openAdvice = 'choose "Open to my network" in the dashboard';
@@ -54,13 +53,7 @@ interface Place {
 /** Says that the node runs, and tells a person its news from then on. @returns what ends that */
 export function announce(node: NodeFace, place: Place & { readonly log: Log }): () => void {
   const { seat: { name, lock }, config, log } = place;
-  if (config.https.length > 0 && place.seat.secrets === undefined) {
-    log.warn("https_without_secret", {
-      why: "the pool is public but has no secret, so anyone who knows its ID can derive its keys",
-      help: "create one under Network access in the dashboard; links and keys keep working",
-    });
-  }
-  const chosen = place.seat.secrets?.[0];
+  const chosen = place.seat.secrets[0];
   const outdated = outdatedInvitationWarning(config, { folder: lock.folder, chosen });
   if (outdated !== undefined) log.warn("invitation_outdated", outdated);
   const isAdvertised = config.advertise.length + config.https.length > 0;
@@ -72,23 +65,22 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
   }
   if (isForPerson(config)) {
     if (!isRelayed()) console.log(nodeBanner(node, place));
-    warnOfEmptyPool(node, place);
     return tellNews(node, place);
   }
   const { id, http, p2p, line } = node;
   // A log has no secret: the folder holds the token.
+  const pool = poolWords(place.seat);
   const facts = { name, id, group: config.group, pid: Deno.pid, http, p2p, line };
-  if (config.log === "json") log.info("node_listens", { ...facts, data: lock.folder });
-  else console.log(welcome(node, place));
-  warnOfEmptyPool(node, place);
+  if (config.log === "json") {
+    log.info("node_listens", { ...facts, data: lock.folder, ...pool && { pool } });
+  } else console.log(welcome(node, place));
   return () => {};
 }
 
-/** Comes after the banner, so that it is the last thing on the screen. */
-function warnOfEmptyPool(node: NodeFace, { seat, log }: Place & { readonly log: Log }): void {
-  if (seat.emptyPoolWarning === undefined) return;
-  const advice = node.look().health.advice?.find(({ code }) => code === emptyPoolCode);
-  if (advice) log.warn("other_data_folder", { help: `${advice.message} ${advice.action}` });
+/** Says which pool a new node has chosen, if the user may expect another. */
+function poolWords({ joinedFolder, apartFrom }: Seat): string | undefined {
+  if (joinedFolder !== undefined) return `joins the running pool of ${joinedFolder}`;
+  return apartFrom && `new, and separate from the running pool of ${apartFrom}`;
 }
 
 function tellNews(node: NodeFace, { seat }: Place): () => void {
@@ -108,6 +100,7 @@ function tellNews(node: NodeFace, { seat }: Place): () => void {
 
 function nodeBanner(node: NodeFace, { seat, config }: Place): string {
   const token = tokenWords(seat);
+  const pool = poolWords(seat);
   const isLocal = isLoopback(node.host);
   const isOneMachine = config.join.length === 0 &&
     new Set(node.look().nodes.map(({ zone }) => zone)).size <= 1;
@@ -116,6 +109,7 @@ function nodeBanner(node: NodeFace, { seat, config }: Place): string {
     title: `Skyring ${version}: node ${seat.name} is running.`,
     rows: {
       Data: seat.lock.folder,
+      ...pool === undefined ? {} : { Pool: pool },
       ...token === undefined ? {} : { Token: token },
       ...isLocal ? { "More nodes": local } : {},
       ...!isLocal && isOneMachine ? { Note: secondMachineAdvice } : {},
@@ -140,12 +134,14 @@ export function joinCommand({ httpsLan, invite }: NodeFace): string {
 function welcome(node: NodeFace, { seat, config }: Place): string {
   const isInCluster = Deno.env.get(supervisedVariable) === "1";
   const token = tokenWords(seat);
+  const pool = poolWords(seat);
   const rows: (readonly [string, string])[] = [
     // The gateway of a cluster prints the one address that logs in.
     ["dashboard", isInCluster ? `${node.http}/` : node.dashboard()],
     ...node.p2p.map((address, index) => [index === 0 ? "p2p" : "", address] as const),
     ...(node.line === null ? [] : [["line", node.line + lineHint(config)] as const]),
     ["data", seat.lock.folder],
+    ...(pool === undefined ? [] : [["pool", pool] as const]),
     ...(token === undefined ? [] : [["token", token] as const]),
     isLoopback(node.host)
       ? [

@@ -1,7 +1,7 @@
 // One node as a process: settings, seat, signals, what it prints, and its exit code. What a node
 // is made of is node.ts; this file only starts it, tells people how to reach it, and stops it.
 //
-// Exit codes: 0 stop, leave or kill, 1 failed, 2 refused to start, 75 killed for a limited time.
+// Exit codes: 0 stop, leave or kill, 1 failed, 2 refused to start, 75 to be launched again.
 // A supervised node (its standard input is a pipe of the supervisor) also stops when that pipe
 // ends, so that no node outlives a supervisor that was killed.
 
@@ -15,7 +15,7 @@ import type { CommonParts } from "./engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { publishWithChain, readProcessConfig } from "../launch/process_config.ts";
 import { renewSeat, takeSeat } from "./seat.ts";
-import { noteUsedFolder, requireUsedFolder, withEmptyPoolWarning } from "./used_folders.ts";
+import { noteStartingFolder, noteUsedFolder, requireUsedFolder } from "./used_folders.ts";
 import { announce, type NodeFace } from "./node_output.ts";
 import { createProcessLog, isForPerson, isRelayed, tellPerson } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
@@ -29,6 +29,7 @@ import { ensureTemporaryFolder } from "../../platform/disk/temporary_folder.ts";
 import { exitAbruptly, stayDown, waitOutDrill } from "./downtime.ts";
 import { followBuild } from "../../api/app/tab_bundle.ts";
 import { buildMarkerVariable } from "../../platform/program/built_node.ts";
+import { drillExitCode } from "../launch/drill_mark.ts";
 import type { NodeView } from "./node_view.ts";
 
 /**
@@ -98,6 +99,7 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
     return code;
   } catch (error) {
     log.debug("start_failed", { error });
+    if (needsRelaunch(error)) return drillExitCode;
     const explained = withDiskAdvice(diagnoseFailedOpen(error), config.data ?? "the data folder");
     sayFailure(withRemedy(explained), args);
     const erased = error instanceof SkyringError && error.data["erasedFolder"];
@@ -105,6 +107,10 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
     const refused = hasCode(error, ...refusals);
     return refused ? refusedCode : 1;
   }
+}
+
+function needsRelaunch(error: unknown): boolean {
+  return error instanceof SkyringError && error.data["needsRelaunch"] === true;
 }
 
 /** A node frees a reserve when its disk is full. Without that reserve it cannot start. */
@@ -119,7 +125,11 @@ function withRemedy(error: unknown): unknown {
 
 async function runSeated(start: StartNode, config: Config, log: Log): Promise<number> {
   await requireUsedFolder(config);
-  let seat = await withEmptyPoolWarning(await takeSeat(config, () => Date.now()), config);
+  const withdraw = await noteStartingFolder(config);
+  let seat = await takeSeat(config, () => Date.now()).catch(async (error) => {
+    if (!needsRelaunch(error) && !hasCode(error, "locked")) await withdraw();
+    throw error;
+  });
   // A service may have no home folder that it can write to.
   const note = () => noteUsedFolder(config).catch((error) => log.debug("not_noted", { error }));
   try {
@@ -154,6 +164,7 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       seat = await renewSeat(seat, config);
     }
   } finally {
+    await withdraw();
     await seat.lock.release();
   }
 }

@@ -87,7 +87,7 @@ export class SavedSettings {
    * Falls back to the settings without the network switches if the node cannot listen with them.
    * Call it before config(), while the seat's ports are closed.
    */
-  checkNetwork({ secrets, port, p2pPort }: Pick<Seat, "secrets" | "port" | "p2pPort">): void {
+  checkNetwork({ port, p2pPort }: Pick<Seat, "port" | "p2pPort">): void {
     const { host, blockPort } = this.config();
     if (host === this.#base.host) return;
     try {
@@ -96,7 +96,6 @@ export class SavedSettings {
     } catch (error) {
       this.#networkFailure = messageOf(error);
     }
-    if (secrets === undefined) this.#networkFailure = "it has no pool secret";
     if (this.#networkFailure === null) return;
     this.#active = withSwitchTexts(this.#active, { network: false, httpsLan: false });
     const help = `this node accepts only its own machine, because ${this.#networkFailure}; ` +

@@ -1,80 +1,52 @@
 // A starting node takes a data folder with its lock, a name, ports and secrets here. If the
 // user sets nothing, the node chooses: the first free node-N under data/, the next free ports, and
-// the running nodes under data/ as nodes to join.
+// the running nodes of its home as nodes to join (neighbours.ts).
 //
-// Nodes side by side under data/ share one secret, so that they admit each other, and one token, so
-// that one login and one gateway serve all. When two nodes start together, the later one waits for
-// the earlier one, so that they never found two groups. But a node does not wait for nodes that are
-// themselves waiting for a pool on this machine: it may be the one that they are waiting for.
+// Every node has a pool secret. The nodes of one home share it, so that they admit each other, and
+// one token, so that one login and one gateway serve all.
 
-import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { hostname } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { basename, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Config } from "../launch/config.ts";
 import { nameIn } from "./node_name.ts";
 import { makeRoomToStart } from "../../platform/disk/disk_space.ts";
 import {
-  type FolderHolder,
   type FolderInfo,
   type FolderLock,
-  hasUnnamedHolder,
   holdersIn,
   lockFolder,
   tryLockFolder,
 } from "../../platform/disk/folder_lock.ts";
-import {
-  ensureSecret,
-  readSecret,
-  type SecretName,
-  writeSecret,
-} from "../../platform/disk/secret_file.ts";
-import { founderVariable } from "../launch/supervisor.ts";
-import { diskNumberVariable, siblingVariable } from "../launch/disk_plan.ts";
+import { ensureSecret, readSecret, writeSecret } from "../../platform/disk/secret_file.ts";
+import { diskNumberVariable } from "../launch/disk_plan.ts";
 import { findDrillFolder } from "../launch/drill_mark.ts";
-import { hostOf, machineZone } from "../launch/machine.ts";
+import { machineZone } from "../launch/machine.ts";
 import { PortClaims } from "./port_claims.ts";
-import { isPrimaryNode } from "../launch/https_setup.ts";
 import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
-import { choosePoolSecret } from "../../platform/disk/pool_secret.ts";
 import { refuseErasedFolder } from "../../engine/cluster/membership/departed.ts";
-import type { Advice } from "../../../shared/upkeep/health/problem.ts";
-import {
-  ensurePoolSecret,
-  readGeneratedSecret,
-  storeGeneratedSecret,
-} from "../../platform/disk/generated_secret.ts";
-import { isOwnIp } from "../../platform/net/lan_discovery.ts";
-import { markIfFirstSecret } from "../../platform/disk/first_secret.ts";
+import { takePoolSecret } from "./secret_choice.ts";
+import { recordGroup } from "./home_folders.ts";
+import { choosePeers, type Peers } from "./neighbours.ts";
 
 const defaultPort = 8080;
 const defaultP2pPort = 10_090;
 const lastPort = 65_535;
 /** How many names or ports a node tries on one machine. */
 const seatsMax = 100;
-/** This wait is long, since a node that gives up waiting founds a separate pool. */
-const newNodeWaitMs = 120_000;
-const neighbourWaitMs = 10_000;
-const neighbourPollMs = 100;
 
 /** Everything that a node holds before it opens a socket. */
-export interface Seat {
+export interface Seat extends Omit<Peers, "source"> {
   readonly name: string;
   readonly lock: FolderLock;
   readonly port: number;
   readonly p2pPort: number;
   readonly linePort: number | undefined;
   readonly zone: string;
-  /** From --join, or the nodes under data/. A new node with any of these never founds a group. */
-  readonly join: readonly string[];
-  /** Addresses that are only dialled: of another disk's node, or of neighbours without a pool. */
-  readonly sibling: readonly string[];
-  /** Where the pool behind `join` is, for the neighbours of a node under data/. */
-  readonly awaits?: FolderInfo["awaits"];
-  /** As configured, newest first; a revocation overrides them. Undefined: loopback peers only. */
-  readonly secrets: readonly string[] | undefined;
+  /** The folder of the node whose pool this new node joins although nobody has named it. */
+  readonly joinedFolder?: string | undefined;
+  /** As configured, newest first, and at least one; a revocation overrides them. */
+  readonly secrets: readonly string[];
   readonly token: string;
   /** True when this start made the token and others can reach the node. It is printed once. */
   readonly tokenMade: boolean;
@@ -82,8 +54,6 @@ export interface Seat {
   readonly awaitsToken: boolean;
   /** The content of node.json. It is written again when the addresses are known. */
   readonly info: FolderInfo;
-  /** What to say while this node has an empty pool, if the machine has used other folders. */
-  readonly emptyPoolWarning?: Advice | undefined;
 }
 
 /**
@@ -119,9 +89,7 @@ export async function takeSeat(
     const port = await choosePort("port", config.port, { ...place, from: defaultPort + index });
     // It opens only with the first block, so this is the moment to say that it is taken.
     if (config.blockPort) await requirePort("block-port", config.blockPort, place);
-    return {
-      name,
-      lock,
+    const ports = {
       port,
       p2pPort: await choosePort("p2p-port", config.p2pPort, {
         ...place,
@@ -131,10 +99,20 @@ export async function takeSeat(
       linePort: config.linePort === undefined
         ? undefined
         : await requirePort("line-port", config.linePort, { claims, host: config.lineHost }),
-      zone: config.zone ?? machineZone(config.advertise),
-      ...await choosePeers(config, { ...info, folder: lock.folder }),
-      // After the neighbours have started, because they have their tokens by then.
-      ...await takeSecrets(config, lock.folder),
+    };
+    const zone = config.zone ?? machineZone(config.advertise);
+    const { source, ...peers } = await choosePeers(config, { ...info, folder: lock.folder });
+    await recordGroup({ ...config, folder: lock.folder });
+    const isSurprise = config.join.length === 0 && peers.join.length > 0 && !source?.isBeside;
+    return {
+      name,
+      lock,
+      ...ports,
+      zone,
+      ...peers,
+      joinedFolder: isSurprise ? source?.folder : undefined,
+      secrets: await takePoolSecret(config, { folder: lock.folder, source: source?.folder }),
+      ...await takeToken(config, { folder: lock.folder, source }),
       info,
     };
   } catch (error) {
@@ -239,132 +217,22 @@ export function openPort(hostname: string, port: number): number | undefined {
   }
 }
 
-/** The nodes to join, and those that are only dialled. */
-async function choosePeers(
+async function takeToken(
   config: Config,
-  own: FolderHolder,
-): Promise<Pick<Seat, "join" | "sibling" | "awaits">> {
-  const sibling = Deno.env.get(siblingVariable)?.split(",") ?? [];
-  if (config.join.length > 0) {
-    const awaits = config.join.every(isOnThisMachine) ? "local pool" : "remote pool";
-    return { join: config.join, sibling, awaits: isBesideOthers(config) ? awaits : undefined };
-  }
-  const neighbours = (await findNeighbours(config, own)).filter(({ p2p }) => p2p.length > 0);
-  const addresses = neighbours.flatMap(({ p2p }) => p2p);
-  if (neighbours.every(({ awaits }) => awaits === "local pool")) {
-    return { join: [], sibling: [...sibling, ...addresses] };
-  }
-  const isRemote = neighbours.some(({ awaits }) => awaits === "remote pool");
-  return { join: addresses, sibling, awaits: isRemote ? "remote pool" : "local pool" };
-}
-
-/** The group's nodes under data/. It waits for nodes that started earlier. */
-async function findNeighbours(config: Config, own: FolderHolder): Promise<readonly FolderHolder[]> {
-  if (!isBesideOthers(config) || Deno.env.get(founderVariable) === "1") return [];
-  const waitMs = await holdsDatabase(own.folder) ? neighbourWaitMs : newNodeWaitMs;
-  const began = performance.now();
-  while (true) {
-    // It may have started earlier, and would not wait for this node then. It may also be no node.
-    const isUnsure = performance.now() - began < neighbourWaitMs &&
-      await hasUnnamedHolder(config.dataRoot);
-    const others = await neighboursOf(config, own.folder);
-    const waiting = isUnsure ||
-      others.some((other) => other.p2p.length === 0 && !other.isDown && startedEarlier(other, own));
-    if (!waiting || performance.now() - began > waitMs) return others;
-    await waitFor(neighbourPollMs);
-  }
-}
-
-/** The group's other running nodes under data/; none if `folder` is elsewhere. */
-export async function neighboursOf(config: Config, folder: string): Promise<FolderHolder[]> {
-  if (!isBesideOthers(config)) return [];
-  return (await holdersIn(config.dataRoot))
-    .filter((other) => other.group === config.group && other.folder !== folder);
-}
-
-function isBesideOthers({ data, dataRoot }: Config): boolean {
-  return data === undefined || dirname(data) === dataRoot;
-}
-
-function startedEarlier(other: FolderInfo, own: FolderInfo): boolean {
-  return other.startedAt < own.startedAt ||
-    (other.startedAt === own.startedAt && other.name < own.name);
-}
-
-async function takeSecrets(
-  config: Config,
-  folder: string,
-): Promise<Pick<Seat, "secrets" | "token" | "tokenMade" | "awaitsToken">> {
-  const others = [...config.join, ...config.advertise];
-  // With --https, generate a pool secret, which remote browser peers need. Do so only for a new
-  // pool, because the other nodes of an existing pool would refuse this one.
-  const isNewPublicPool = config.https.length > 0 && config.join.length === 0 && isPrimaryNode() &&
-    (await readSecret(folder, "token") ?? await secretOfNeighbours("token", config)) === undefined;
-  const beyond = isNewPublicPool || !isLoopback(config.host) ||
-    others.some((address) => !joinsLoopback(address));
-  if (
-    beyond || config.secrets || config.invitedSecret || await secretOfNeighbours("secret", config)
-  ) {
-    await markIfFirstSecret(folder, Date.now());
-  }
-  const secret = await choosePoolSecret(folder, config) ?? await inheritSecret(config, folder) ??
-    (beyond ? await ensurePoolSecret(folder, Date.now()) : undefined);
+  { folder, source }: Pick<Peers, "source"> & { readonly folder: string },
+): Promise<Pick<Seat, "token" | "tokenMade" | "awaitsToken">> {
+  const stored = await readSecret(folder, "token");
   // The command line reads SKYRING_TOKEN too, so a shell may have a member's key in it.
-  if (keyIdIn(config.token ?? "") && config.token !== await readSecret(folder, "token")) {
+  if (keyIdIn(config.token ?? "") && config.token !== stored) {
     const text = "Cannot use a user's key as the admin token: unset SKYRING_TOKEN, or omit --token";
     throw new SkyringError("bad_setting", text);
   }
-  const token = config.token ?? await readSecret(folder, "token") ??
-    await secretOfNeighbours("token", config);
-  if (token !== undefined) await keepSecret(folder, "token", token);
+  const mayInherit = config.join.length === 0 || source?.isBeside;
+  const token = config.token ?? stored ?? (mayInherit ? source?.tokens[0] : undefined);
+  if (token !== undefined && token !== stored) await writeSecret(folder, "token", token);
   const { text, made } = await ensureSecret(folder, "token");
   const isShown = !isLoopback(config.host) ||
     (config.linePort !== undefined && !isLoopback(config.lineHost));
   const awaitsToken = made && config.join.length > 0 && config.control === "any";
-  return {
-    awaitsToken,
-    secrets: config.secrets ?? (secret === undefined ? undefined : [secret]),
-    token: text,
-    tokenMade: made && isShown && !awaitsToken,
-  };
-}
-
-/**
- * The secret or token of the group's nodes under data/. They share the secret, so they admit each
- * other, and the token, so a login or gateway serves all.
- */
-async function secretOfNeighbours(name: SecretName, config: Config): Promise<string | undefined> {
-  if (!isBesideOthers(config)) return undefined;
-  for (const { group, folder } of await holdersIn(config.dataRoot)) {
-    const text = group === config.group ? await readSecret(folder, name) : undefined;
-    if (text !== undefined) return text;
-  }
-  return undefined;
-}
-
-/** Stores and returns a neighbour's pool secret. A generated one is recorded as such. */
-async function inheritSecret(config: Config, folder: string): Promise<string | undefined> {
-  for (const neighbour of await neighboursOf(config, folder)) {
-    const generated = await readGeneratedSecret(neighbour.folder);
-    const secret = generated?.secret ?? await readSecret(neighbour.folder, "secret");
-    if (secret === undefined) continue;
-    if (generated === undefined) await writeSecret(folder, "secret", secret);
-    else await storeGeneratedSecret(folder, { ...generated, members: undefined });
-    return secret;
-  }
-  return undefined;
-}
-
-async function keepSecret(folder: string, name: SecretName, text: string): Promise<void> {
-  if (await readSecret(folder, name) !== text) await writeSecret(folder, name, text);
-}
-
-function joinsLoopback(address: string): boolean {
-  return isLoopback(hostOf(address));
-}
-
-function isOnThisMachine(address: string): boolean {
-  const host = hostOf(address);
-  return isLoopback(host) || isOwnIp(host) ||
-    host.replace(/\.local$/, "") === hostname().toLowerCase().replace(/\.local$/, "");
+  return { awaitsToken, token: text, tokenMade: made && isShown && !awaitsToken };
 }

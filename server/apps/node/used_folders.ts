@@ -18,10 +18,6 @@ import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import type { Config } from "../launch/config.ts";
 import { usedNotePath } from "../../platform/disk/used_notes.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
-import { otherUsedFolders } from "../../platform/disk/other_folders.ts";
-import { emptyPoolAdvice } from "../../../shared/upkeep/health/disk_advice.ts";
-import { startOf } from "../launch/start_command.ts";
-import type { Seat } from "./seat.ts";
 
 type Settings = Pick<Config, "data" | "dataRoot" | "join" | "newPool">;
 
@@ -62,15 +58,26 @@ export async function requireUsedFolder(config: Settings): Promise<void> {
   );
 }
 
-/** Adds a warning for a node that joins no pool, although this machine has other data folders. */
-export async function withEmptyPoolWarning(seat: Seat, config: Config): Promise<Seat> {
-  const { folder } = seat.lock;
-  const { kind, disks } = startOf(config);
-  if (seat.join.length > 0 || config.newPool || kind === "cluster") return seat;
-  const others = await otherUsedFolders(config.dataRoot, [folder, ...disks]);
-  return others.length === 0
-    ? seat
-    : { ...seat, emptyPoolWarning: emptyPoolAdvice(folder, others) };
+/** Whether a folder was last used on a disk of its own, which may now be missing. */
+export async function mayBeUnmounted(
+  home: Pick<Config, "dataRoot">,
+  folder: string,
+): Promise<boolean> {
+  const note = await readIfThere(usedNotePath(home, folder)).catch(() => undefined);
+  return new TextDecoder().decode(note).includes(ownDisk);
+}
+
+/**
+ * Shows a starting node's folder to the other nodes of its home, before it counts as used.
+ * @returns a function that withdraws it @throws never, since a service may have no home folder
+ */
+export async function noteStartingFolder(config: Settings): Promise<() => Promise<unknown>> {
+  const { data, dataRoot } = config;
+  if (data === undefined || dirname(data) === dataRoot) return () => Promise.resolve();
+  const note = `${usedNotePath(config, data)}.starting`;
+  await Deno.mkdir(dirname(note), { recursive: true, mode: 0o700 })
+    .then(() => Deno.writeTextFile(note, `${data}\n`)).catch(() => undefined);
+  return () => removeIfThere(note).catch(() => undefined);
 }
 
 /** Notes the folder of a node, or forgets it when the node has left. @throws system errors */

@@ -38,9 +38,10 @@ import {
 } from "./this_machine.ts";
 import { shellCommand } from "../../../shared/base/shell.ts";
 import { serviceVariable } from "../launch/start_command.ts";
-import { otherUsedFolders } from "../../platform/disk/other_folders.ts";
-import { emptyPoolAdvice } from "../../../shared/upkeep/health/disk_advice.ts";
-import { holdsDatabase } from "../../platform/disk/renewal.ts";
+import { choosePool } from "../../../shared/cluster/membership/pool_choice.ts";
+import { readHomeFolders } from "../node/home_folders.ts";
+import { describeStart } from "../node/neighbours.ts";
+import { severalPoolsRefusal, stoppedPoolRefusal } from "../node/pool_refusals.ts";
 
 const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
        skyring service install sync DIR [FOLDER] [FLAGS OF SYNC]
@@ -159,8 +160,8 @@ async function install(order: Order): Promise<void> {
     throw new Error(text, { cause });
   });
   await checkService({ service, manager, account });
+  await refuseSecondPool(service);
   await prepareAccount(order, service);
-  if (kind === "node") await warnOfEmptyPool(order, service);
   await applyService({ service, manager, account });
   const [file, log] = [manager.filesOf(service)[0]?.path ?? "", manager.logOf(name)];
   const variables = Object.keys(service.secrets);
@@ -175,14 +176,19 @@ async function install(order: Order): Promise<void> {
   if (manager.caveat !== undefined) terminal.warn(`${manager.caveat}. The program is ${program}`);
 }
 
-/** The node gives the same warning, but only to the system log and the dashboard. */
-async function warnOfEmptyPool({ terminal }: Order, service: Service): Promise<void> {
-  const { home, folder, folders, joinsPool } = service;
-  if (joinsPool || (await Promise.all(folders.map(holdsDatabase))).includes(true)) return;
-  const others = await otherUsedFolders(join(home, "data"), folders);
-  if (others.length === 0) return;
-  const { message, action } = emptyPoolAdvice(folder, others);
-  terminal.warn(`${message} ${action}`);
+/** The node would refuse to start too, but would say so only in the system log. */
+async function refuseSecondPool({ home, folder, folders, founder }: Service): Promise<void> {
+  if (founder === undefined) return;
+  const starts = await Promise.all(folders.map((disk) => describeStart(founder, disk)));
+  if (starts[0] === undefined || starts.some(({ isNew }) => !isNew)) return;
+  const place = { dataRoot: join(home, "data"), group: founder.group, folder };
+  const choice = choosePool(starts[0], await readHomeFolders(place));
+  if (choice.kind === "ambiguous") throw severalPoolsRefusal(folder, choice.folders);
+  if (choice.kind !== "stopped") return;
+  const commandOf = (disks: readonly string[]): string =>
+    `${shellCommand("skyring service install", [], disks.map((disk) => `--data=${disk}`))} ` +
+    "(and your other flags)";
+  throw stoppedPoolRefusal(place, { folders: choice.folders, commandOf });
 }
 
 /** The command that does the service's work in a terminal, without its secrets. */

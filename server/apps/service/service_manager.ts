@@ -3,6 +3,7 @@
 import { createReadStream, existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { text as readText } from "node:stream/consumers";
+import type { Config } from "../launch/config.ts";
 
 /** Each file that defines a service has this text. Other files are never replaced or removed. */
 export const madeMark = "Made by skyring service install";
@@ -31,8 +32,8 @@ export interface Service {
   readonly tls?: Readonly<Record<"tlsCert" | "tlsKey", string | undefined>>;
   /** Whether the service listens on a port below 1024, which Linux reserves for root. */
   readonly needsLowPorts?: true;
-  /** Whether the node has --join, and so never creates a pool. */
-  readonly joinsPool?: boolean;
+  /** The settings that identify the pool of a node without --join, which could create one. */
+  readonly founder?: Pick<Config, "group" | "secrets" | "invitedSecret" | "token">;
   /** Further paths that it writes to: `blocks/` where that is a link or a disk of its own. */
   readonly innerPaths: readonly string[];
   /** Where all these are mounted, but for the disks of the system and of the user's home. */

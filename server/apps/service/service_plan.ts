@@ -52,7 +52,7 @@ type Part = Pick<
   | "listeners"
   | "tls"
   | "needsLowPorts"
-  | "joinsPool"
+  | "founder"
   | "secrets"
 >;
 
@@ -170,7 +170,7 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
     listeners,
     tls: { tlsCert, tlsKey },
     ...hasLowPort && { needsLowPorts: true },
-    ...config.join.length > 0 && { joinsPool: true },
+    ...config.join.length === 0 && { founder: config },
   };
 }
 

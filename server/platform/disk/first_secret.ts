@@ -15,6 +15,8 @@ const shape = v.object({
   lineage: v.optional(v.string()),
   /** The pool keys, in base64, of generated secrets that the node gave up for another member's. */
   replaced: v.optional(v.array(v.string())),
+  /** Whether the folder was used without a secret before it generated one of those. */
+  hadNoSecret: v.optional(v.boolean()),
 });
 
 /** When the folder got its secret, and the lineage of its pool at that time. */
@@ -37,9 +39,19 @@ export async function markNewSecret(
 ): Promise<FirstSecret> {
   const earlier = parseJsonAs(shape, await readIfThere(join(folder, markFile)));
   const keys = replaced.map((key) => Buffer.from(key).toString("base64"));
-  const mark = { ...first, ...earlier, replaced: [...earlier?.replaced ?? [], ...keys] };
+  const mark = {
+    ...first,
+    ...earlier,
+    replaced: [...earlier?.replaced ?? [], ...keys],
+    hadNoSecret: earlier !== undefined && hadNoSecret(earlier),
+  };
   await writeMark(folder, mark);
   return mark;
+}
+
+/** A node that replaced a generated secret has a mark too, even if it always had a secret. */
+export function hadNoSecret(mark: FirstSecret): boolean {
+  return mark.hadNoSecret ?? !mark.replaced?.length;
 }
 
 /** Reads the mark. The first call adds the lineage, which a later merge would change. */

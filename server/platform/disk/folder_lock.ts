@@ -166,14 +166,6 @@ export async function holdersIn(root: string): Promise<FolderHolder[]> {
   return holders;
 }
 
-/** Whether a process has locked a folder in `root`, and has not said yet who it is. */
-export async function hasUnnamedHolder(root: string): Promise<boolean> {
-  for (const folder of await foldersIn(root)) {
-    if (await isHeld(folder) && await readInfo(folder) === undefined) return true;
-  }
-  return false;
-}
-
 /** The data folders outside of `root` that this user's nodes have used. */
 export async function foldersElsewhere(root: string): Promise<string[]> {
   const notes = usedNotesFolder(root);
@@ -181,7 +173,7 @@ export async function foldersElsewhere(root: string): Promise<string[]> {
   const texts = await Promise.all(
     entries.map(({ name }) => Deno.readTextFile(join(notes, name)).catch(() => "")),
   );
-  return texts.flatMap((text) => text.split("\n")[0] || []);
+  return [...new Set(texts.flatMap((text) => text.split("\n")[0] || []))];
 }
 
 /** The holders of data folders outside of `root`, the first started first, if readable. */

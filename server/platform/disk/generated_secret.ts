@@ -10,7 +10,7 @@ import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import type { GeneratedSecret } from "../../../shared/cluster/membership/secret_rank.ts";
 import { parseJsonAs } from "../work/json.ts";
 import { readIfThere, writeDurably } from "./durable_file.ts";
-import { randomSecret, readSecret, writeSecret } from "./secret_file.ts";
+import { readSecret, writeSecret } from "./secret_file.ts";
 
 const recordFile = "generated-secret.json";
 const entriesShape = v.array(v.object({
@@ -44,15 +44,6 @@ export async function storeGeneratedSecret(folder: string, held: HeldSecret): Pr
   const entries = [{ hash: hashOf(secret), ...facts }, ...previous];
   await writeDurably(join(folder, recordFile), `${JSON.stringify(entries)}\n`);
   if (stored !== secret) await writeSecret(folder, "secret", secret);
-}
-
-/** The folder's secret, which is generated if there is none. @throws {SkyringError} disk_failed */
-export async function ensurePoolSecret(folder: string, now: number): Promise<string> {
-  const stored = await readSecret(folder, "secret");
-  if (stored !== undefined) return stored;
-  const secret = randomSecret();
-  await storeGeneratedSecret(folder, { secret, madeAt: now, isSettled: false });
-  return secret;
 }
 
 async function readEntries(folder: string): Promise<v.InferOutput<typeof entriesShape>> {

@@ -439,7 +439,7 @@ export class Admission {
     }
     if (!outcome.ok && secretRefusals.includes(outcome.reason)) {
       const { speaks } = outcome;
-      const handshake = { peer: peerOf(connection), speaks, isLoopback: context.loopback };
+      const handshake = { peer: peerOf(connection), speaks };
       if (await this.#options.keys.handover?.resolve(handshake)) return this.#postpone(connection);
     }
     const isTab = outcome.ok && outcome.role === "tab";

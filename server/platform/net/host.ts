@@ -194,13 +194,12 @@ export class Host implements Network {
   async start(): Promise<readonly string[]> {
     assert(this.#node === undefined, "a network starts once");
     const { group, mdns } = this.#options;
-    const scope = this.keys.current.proofs.length === 0 ? "loopback" : "lan";
     const handshakes = createHandshakePlaces((ip) => this.#keeper.isAt(ip));
     const onAnnounced = (announced: Announced) => this.#onAnnounced(announced);
     const isComplete = () => this.#keeper.isComplete();
     const node = await createNode({
       ...this.#options,
-      discovery: mdns ? { tag: discoveryTag(group), scope, onAnnounced, isComplete } : undefined,
+      discovery: mdns ? { tag: discoveryTag(group), onAnnounced, isComplete } : undefined,
       gossipGate: async (connection) => {
         const standing = await this.#admission.settled(connection);
         return standing.kind === "admitted" && standing.role === "member";

@@ -35,7 +35,6 @@ import { type Gate, gatedComponents } from "./gated_registrar.ts";
 import type { OnAnnounced } from "./found_peers.ts";
 import type { HandshakePlaces } from "./handshake_places.ts";
 import { lanDiscovery } from "./lan_discovery.ts";
-import { loopbackDiscovery } from "./loopback_discovery.ts";
 import { patchedEncrypter } from "./patched_encrypter.ts";
 import { createProviderRecords } from "./provider_records.ts";
 import type { Relay } from "./relay.ts";
@@ -55,10 +54,9 @@ export interface Libp2pOptions {
   /** Additional addresses to announce. */
   readonly announce: readonly string[];
   readonly upgrade?: UpgradePort;
-  /** The tag and the kind of discovery for other peers. */
+  /** How to find other peers by mDNS. */
   readonly discovery: {
     readonly tag: string;
-    readonly scope: "lan" | "loopback";
     readonly onAnnounced: OnAnnounced;
     /** Whether all known members are connected. */
     readonly isComplete: () => boolean;
@@ -80,9 +78,7 @@ export interface Libp2pOptions {
 }
 
 type GossipComponents = Parameters<ReturnType<typeof gossipsub>>[0];
-type DiscoveryComponents =
-  & Parameters<ReturnType<typeof lanDiscovery>>[0]
-  & Parameters<ReturnType<typeof loopbackDiscovery>>[0];
+type DiscoveryComponents = Parameters<ReturnType<typeof lanDiscovery>>[0];
 type DhtComponents = Parameters<ReturnType<typeof kadDHT>>[0];
 
 /** A libp2p node, not started. */
@@ -201,12 +197,7 @@ function discoveryOf(
   discovery: Libp2pOptions["discovery"],
 ): ((components: DiscoveryComponents) => PeerDiscovery)[] {
   if (discovery === undefined) return [];
-  const { tag, scope, onAnnounced, isComplete } = discovery;
-  return [
-    scope === "lan"
-      ? lanDiscovery(tag, onAnnounced, isComplete)
-      : loopbackDiscovery(tag, onAnnounced),
-  ];
+  return [lanDiscovery(discovery.tag, discovery.onAnnounced, discovery.isComplete)];
 }
 
 const tcpTransport = tcp({

@@ -15,8 +15,6 @@ interface Shown {
 export interface FailedHandshake {
   readonly peer: NodeId;
   readonly speaks: Speaks | undefined;
-  /** Whether the connection can only be from this machine. */
-  readonly isLoopback: boolean;
 }
 
 /** Passes a pool's first secret between its members. */

@@ -29,10 +29,7 @@ import { WebSocketConnection } from "./websocket_connection.ts";
 export interface UpgradePort {
   /** It must listen before the network starts. */
   readonly server: Server;
-  /**
-   * Whether a request with these headers may become a connection. A group without a secret refuses
-   * requests through a proxy, because they seem to come from this machine.
-   */
+  /** Whether a request with these headers may become a connection. */
   readonly allows: (headers: IncomingHttpHeaders) => boolean;
   readonly directSockets?: DirectSockets;
 }

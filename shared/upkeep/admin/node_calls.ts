@@ -22,6 +22,7 @@ const switches = v.object({ network: flag, httpsLan: flag });
 /** A node's network settings, and what the switches in the call's input would do to them. */
 const networkState = v.object({
   bootId: text,
+  /** False only on a node of 0.10.0. */
   hasSecret: flag,
   /** Whether it listens beyond loopback. */
   isOpen: flag,
@@ -127,8 +128,6 @@ export const nodeCalls = {
   },
   "network.read": { isRead: true, input: switches, output: networkState },
   "network.save": { input: switches, output: nothing },
-  /** Generates the pool's secret if it has none. The node then hands it to the other members. */
-  "network.secret": { input: nothing, output: nothing },
   /** Previews "Open to my network" for every node, with the reason if it would be refused. */
   "network.plan": {
     isRead: true,

@@ -1,6 +1,5 @@
 // Advice on how a pool's disks are set up. It causes no alert, since the owner may have chosen it.
 
-import { listed } from "../../base/words.ts";
 import { colocationOf, zoneCopiesMax } from "../../cluster/ring/colocation.ts";
 import { colocationWarning } from "../admin/colocation_warning.ts";
 import type { PoolFacts } from "./facts.ts";
@@ -8,10 +7,6 @@ import type { Advice } from "./problem.ts";
 
 /** The code of the advice that some blocks have two copies on one machine. */
 export const colocatedCode = "copies_colocated";
-/** The code of the advice that a node may have been started with the wrong data folder. */
-export const emptyPoolCode = "new_empty_pool";
-
-const foldersNamedMax = 3;
 
 /** Reports blocks with too many copies in one zone, but not those with every copy there. */
 export function colocationAdvice({ members, replicas, layout }: PoolFacts): Advice[] {
@@ -26,18 +21,4 @@ export function colocationAdvice({ members, replicas, layout }: PoolFacts): Advi
   const warning = colocation.share > 0 &&
     colocationWarning(colocation, { nodes: members, replicas });
   return warning ? [{ code: colocatedCode, message: warning.message, action: warning.action }] : [];
-}
-
-/** Warns that `folder` has a new pool, although this machine has used other data folders. */
-export function emptyPoolAdvice(folder: string, usedFolders: readonly string[]): Advice {
-  const named = usedFolders.length > foldersNamedMax
-    ? [...usedFolders.slice(0, foldersNamedMax), "others"]
-    : usedFolders;
-  return {
-    code: emptyPoolCode,
-    message: `This is a new, empty pool in ${folder}. It does not include the files in ` +
-      `${listed(named)}, which this machine has used before.`,
-    action: "To get those files back, stop this node and start it with that folder as --data. " +
-      "To add a disk, pass a second --data with a folder that no node has used.",
-  };
 }

@@ -1,4 +1,4 @@
-// A pool without a secret stays whole when one of its nodes generates one.
+// A pool that had no secret stays whole when its nodes are upgraded, and so get one.
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -16,7 +16,7 @@ import { forEachCrashPoint } from "../../crash_points.ts";
 import { until } from "../../e2e/until.ts";
 import { type Ask, asking } from "../../http/team.ts";
 import { testToken } from "../../http/token_fetch.ts";
-import { HeadBucketCommand, PutObjectCommand } from "../../packages/aws_s3.ts";
+import { HeadBucketCommand } from "../../packages/aws_s3.ts";
 import { simulate, simulatedTest } from "../../sim/world/simulate.ts";
 import { sdkClient } from "../fetch_sdk.ts";
 import { type LocalNode, LocalPool } from "../local_pool.ts";
@@ -28,12 +28,13 @@ import {
   makeAll,
   makers,
   must,
-  secretFlag,
   working,
 } from "../revocation/credentials.ts";
-import { logged, onNetwork, secretOf, underData, untilWhole } from "./local_nodes.ts";
+import { logged, secretOf, underData, untilWhole } from "./local_nodes.ts";
+import { pauseCarryOver, poolWithoutSecret } from "./old_pool.ts";
 
-async function furnish({ url }: LocalNode): Promise<Record<string, Held>> {
+async function furnish(pool: LocalPool): Promise<Record<string, Held>> {
+  const { url } = pool.node(0);
   await addPeople(bearer(url, testToken));
   return await makeAll(bearer(url, testToken), url);
 }
@@ -47,46 +48,38 @@ async function awaitsCarryOver({ folder }: LocalNode): Promise<boolean> {
   return await readIfThere(`${folder}/first-secret.json`) !== undefined;
 }
 
-async function restart(node: LocalNode, flags: readonly string[] = []): Promise<void> {
-  await node.stop();
-  node.omitted = ["--host"];
-  await node.start(flags);
+async function startAll(nodes: readonly LocalNode[]): Promise<void> {
+  await Promise.all(nodes.map((node) => node.start()));
 }
 
-simulatedTest(
-  "a restart with --host hands its secret even to an absent member",
-  async () => {
-    await using pool = await LocalPool.start({ nodes: 3 });
-    const all = await furnish(pool.node(1));
-    await pool.node(2).stop();
-    await restart(pool.node(0), onNetwork);
-    const secret = await untilWhole(pool);
-    assert.ok(secret);
-    await assertAllWork(pool, all);
+simulatedTest("members that each generate a secret agree on one, even an absent one", async () => {
+  const { pool, made: all } = await poolWithoutSecret(3, furnish);
+  await using _ = pool;
+  await startAll(pool.nodes.slice(0, 2));
+  const secret = await untilWhole(pool);
+  assert.ok(secret);
+  await assertAllWork(pool, all);
 
-    // Each holder passes the secret on, also after its own restart.
-    await restart(pool.node(1));
-    await pool.node(0).stop();
-    await pool.node(2).start();
-    assert.equal(await untilWhole(pool), secret);
-    await assertAllWork(pool, all);
-    assert.deepEqual(pool.nodes.flatMap((node) => logged(node, "peer_refused")), []);
-    assert.ok(!pool.logs(500).includes(secret));
+  // Each holder passes the secret on, also after its own restart.
+  await Promise.all(pool.nodes.map((node) => node.stop()));
+  await startAll([pool.node(0), pool.node(2)]);
+  assert.equal(await untilWhole(pool), secret);
+  await assertAllWork(pool, all);
+  assert.deepEqual(pool.nodes.flatMap((node) => logged(node, "peer_refused")), []);
+  assert.ok(!pool.logs(500).includes(secret));
 
-    const stranger = await pool.add();
-    await waitFor(60_000);
-    assert.equal(await secretOf(stranger), undefined);
-    const [refusal, ...repeated] = logged(pool.node(1), "peer_refused");
-    assert.match(refusal ?? "", /has no pool secret, but this node has one; restart .* --join/);
+  const stranger = pool.define();
+  stranger.overrides = { invitedSecret: undefined };
+  await stranger.start([`--join=${pool.node(0).url}`]);
+  await waitFor(60_000);
+  assert.notEqual(await secretOf(stranger), secret);
+  for (const node of [pool.node(0), stranger]) {
+    const [refusal, ...repeated] = logged(node, "peer_refused");
+    assert.match(refusal ?? "", /different pool secrets; .* --join and an invitation/);
     assert.deepEqual(repeated, []);
-    assert.match(
-      logged(stranger, "peer_refused").join("\n"),
-      /^[^\n]*this node has no pool secret.*$/,
-    );
-  },
-);
+  }
+});
 
-/** Unlike a read of an object, this request needs no majority. */
 function findsBucket(endpoint: string, key: { id: string; secret: string }): Promise<boolean> {
   return sdkClient({ ...key, endpoint }).send(new HeadBucketCommand({ Bucket: "anna" }))
     .then(() => true, (error) => (assert.equal(error.$metadata.httpStatusCode, 403), false));
@@ -100,95 +93,73 @@ async function listedAt({ url }: LocalNode): Promise<string[]> {
   return [...links.map((link) => new URL(link.url, url).pathname), ...keys.map(({ id }) => id)];
 }
 
-simulatedTest("links and keys work and are listed unchanged before their carry-over", async () => {
-  await using pool = await LocalPool.start({ nodes: 3 });
-  const node = pool.node(0);
-  const admin = bearer(node.url, testToken);
-  const all = await furnish(node);
-  const listed = await listedAt(node);
-  assert.equal(listed.length, 7);
-  // The pool's keys also sign links and keys that it has no record of.
+/** A link and a key that the pool's keys have signed, but of which it has no record. */
+async function makeUnrecorded({ url }: LocalNode): Promise<() => Promise<boolean[]>> {
+  const admin = bearer(url, testToken);
   const { keys } = await must(admin, "POST /api/backup/keys");
-  const unrecordedKey = makeAccessKey({ mayWrite: false }, Buffer.from(keys.access[0], "base64"));
+  const key = makeAccessKey({ mayWrite: false }, Buffer.from(keys.access[0], "base64"));
   const { cid } = await must(admin, "PUT /api/files/anna/c.txt", "c");
-  const unrecordedLink = linkPath(
+  const link = linkPath(
     { subject: cid, id: Math.floor(Date.now() / 1_000 + 3_600).toString(36), name: "c.txt" },
     Buffer.from(keys.links, "base64"),
   );
-  const unrecorded = () =>
-    Promise.all([
-      isAllowed(asking(node.url), unrecordedLink),
-      findsBucket(node.url, unrecordedKey),
-    ]);
-  assert.deepEqual(await unrecorded(), [true, true]);
+  const work = () => Promise.all([isAllowed(asking(url), link), findsBucket(url, key)]);
+  assert.deepEqual(await work(), [true, true]);
+  return work;
+}
 
-  // Without a majority, the carry-over cannot begin.
-  await Promise.all([pool.node(1).stop(), pool.node(2).stop()]);
-  await must(admin, "POST /ui/network/secret", new URLSearchParams());
-  assert.ok(await secretOf(node));
-  for (const [kind, { id, value, works }] of Object.entries(all)) {
-    const probe = kind.endsWith("key")
-      ? findsBucket(node.url, { id, secret: value })
-      : works(node.url);
-    assert.ok(await probe, kind);
-  }
+simulatedTest("links and keys work and are listed unchanged before their carry-over", async () => {
+  const { pool, made: { all, listed, unrecorded } } = await poolWithoutSecret(3, async (old) => ({
+    all: await furnish(old),
+    listed: await listedAt(old.node(0)),
+    unrecorded: await makeUnrecorded(old.node(0)),
+  }));
+  await using _ = pool;
+  assert.equal(listed.length, 7);
+
+  const node = pool.node(0);
+  const resume = pauseCarryOver();
+  using _paused = { [Symbol.dispose]: resume };
+  await startAll(pool.nodes);
+  assert.ok(await untilWhole(pool));
+  await assertAllWork(pool, all);
   assert.deepEqual(await listedAt(node), listed);
   assert.deepEqual(await unrecorded(), [false, false]);
   assert.ok(await awaitsCarryOver(node));
 
-  await pool.node(1).start();
+  resume();
   await until("the carry-over", async () => !await awaitsCarryOver(node));
   await assertAllWork(pool, all);
   assert.deepEqual(await listedAt(node), listed);
   assert.deepEqual(await unrecorded(), [false, false]);
 });
 
-simulatedTest("no request fails while running nodes switch to their first secret", async () => {
-  await using pool = await LocalPool.start({ nodes: 3 });
-  const admin = bearer(pool.node(0).url, testToken);
-  await addPeople(admin);
-  const link = await makers["fixed link"](admin);
-  const key = await must(admin, "POST /api/access", {});
-  let isSwitching = true;
-  const clients = Promise.all(pool.nodes.map(async ({ url }, index) => {
-    const s3 = sdkClient({ ...key, endpoint: url });
-    for (; isSwitching; await waitFor(20)) {
-      assert.equal((await asking(url)(`GET ${link.value}`)).status, 200);
-      await s3.send(new PutObjectCommand({ Bucket: "anna", Key: `${index}.txt`, Body: "x" }));
-    }
-  }));
-  const change = async () => {
-    await must(admin, "POST /ui/network/secret", new URLSearchParams());
-    for (const node of pool.nodes) {
-      await until(
-        "the carry-over",
-        async () => await secretOf(node) && !await awaitsCarryOver(node),
-      );
-    }
-  };
-  await Promise.all([clients, change().finally(() => isSwitching = false)]);
-});
+const changes = (ask: Ask, query = {}) =>
+  must(ask, `GET /api/changes?${new URLSearchParams(query)}`);
+const idsOf = (renames) => renames.filter(({ movedAt }) => movedAt).map(({ id }) => id);
 
 simulatedTest(
   "cursors and checkpoints outlast the first secret, but not a revocation",
   async () => {
-    await using pool = await LocalPool.start({ nodes: 3 });
-    const [admin, other] = pool.nodes.map(({ url }) => bearer(url, testToken));
-    const changes = (ask: Ask, query = {}) =>
-      must(ask, `GET /api/changes?${new URLSearchParams(query)}`);
-    await must(admin, "PUT /api/files/top/a/x.txt", "x");
-    const { cursor, checkpoint } = await changes(admin, { checkpoint: "1" });
-    await must(admin, "POST /api/moves", { from: "top/a/", to: "top/b/" });
-    const idsOf = (renames) => renames.filter(({ movedAt }) => movedAt).map(({ id }) => id);
-    const ids = await until("the rename", async () => {
-      const found = idsOf((await changes(admin, { cursor })).renames);
-      return found.length > 0 && found;
+    const { pool, made: { cursor, checkpoint, ids } } = await poolWithoutSecret(3, async (old) => {
+      const admin = bearer(old.node(0).url, testToken);
+      await must(admin, "PUT /api/files/top/a/x.txt", "x");
+      const { cursor, checkpoint } = await changes(admin, { checkpoint: "1" });
+      await must(admin, "POST /api/moves", { from: "top/a/", to: "top/b/" });
+      const ids = await until("the rename", async () => {
+        const found = idsOf((await changes(admin, { cursor })).renames);
+        return found.length > 0 && found;
+      });
+      return { cursor, checkpoint, ids };
     });
-    await must(admin, "POST /ui/network/secret", new URLSearchParams());
+    await using _ = pool;
+    const [admin, other] = pool.nodes.map(({ url }) => bearer(url, testToken));
+    await startAll(pool.nodes);
     assert.ok(await untilWhole(pool));
     assert.deepEqual(idsOf((await changes(other, { cursor })).renames), ids);
     await until("the carry-over", async () => !await awaitsCarryOver(pool.node(1)));
-    await restart(pool.node(1));
+    await pool.node(1).stop();
+    await pool.node(1).start();
     await pool.settled();
     assert.deepEqual(idsOf((await changes(other, { cursor })).renames), ids);
 
@@ -220,7 +191,7 @@ simulatedTest(
 );
 
 simulatedTest("a pool that always had a secret refuses cursors signed with its ID", async () => {
-  await using pool = await LocalPool.start({ nodes: 1, flags: [secretFlag] });
+  await using pool = await LocalPool.start({ nodes: 1 });
   const admin = bearer(pool.node(0).url, testToken);
   const { cursor } = await must(admin, "GET /api/changes");
   const statusWith = async (key: Uint8Array) => {
@@ -234,68 +205,40 @@ simulatedTest("a pool that always had a secret refuses cursors signed with its I
   assert.equal(await statusWith(credentialKeysOf(roster.lineage).share), 410);
 });
 
-simulatedTest("members that missed the secret pass it to a node that joined them", async () => {
-  await using pool = await LocalPool.start({ nodes: 3 });
-  const [first, ...others] = pool.nodes;
-  const all = await furnish(first);
-  await Promise.all(others.map((node) => node.stop()));
-  await must(bearer(first.url, testToken), "POST /ui/network/secret", new URLSearchParams());
-  const secret = await secretOf(first);
-  await first.stop();
-  await Promise.all(others.map((node) => node.start()));
-  const newcomer = await pool.add();
-  all["later link"] = await makers["fixed link"](bearer(newcomer.url, testToken));
-  assert.equal(await secretOf(newcomer), undefined);
-  await first.start();
-  assert.equal(await untilWhole(pool), secret);
-  await assertAllWork(pool, all);
-});
-
 simulatedTest("a secret from a flag or an invitation is not handed over", async () => {
-  await using pool = await LocalPool.start({ nodes: 3 });
-  for (const node of pool.nodes) await restart(underData(pool, node));
+  await using pool = (await poolWithoutSecret(3, () => Promise.resolve())).pool;
   const addresses = [pool.node(2).url];
   const invitation = encodeInvite({ group: "skyring", addresses, secret: "from-an-invitation" });
-  await restart(pool.node(0), [...onNetwork, "--secret=from-the-command-line"]);
-  await restart(pool.node(1), [...onNetwork, `--join=${invitation}`]);
+  await pool.node(0).start(["--secret=from-the-command-line"]);
+  await pool.node(1).start([`--join=${invitation}`]);
+  await pool.node(2).start();
   await waitFor(30_000);
-  assert.deepEqual(
-    await Promise.all(pool.nodes.map(secretOf)),
-    ["from-the-command-line", "from-an-invitation", undefined],
-  );
+  const secrets = await Promise.all(pool.nodes.map(secretOf));
+  assert.deepEqual(secrets.slice(0, 2), ["from-the-command-line", "from-an-invitation"]);
+  assert.equal(new Set(secrets).size, 3);
   assert.equal(logged(pool.node(2), "peer_refused").length, 2);
 });
 
-simulatedTest("members that each generate a secret agree on one", async () => {
-  await using pool = await LocalPool.start({ nodes: 3 });
-  const all = await furnish(pool.node(0));
-  await Promise.all(pool.nodes.map((node) => node.stop()));
-  await Promise.all(pool.nodes.map((node) => restart(node, onNetwork)));
-  assert.ok(await untilWhole(pool));
-  await assertAllWork(pool, all);
-});
+/** Upgrades the first node alone, and then the others. @returns the first node's secret */
+async function upgradeApart(pool: LocalPool): Promise<string | undefined> {
+  await pool.node(0).start();
+  await pool.node(0).stop();
+  await startAll(pool.nodes.slice(1));
+  return await secretOf(pool.node(0));
+}
 
 simulatedTest("an earlier secret that nobody received yields to the one in use", async () => {
-  await using pool = await LocalPool.start({ nodes: 3 });
-  await Promise.all(pool.nodes.map((node) => node.stop()));
-  await restart(pool.node(0), onNetwork);
-  await pool.node(0).stop();
-  await restart(pool.node(1), onNetwork);
-  await pool.node(2).start();
+  await using pool = (await poolWithoutSecret(3, () => Promise.resolve())).pool;
+  await upgradeApart(pool);
   const secret = await untilWhole(pool);
-  await pool.node(0).start(onNetwork);
+  await pool.node(0).start();
   assert.equal(await untilWhole(pool), secret);
 });
 
 simulatedTest("links and keys survive when two secrets have both been in use", async () => {
-  await using pool = await LocalPool.start({ nodes: 3 });
-  const before = await furnish(pool.node(0));
-  await Promise.all(pool.nodes.map((node) => node.stop()));
-  await restart(pool.node(0), onNetwork);
-  await pool.node(0).stop();
-  const earlier = await secretOf(pool.node(0));
-  await restart(pool.node(1), onNetwork);
-  await pool.node(2).start();
+  const { pool, made: before } = await poolWithoutSecret(3, furnish);
+  await using _ = pool;
+  const earlier = await upgradeApart(pool);
   await untilWhole(pool);
   const { url } = pool.node(1);
   const all = { ...before };
@@ -305,28 +248,32 @@ simulatedTest("links and keys survive when two secrets have both been in use", a
   // This happens if a member changes its secret in the moment in which another counts on it.
   const path = `${pool.node(0).folder}/generated-secret.json`;
   await Deno.writeTextFile(path, (await Deno.readTextFile(path)).replace("false", "true"));
-  await pool.node(0).start(onNetwork);
+  await pool.node(0).start();
   assert.equal(await untilWhole(pool), earlier);
   await assertAllWork(pool, all);
 });
 
-simulatedTest("running nodes under data/ inherit the secret of a new neighbour", async () => {
-  await using pool = await LocalPool.start({ nodes: 2 });
-  for (const node of pool.nodes) await restart(underData(pool, node));
-  await restart(underData(pool, pool.define()), onNetwork);
+simulatedTest("nodes under data/ share their first secret, also on new ports", async () => {
+  await using pool = (await poolWithoutSecret(2, () => Promise.resolve())).pool;
+  for (const [index, node] of pool.nodes.entries()) {
+    Object.assign(underData(pool, node).overrides, { port: 9_000 + index, p2pPort: 9_100 + index });
+    await node.start();
+  }
+  await underData(pool, pool.define()).start();
   assert.ok(await untilWhole(pool));
+  assert.deepEqual(pool.nodes.flatMap((node) => logged(node, "secret_stored")), []);
 });
 
 for (const [role, index] of [["generates", 0], ["receives", 1]] as const) {
   Deno.test(`a power failure at any write of the node that ${role} leaves one pool`, async () => {
     await forEachCrashPoint((crash) =>
-      simulate(1, async (world) => {
-        world.savedPoolSeed = 0;
-        await using pool = await LocalPool.start({ nodes: 2 });
+      simulate(1, async () => {
+        const { pool, made: link } = await poolWithoutSecret(2, async (old) => {
+          await addPeople(bearer(old.node(0).url, testToken));
+          return await makers["fixed link"](bearer(old.node(0).url, testToken));
+        });
+        await using _ = pool;
         const { url } = pool.node(0);
-        await addPeople(bearer(url, testToken));
-        const link = await makers["fixed link"](bearer(url, testToken));
-        await pool.node(0).stop();
         const { machine } = pool.node(index);
         const crashed = Promise.withResolvers<void>();
         let isArmed = false;
@@ -341,13 +288,13 @@ for (const [role, index] of [["generates", 0], ["receives", 1]] as const) {
           machine.cutPower();
           crashed.resolve();
         };
-        await Promise.race([
-          restart(pool.node(0), onNetwork).catch(() => assert.ok(crash.hasHappened)),
-          crashed.promise,
-        ]);
+        for (const node of pool.nodes) {
+          const started = node.start().catch(() => assert.ok(crash.hasHappened));
+          await (node === pool.node(index) ? Promise.race([started, crashed.promise]) : started);
+        }
         await waitFor(5_000);
         machine.disk.onWrite = undefined;
-        if (crash.hasHappened) await pool.node(index).start(index === 0 ? onNetwork : []);
+        if (crash.hasHappened) await pool.node(index).start();
         assert.ok(await untilWhole(pool));
         await until("the link", async () => await link.works(url) && link.works(pool.node(1).url));
       })

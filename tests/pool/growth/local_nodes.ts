@@ -5,11 +5,9 @@ import { join } from "node:path";
 import { until } from "../../e2e/until.ts";
 import type { LocalNode, LocalPool } from "../local_pool.ts";
 
-export const onNetwork = ["--host=0.0.0.0"];
-
 /** Makes the pool's folder the data/ of this node, so that it finds its neighbours. */
 export function underData(pool: LocalPool, node: LocalNode): LocalNode {
-  node.overrides = { dataRoot: pool.folder };
+  node.overrides = { dataRoot: pool.folder, invitedSecret: undefined };
   return node;
 }
 

@@ -13,7 +13,7 @@ import { testToken } from "../../http/token_fetch.ts";
 import { simulate, simulatedTest } from "../../sim/world/simulate.ts";
 import { type LocalNode, LocalPool } from "../local_pool.ts";
 import { addPeople, bearer, makeAll, must, working } from "../revocation/credentials.ts";
-import { logged, restartingOnRequest, secretOf, untilWhole } from "./local_nodes.ts";
+import { restartingOnRequest, untilWhole } from "./local_nodes.ts";
 
 const open = "network=on&https=on";
 
@@ -75,8 +75,7 @@ simulatedTest("one confirmation opens a pool, and its undo keeps the secret", as
   assert.match(await textOf(node, "/ui/network"), /Open to my network/);
   const question = await textOf(node, `/ui/network/change?${open}`);
   assert.match(question, /without a login: photos \(anyone can read\)\./);
-  assert.match(question, /handed to n0, n1 and n2\..*n0, n1 and n2 restart in turn/);
-  assert.equal(await secretOf(node), undefined);
+  assert.match(question, /n0, n1 and n2 restart in turn/);
 
   let downMax = 0;
   const watch = setInterval(() => downMax = Math.max(downMax, 3 - pool.running.length), 5);
@@ -137,11 +136,6 @@ simulatedTest("a flag wins over the switches, and an offline node stops the chan
   await node.stop();
   await node.start(["--host=127.0.0.1"]);
   assert.equal(node.running.host, "127.0.0.1");
-  await node.stop();
-  await Deno.remove(`${node.folder}/secret`);
-  await node.start();
-  assert.equal(node.running.host, "127.0.0.1");
-  assert.match(logged(node, "network_not_opened").join(), /it has no pool secret/);
 });
 
 simulatedTest("a node that cannot listen keeps its previous settings", async () => {
@@ -183,7 +177,7 @@ for (const index of [0, 1]) {
         const { machine } = pool.node(index);
         machine.disk.canLosePower = true;
         machine.disk.onWrite = ({ what, phase }) => {
-          if (phase === "before" || !/secret|settings/.test(what) || crash.allowsWrite()) return;
+          if (phase === "before" || !what.includes("settings") || crash.allowsWrite()) return;
           machine.disk.onWrite = undefined;
           machine.cutPower();
         };
@@ -197,8 +191,6 @@ for (const index of [0, 1]) {
             if (wishes.delete(node)) await node.stop();
             if (node.isRunning) continue;
             await node.start().then(() => void follow(node), () => assert.ok(crash.hasHappened));
-            const isOpen = node.isRunning && node.running.host === "0.0.0.0";
-            for (const one of isOpen ? pool.nodes : []) assert.ok(await secretOf(one));
           }
           return pool.nodes.every((node) => node.isRunning && node.running.host === "0.0.0.0");
         }, { detail: () => pool.logs() });

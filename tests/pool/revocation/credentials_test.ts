@@ -8,6 +8,7 @@ import { until } from "../../e2e/until.ts";
 import { asking } from "../../http/team.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { simulatedTest } from "../../sim/world/simulate.ts";
+import { poolWithoutSecret } from "../growth/old_pool.ts";
 import { LocalPool } from "../local_pool.ts";
 import { runVerb } from "../local_verbs.ts";
 import {
@@ -39,9 +40,8 @@ async function restartWith(pool: LocalPool, secret: string): Promise<void> {
 }
 
 simulatedTest("links and keys survive a first secret, but not its rotation", async () => {
-  await using pool = await LocalPool.start({ nodes: 1 });
-  const { url, admin, all } = await furnish(pool);
-  assert.match((await admin("POST /api/revocation", { body: { token } })).text, /has no secret/);
+  const { pool, made: { url, admin, all } } = await poolWithoutSecret(1, furnish);
+  await using _ = pool;
   await restartWith(pool, "the-first-secret-of-the-pool");
   assert.deepEqual(await working(all, url), Object.keys(all));
   assert.equal((await must(admin, "GET /api/links")).items.length, 5);

@@ -58,7 +58,7 @@ simulatedTest("the dialogue and the events name a lost node, and say what it mea
   assert.match((await bearer(first.url, token)("GET /ui/jobs")).text, /n2<\/b> was revoked/);
 });
 
-simulatedTest("a removed node can be found and revoked, even without a secret", async () => {
+simulatedTest("a removed node can be found and revoked", async () => {
   await using pool = await LocalPool.start({ nodes: 4, flags: ["--grace=10s"] });
   const [first, lost] = [pool.node(0), pool.node(3)];
   const [admin, { id }] = [bearer(first.url, testToken), lost.running];
@@ -75,18 +75,7 @@ simulatedTest("a removed node can be found and revoked, even without a secret", 
   assert.deepEqual(await offers(admin), [true, true, true]);
 
   const dialogue = `GET /ui/revoke?node=${id}&disk-only=1`;
-  const { text } = await admin(dialogue);
-  assert.match(text, /Revoke access for n3\?.*action="\/ui\/network\/secret".*Create the secret/s);
-  assert.doesNotMatch(text, /confirm below/);
-  const body = new URLSearchParams({ node: id, "disk-only": "1", then: "revoke" });
-  const response = await first.fetch("/ui/network/secret", {
-    method: "POST",
-    body,
-    redirect: "manual",
-  });
-  await response.body?.cancel();
-  assert.equal(`GET ${response.headers.get("location")}`, dialogue);
-  assert.match((await admin(dialogue)).text, /confirm below/);
+  assert.match((await admin(dialogue)).text, /Revoke access for n3\?.*confirm below/s);
   await must(admin, "POST /api/revocation", { token, nodes: [id], diskOnly: true, force: true });
   await waitFor(3_000);
   assert.deepEqual(await offers(bearer(first.url, token)), [false, false, false]);

@@ -1,4 +1,4 @@
-// Steps that change the pool's address, give it a secret, or reach it through a proxy. Earlier
+// Steps that change the pool's address, or reach it through a proxy. Earlier
 // links and logins must keep working.
 
 import type { Content, Way } from "./model.ts";
@@ -34,22 +34,6 @@ export const setAddress: Step = {
         throw new Violation("result", `the pool's address is ${after}`);
       },
       apply: () => undefined,
-    };
-  },
-};
-
-export const createSecret: Step = {
-  name: "create the pool's secret",
-  weight: 1,
-  plan(model, dice) {
-    const actor = pickAdmin(model, dice);
-    return actor?.way !== "dashboard" ? undefined : {
-      ...actor,
-      says: "creates the pool's secret",
-      names: [],
-      logs: { action: "network.secret", subject: "the pool" },
-      perform: (visitor) => visitor.form("/ui/network/secret", {}),
-      apply: (model) => void (model.secretAt ??= model.now),
     };
   },
 };

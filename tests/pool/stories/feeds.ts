@@ -3,7 +3,7 @@
 
 import { differences, type Scene } from "./checks.ts";
 import type { Dice } from "./dice.ts";
-import { dayMs, isLive, may, type Model } from "./model.ts";
+import { isLive, may, type Model } from "./model.ts";
 import { filesBelow } from "./model_files.ts";
 import { queryOf, Violation } from "./step.ts";
 import { contentIn } from "./survey.ts";
@@ -15,8 +15,6 @@ import { OfflineStore } from "../../../web/tab/offline_store.ts";
 
 interface Mirror {
   cursor: string;
-  /** Whether the pool had its secret when it issued the cursor. */
-  hadSecret?: boolean;
   /** The client's file list, which maps each file name to the CID of its content. */
   readonly files: Map<string, string>;
   /** The offline files of a browser with the same permissions. */
@@ -51,7 +49,6 @@ export async function checkFeeds(
     if (!mirror || !await catchUp(visitor, { mirror, model })) {
       mirror = await list(visitor, mirror?.offline);
     }
-    mirror.hadSecret = model.secretAt !== undefined;
     mirrors.set(who.id, mirror);
     const files = [...mirror.files].filter(([name]) => !name.endsWith("/"));
     admin.stage.judgments.count("result: a feed matches", files.length);
@@ -119,8 +116,7 @@ async function catchUp(
     const path = `/api/changes${queryOf({ cursor: mirror.cursor, limit: "5" })}`;
     const { ok, text } = await visitor.api("GET", path);
     const page = JSON.parse(text);
-    const missedGrace = !mirror.hadSecret && model.now - (model.secretAt ?? Infinity) >= 7 * dayMs;
-    if (page.reason === "scope" && (who.kind !== "token" || missedGrace)) return false;
+    if (page.reason === "scope" && who.kind !== "token") return false;
     if (!ok) throw new Violation("result", `${who.title} cannot follow changes: ${text}`, lines);
     for (const { name, file } of page.items) {
       visitor.stage.judgments.count("private: a feed has only readable names");

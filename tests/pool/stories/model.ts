@@ -163,8 +163,6 @@ export interface Model {
   step: number;
   readonly nodes: number;
   stoppedNode?: number | undefined;
-  /** When the pool got its first secret. */
-  secretAt?: number;
   readonly files: Map<string, Entry>;
   /**
    * The users by name. For a user with a second factor, `recoveryCodes` names the story variables

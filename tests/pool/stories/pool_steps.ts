@@ -1,6 +1,6 @@
 // Steps of the operator and of the world: nodes that stop and start, and time.
 
-import { createSecret, setAddress } from "./address_steps.ts";
+import { setAddress } from "./address_steps.ts";
 import { createEdgeKey } from "./edge_steps.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { until } from "../../e2e/until.ts";
@@ -202,7 +202,6 @@ export const poolSteps = [
   ...backupSteps,
   changeSetting,
   setAddress,
-  createSecret,
   createEdgeKey,
   setVoters,
   stopNode,

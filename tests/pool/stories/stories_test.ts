@@ -6,7 +6,6 @@
 import assert from "node:assert/strict";
 import { simulatedTest } from "../../sim/world/simulate.ts";
 import type { World } from "../../sim/world/world.ts";
-import { createSecret } from "./address_steps.ts";
 import { poolCheckNames, stepsForRareChecks } from "./judged.ts";
 import { commandsOf, plotOf } from "./plot.ts";
 import { Seeds } from "./seeds.ts";
@@ -22,16 +21,6 @@ const extraStoriesMax = 24;
 const shrinkMs = 120_000;
 /** The beginning of a story about links, renames and the trash. */
 const shortStory: Story = { seed: 6, plot: (model, seed) => commandsOf(model, seed).take(12) };
-const credentialSteps = ["write", "make a link", "make an access key", "make a key"];
-/** The pool gets its secret while all nodes run, and while one is stopped. */
-const secretStories: Story[] = [[], ["stop a node"]].map((stop) => ({
-  seed: 1,
-  plot: (model, seed) =>
-    plotOf([...credentialSteps, ...stop, createSecret.name, "make a link", "start the node"])(
-      model,
-      seed,
-    ).take(10),
-}));
 
 simulatedTest("a short story holds, and depends only on its seed", async (_, world) => {
   await using teller = await Storyteller.open(1);
@@ -51,7 +40,6 @@ simulatedTest(
   async (_, world) => {
     await using teller = await Storyteller.open(3);
     await cover(teller, { nodes: 3, firstSeeds: 30, world });
-    for (const story of secretStories) await tell(teller, story);
     const plot = plotOf(["write", "stop a node", "write", "start the node"]);
     const idle = () => poolCheckNames.filter((name) => teller.judgments.idle.includes(name));
     for (let seed = 1; seed <= extraStoriesMax && idle().length > 0; seed++) {

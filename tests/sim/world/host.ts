@@ -198,8 +198,8 @@ export class SimulatedHost {
     const [own] = ends.map(([host, { self: id }, by], index) =>
       host.process.run(async () => {
         const speaks = speeches[index];
-        if (await host.keys.handover?.resolve({ peer: id, speaks, isLoopback: true })) return;
-        const refusal = { code, by, version: speaks?.version };
+        if (await host.keys.handover?.resolve({ peer: id, speaks })) return;
+        const refusal = { code, by };
         for (const listener of host.#listeners) {
           listener({ kind: "refused", id, reason: code, refusal });
         }

@@ -1,7 +1,6 @@
 // The top of the overview: the state of the pool in one word and one sentence. It is no live
 // region, because its figures change with every poll. The header announces the word.
 
-import { emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
 import type { Outage } from "../../../shared/upkeep/health/outage.ts";
 import { Glyph } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
@@ -28,7 +27,6 @@ interface HeadlineProps {
 /** The headline, with the button that resolves its problem. */
 export function PoolHeadline({ view, headline }: HeadlineProps) {
   const { tone, sign, word, sentence, because, problem, covered } = headline;
-  const emptyPool = view.health.advice?.find(({ code }) => code === emptyPoolCode);
   const codes = covered.map(({ code }) => code).join(" ");
   return (
     <div class="health" data-problem={codes || undefined} data-word={word}>
@@ -44,12 +42,6 @@ export function PoolHeadline({ view, headline }: HeadlineProps) {
       </h1>
       <div class="health-why">
         <p>
-          {emptyPool && (
-            <>
-              <b class="tone is-wanted">{emptyPool.message}</b> {emptyPool.action}
-              {" "}
-            </>
-          )}
           <Advice text={because} hasButtons />
           {problem && <AffectedFiles problem={problem} />}
         </p>

@@ -10,13 +10,7 @@ import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Picture, Section, TextNotice } from "../base/picture.tsx";
 import { LocalNetwork, type LocalNetworkView } from "./local_network.tsx";
-import {
-  type NodeSetup,
-  PortSteps,
-  ProxySteps,
-  SecretStep,
-  TunnelSteps,
-} from "./network_steps.tsx";
+import { type NodeSetup, PortSteps, ProxySteps, TunnelSteps } from "./network_steps.tsx";
 
 interface AccessView extends FormOutcome {
   readonly origins: Origins;
@@ -27,13 +21,10 @@ interface AccessView extends FormOutcome {
     readonly name: string;
   };
   readonly nodes: readonly NodeSnapshot[];
-  /** All members, including those that are offline. */
-  readonly members: readonly NodeSnapshot[];
   /** The node that the choice affects; undefined until it is complete. */
   readonly setup: NodeSetup | undefined;
   readonly findings: readonly AddressFinding[] | null;
   readonly customUrl: string | null;
-  readonly hasSecret: boolean;
 }
 
 const ways = {
@@ -54,7 +45,7 @@ const findingLooks = {
 
 /** The whole page. */
 export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
-  const { origins, choice: { way, node, name }, setup } = view;
+  const { origins, choice: { way, name }, setup } = view;
   const Steps = way && publicSteps[way];
   return (
     <Page view={frame} title="Network access" page="network" look="narrow">
@@ -70,12 +61,6 @@ export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
       {way && Steps && setup && (
         <Section id="steps" title={ways[way][0]} look="block stack">
           <ol class="steps">
-            {!view.hasSecret && (
-              <SecretStep
-                nodes={view.members}
-                fields={<Hidden way={way} node={node} name={name} />}
-              />
-            )}
             <li>
               <b>Review the login policy</b> under{" "}
               <a href="/ui/people">People</a>, because the login page becomes public too. Consider

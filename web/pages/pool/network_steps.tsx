@@ -1,6 +1,5 @@
 // The steps on "Network access" that an admin takes outside the dashboard.
 
-import type { Child } from "hono/jsx";
 import { reachOf } from "../../../shared/access/address/reach.ts";
 import {
   isFunnelName,
@@ -32,23 +31,6 @@ interface PublicSetup {
 export function isLanReady({ node: { http }, current }: NodeSetup): boolean {
   if (!current?.mode) return false;
   return current.mode === "https" || reachOf(http ?? current.localUrl) !== "machine";
-}
-
-/** Creates the pool's first secret. `fields` lead back to the chosen steps. */
-export function SecretStep(
-  { nodes, fields }: { readonly nodes: readonly NodeSnapshot[]; readonly fields: Child },
-) {
-  return (
-    <li>
-      <b>Give the pool a secret,</b> which signs links and keys. It is handed to{" "}
-      {listed(nodes.map(({ name }) => name))}{" "}
-      without a restart, and existing links and keys keep working.
-      <form method="post" action="/ui/network/secret#steps" class="findings">
-        {fields}
-        <button type="submit" class="btn">Create the secret</button>
-      </form>
-    </li>
-  );
 }
 
 /** The steps for forwarded ports, or a host with a public address. */

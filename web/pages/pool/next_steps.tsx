@@ -7,7 +7,7 @@ import { isPublicHttps } from "../../../shared/access/address/reach.ts";
 import { capacityDefaultBytes } from "../../../shared/base/disk_limits.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { colocationOf } from "../../../shared/cluster/ring/colocation.ts";
-import { colocatedCode, emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
+import { colocatedCode } from "../../../shared/upkeep/health/disk_advice.ts";
 import { quotaPurgeCode } from "../../../shared/upkeep/health/early_purge.ts";
 import {
   type Advice as HealthAdvice,
@@ -112,7 +112,7 @@ function stepsOf(
     ...problems.filter(isFault).map(stepOf),
     ...headline.isTrial ? trialSteps(design, view) : design.map(stepOf),
     ...lacksBackup ? [backupStep()] : [],
-    ...advice.filter(({ code }) => code !== emptyPoolCode).map(adviceStep),
+    ...advice.map(adviceStep),
     ...origins && !isOnOneMachine ? accessSteps(origins) : [],
     ...spareSpaceSteps(withoutCrowded(spareSpace, view)),
     ...problems.filter(({ severity }) => severity === "info").map(stepOf),

@@ -18,7 +18,6 @@ export type NetworkPlan = CallOutput<"network.plan">;
 interface ChangeView extends FormOutcome {
   readonly wish: NetworkSwitches;
   readonly plan: NetworkPlan;
-  readonly hasSecret: boolean;
   readonly publicBuckets: readonly Pick<BucketView, "name" | "public">[];
   /** The dashboard's new address, if the change closes the one in use. */
   readonly nextUrl: string | undefined;
@@ -77,7 +76,7 @@ function namesOf(nodes: NetworkPlan["nodes"]): string[] {
 }
 
 function Opening(
-  { wish, plan, hasSecret, publicBuckets, opened }: ChangeView & { readonly opened: string[] },
+  { wish, plan, publicBuckets, opened }: ChangeView & { readonly opened: string[] },
 ) {
   const withPublic = namesOf(plan.nodes.filter(({ state }) => state?.isPublic && !state.isOpen));
   return (
@@ -101,13 +100,6 @@ function Opening(
               ` Because of --public, anyone can read content by its CID at ${listed(withPublic)}.`}
           </li>
         </>
-      )}
-      {!hasSecret && (
-        <li>
-          <b>The pool gets a secret,</b> which is handed to{" "}
-          {listed(namesOf(plan.nodes))}. Other machines then need an invitation to join. Links, keys
-          and logins keep working.
-        </li>
       )}
       <li>
         {wish.httpsLan

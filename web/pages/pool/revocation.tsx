@@ -26,7 +26,6 @@ interface RevokeView {
   /** Shown before it takes effect, so that a lost response locks nobody out. */
   readonly token: string;
   readonly refusal: string | null;
-  readonly lacksSecret?: boolean;
 }
 
 interface RevocationView {
@@ -55,9 +54,7 @@ export function RevokePage({ view, frame }: PageProps<RevokeView>) {
             "changes until you confirm below."
           : ""}
       />
-      {view.lacksSecret
-        ? <FirstSecret request={request} />
-        : <Outcome refusal={refusal} told={null} />}
+      <Outcome refusal={refusal} told={null} />
       {plan && (
         <>
           {names.length > 0 && (
@@ -80,26 +77,6 @@ export function RevokePage({ view, frame }: PageProps<RevokeView>) {
         </>
       )}
     </Page>
-  );
-}
-
-/** A revocation replaces the pool's secret, so the pool needs one first. */
-function FirstSecret({ request }: Pick<RevokeView, "request">) {
-  return (
-    <form method="post" action="/ui/network/secret" class="stack">
-      {[...fieldsOf(request)].map(([name, value]) => (
-        <input type="hidden" name={name} value={value} />
-      ))}
-      <input type="hidden" name="then" value="revoke" />
-      <TextNotice sign="suspect" tone="wanted">
-        <b>This pool has no secret, so it admits any node on this machine.</b>{" "}
-        Create one first. Links, keys and logins keep working, and you then review the revocation.
-      </TextNotice>
-      <div class="acts">
-        <button type="submit" class="btn btn-main">Create the secret</button>
-        <a class="btn" href="/ui/nodes">Cancel</a>
-      </div>
-    </form>
   );
 }
 

@@ -1,4 +1,4 @@
-// The routes of "Network access". For the internet, they change only the pool's address and secret:
+// The routes of "Network access". For the internet, they change only the pool's address:
 // flags and proxies are set up on the nodes' machines. open_network.ts handles the local network.
 
 import { reachOf } from "../../../../shared/access/address/reach.ts";
@@ -16,7 +16,6 @@ import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
 import type { LocalNetworkView } from "../../../../web/pages/pool/local_network.tsx";
 import type { NodeSetup } from "../../../../web/pages/pool/network_steps.tsx";
 import { checkPublicName } from "../../../engine/access/https/address_check.ts";
-import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
@@ -38,7 +37,6 @@ export function routeNetworkAccess(app: App, ui: Ui): void {
     path,
     done: {
       address: "Links, invitations and device setup now use this name.",
-      secret: "The pool has a secret. Members that are offline receive it when they return.",
     },
     async render({ frame, outcome, secret: findings, ...asked }) {
       const { request } = asked;
@@ -59,26 +57,14 @@ export function routeNetworkAccess(app: App, ui: Ui): void {
         lan: await readLocalNetwork(services, request),
         choice: { way, node, name: name ?? fieldOf(asked, "name") },
         nodes,
-        members: services.nodes(),
         setup: way && name && entry ? await readSetup(entry, { services, way, name }) : undefined,
         findings,
         customUrl: services.address.status().customUrl,
-        hasSecret: services.hasSecret(),
       };
       return NetworkAccessPage({ frame, view });
     },
   });
   routeOpenNetwork(app, ui);
-  form(`${path}/secret`, async ({ fields }) => {
-    await withAudit(
-      services,
-      { action: "network.secret", subject: "the pool" },
-      () => services.callNode(services.status().id, "network.secret", {}),
-    );
-    if (fields.get("then") !== "revoke") return `${path}?${fields}&done=secret`;
-    fields.delete("then");
-    return `/ui/revoke?${fields}`;
-  });
   app.get(`${path}/address`, ({ req }) => seeOther(path + new URL(req.url).search));
   form(`${path}/address`, async (asked) => {
     const name = publicNameIn(asked);

@@ -44,7 +44,6 @@ export function routeOpenNetwork(app: App, ui: Ui): void {
         wish,
         plan,
         publicBuckets,
-        hasSecret: services.hasSecret(),
         nextUrl: own?.takesPart && own.state?.needsRestart
           ? urlAfterChange(visitedOrigin(request, services.config), {
             wish,

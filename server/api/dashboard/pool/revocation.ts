@@ -34,11 +34,10 @@ export function routeRevocationPages(app: App, ui: Ui): void {
       } catch (error) {
         if (!isRefusal(error)) throw error;
         const nodes = [...services.nodes(), ...services.revocations.formerNodes()];
-        const lacksSecret = !services.hasSecret();
         const names = request.nodes.map((one) => nodes.find(({ id }) => id === one)?.name ?? one);
         return RevokePage({
           frame,
-          view: { request, names, token, plan: null, refusal: `${error.message}.`, lacksSecret },
+          view: { request, names, token, plan: null, refusal: `${error.message}.` },
         });
       }
     },

@@ -82,9 +82,7 @@ export class CredentialUpkeep {
 
   /** Does any pending work. Call it only in a writable pool. */
   async run(step: UpkeepStep): Promise<void> {
-    const { own, keyring, poolKeys } = this.#ports;
-    // Without a secret, the pool's key cannot be replaced.
-    if (keyring.secrets().length === 0) return;
+    const { own, poolKeys } = this.#ports;
     await this.#followKeyChange(step);
     await resealSecrets(own, poolKeys());
   }

@@ -70,6 +70,7 @@ const erasedNames = [
   ...dataNames.filter((name) => name !== "blocks"),
   "health.json",
   "settings.json",
+  "group",
   "name",
   "name-provisional",
   "killed",

@@ -15,7 +15,7 @@ import {
   type Roster,
 } from "../../../../shared/cluster/ring/roster.ts";
 import type { CursorGrace } from "../../../platform/disk/cursor_grace.ts";
-import type { FirstSecret } from "../../../platform/disk/first_secret.ts";
+import { type FirstSecret, hadNoSecret } from "../../../platform/disk/first_secret.ts";
 import { retireSecrets } from "../../../platform/disk/pool_secret.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import {
@@ -72,7 +72,7 @@ export interface FormerKeys {
 interface DerivedKeys {
   readonly lineage: string;
   readonly share: Uint8Array;
-  /** The signing key that follows from the pool's ID, which it uses until it has a secret. */
+  /** The signing key that follows from the pool's ID, which it used if it ever had no secret. */
   readonly original: Uint8Array;
   readonly access: readonly Uint8Array[];
 }
@@ -102,7 +102,7 @@ export class Keyring {
     this.follow();
   }
 
-  /** Newest first; empty in a pool without a secret. */
+  /** Newest first, and at least one. */
   secrets(): readonly string[] {
     this.follow();
     return this.#secrets;
@@ -130,7 +130,8 @@ export class Keyring {
       );
     }
     if (this.#derived?.lineage === lineage) return this.#derived;
-    const [newest = lineage, ...older] = this.#options.host.keys.current.proofs;
+    const [newest, ...older] = this.#options.host.keys.current.proofs;
+    assert(newest !== undefined, "every node has a pool secret");
     const access = [newest, ...older].map((source) => credentialKeysOf(source).access);
     const original = credentialKeysOf(lineage).share;
     return this.#derived = { lineage, share: credentialKeysOf(newest).share, original, access };
@@ -149,15 +150,14 @@ export class Keyring {
     const mark = this.firstSecret();
     if (mark === undefined) return this.#cursorGrace;
     const keys = this.keys();
-    // A node that replaced a generated secret has a mark too, even if it always had a secret.
-    const hadNoSecret = mark.lineage === keys.lineage && !mark.replaced?.length;
+    const isEntitled = mark.lineage === keys.lineage && hadNoSecret(mark);
     const isRevoked = this.#options.roster()?.revocation !== undefined;
-    return hadNoSecret && !isRevoked ? cursorGraceOf(keys, mark.at) : undefined;
+    return isEntitled && !isRevoked ? cursorGraceOf(keys, mark.at) : undefined;
   }
 
   /** Details of the switch to the first secret, while links and keys are being carried over. */
   firstSecret(): FirstSecret | undefined {
-    return this.secrets().length > 0 ? this.#firstSecret : undefined;
+    return this.#firstSecret;
   }
 
   /**

@@ -20,7 +20,10 @@ export interface MeshOptions {
   readonly log: Log;
   /** URLs and multiaddrs of nodes to join. */
   readonly join: readonly string[];
-  /** The addresses of other nodes under data/, for when the nodes to join have no pool either. */
+  /**
+   * The addresses of the pool's other nodes in this home. They help if the members have new ports,
+   * or if the nodes to join have no pool either.
+   */
   readonly neighbours: () => Promise<readonly string[]>;
   /** Other members of the present roster; empty while this node is in none. */
   readonly members: () => readonly NodeId[];
@@ -115,7 +118,8 @@ export class Mesh {
     const isInPool = connected.length > 0 && this.#options.isMember();
     const isPoolless = connected.length > 0 && !isInPool && members.length === 0;
     this.#poollessSince = isPoolless ? this.#poollessSince ?? performance.now() : undefined;
-    const isStuck = performance.now() - (this.#poollessSince ?? Infinity) > poollessMs;
+    const isStuck = this.#stepsAlone > 0 ||
+      performance.now() - (this.#poollessSince ?? Infinity) > poollessMs;
     this.#joinSome(signal, { isInPool, more: isStuck ? await this.#options.neighbours() : [] });
     const strangers = this.#options.toMeet().filter((id) => !connected.includes(id));
     await Promise.all(strangers.map((id) => this.#meet(id, signal)));

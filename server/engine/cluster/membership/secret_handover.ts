@@ -1,7 +1,7 @@
-// Gives a pool's first secret to the nodes that were members when it was generated (CONSENSUS.md
-// V8). Each holder offers it in its handshakes with them, encrypted to their identities. That
-// handshake fails; the member stores the secret, and the next one succeeds. This needs no quorum,
-// and reaches a member whenever it returns.
+// Spreads the secret that an upgraded node has generated for a pool that had none (CONSENSUS.md V8).
+// Each holder offers it in its handshakes with the members of that time, encrypted to their
+// identities. That handshake fails; the member stores the secret, and the next one succeeds. This
+// needs no quorum, and reaches a member whenever it returns.
 //
 // Invariants: only a generated secret is offered, and only to those members. A secret is stored
 // before it is used. A secret from a flag, an invitation or a revocation is never replaced.
@@ -22,7 +22,6 @@ import {
   readGeneratedSecret,
   storeGeneratedSecret,
 } from "../../../platform/disk/generated_secret.ts";
-import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { deriveGroupKeys } from "../../../platform/net/group_keys.ts";
 import type { Host } from "../../../platform/net/host.ts";
 import type { FailedHandshake, Handover } from "../../../platform/net/peer_keys.ts";
@@ -43,8 +42,8 @@ interface HandoverPorts {
   readonly roster: () => Roster | undefined;
   /** Whether a flag, a variable or skyring.json sets this node's secret. */
   readonly isConfigured: boolean;
-  /** For each other node of the pool that runs under data/, its secret if that was generated. */
-  readonly neighbours: () => Promise<readonly (GeneratedSecret | undefined)[]>;
+  /** The generated secret of a peer in the same home, if this node was told to join a pool. */
+  readonly neighbourSecret: (peer: NodeId) => Promise<GeneratedSecret | undefined>;
   readonly log: Log;
 }
 
@@ -75,14 +74,6 @@ export class SecretHandover implements Handover {
     this.#listeners.push(listener);
   }
 
-  /** Generates the pool's secret, if it has none. @throws {SkyringError} disk_failed */
-  generate(): Promise<void> {
-    return this.#turn.run(async () => {
-      if (this.#ports.keyring.secrets().length > 0) return;
-      await this.#use({ secret: randomSecret(), madeAt: Date.now(), isSettled: false }, []);
-    });
-  }
-
   /** Notes when a majority of the council uses the secret. Call it when a member has connected. */
   review(): void {
     const { roster, host, self } = this.#ports;
@@ -106,50 +97,45 @@ export class SecretHandover implements Handover {
   }
 
   async resolve(handshake: FailedHandshake): Promise<boolean> {
-    const { peer, speaks, isLoopback } = handshake;
+    const { peer, speaks } = handshake;
     const since = this.#firstFailures.getOrCreate(peer, () => performance.now());
     try {
-      const neighbours = await this.#ports.neighbours();
-      if (await this.#turn.run(() => this.#receive(handshake, neighbours))) return true;
-      const mayInherit = this.#current() !== undefined && isLoopback && neighbours.length > 0;
-      const isUnderWay = mayInherit || this.#isRecipient(peer) ||
-        speaks?.firstSecret !== undefined;
-      return isUnderWay &&
-        performance.now() - since < handoverMsMax;
+      // A new node may have started before the neighbour that it is to join.
+      const isNew = this.#ports.roster() === undefined && this.#current()?.isSettled === false;
+      const inherited = isNew ? await this.#ports.neighbourSecret(peer) : undefined;
+      if (await this.#turn.run(() => this.#receive(handshake, inherited))) return true;
+      const isUnderWay = this.#isRecipient(peer) || speaks?.firstSecret !== undefined;
+      return isUnderWay && performance.now() - since < handoverMsMax;
     } catch (error) {
       this.#warn("this node cannot store the pool secret", error);
       return false;
     }
   }
 
-  /** Takes the peer's secret or a neighbour's, if it should. @returns whether it did */
+  /** Takes the peer's secret, if it should. @returns whether it did */
   async #receive(
-    { peer, speaks, isLoopback }: FailedHandshake,
-    neighbours: readonly (GeneratedSecret | undefined)[],
+    { peer, speaks }: FailedHandshake,
+    inherited: GeneratedSecret | undefined,
   ): Promise<boolean> {
-    const { self, keyring, isConfigured, roster } = this.#ports;
+    const { self, isConfigured, roster } = this.#ports;
     const own = this.#current();
-    if (isConfigured || own === undefined && keyring.secrets().length > 0) return false;
+    if (isConfigured || own === undefined) return false;
     if (this.#isStopped || roster()?.revocation !== undefined) return false;
-    // Without a secret, a node trusts every node on its machine, even one that it has removed. With
-    // one, it must not abandon the members that have joined with that secret.
-    const trustsPeer = own === undefined ? isLoopback : this.#isRecipient(peer) &&
+    // A node must not abandon the members that have joined with its secret.
+    const trustsPeer = this.#isRecipient(peer) &&
       (!own.isSettled || this.#memberIds().every((id) => own.members?.includes(id)));
     const offered = trustsPeer && speaks?.firstSecret && openOffer(speaks.firstSecret, self);
-    const better = [offered || undefined, ...own?.isSettled ? [] : neighbours]
-      .find((other) => other !== undefined && (own === undefined || replacesSecret(other, own)));
+    const better = [offered || undefined, inherited]
+      .find((other) => other !== undefined && replacesSecret(other, own));
     if (better === undefined) return false;
-    await this.#use(better, better === offered ? [peer] : []);
+    await this.#use(better);
     return true;
   }
 
-  async #use(
-    { secret, madeAt, isSettled }: GeneratedSecret,
-    senders: readonly NodeId[],
-  ): Promise<void> {
+  async #use({ secret, madeAt, isSettled }: GeneratedSecret): Promise<void> {
     const { group, folder, keyring, host, roster, log } = this.#ports;
     const keys = await deriveGroupKeys(group, [secret]);
-    const members = [...new Set([...this.#current()?.members ?? this.#memberIds(), ...senders])];
+    const members = this.#current()?.members;
     const lineage = roster()?.lineage;
     const mark = lineage === undefined ? undefined : await markNewSecret(folder, {
       at: Date.now(),
@@ -162,8 +148,6 @@ export class SecretHandover implements Handover {
     keyring.useFirstSecret(secret, { keys, mark });
     log.info("secret_stored");
     for (const listener of this.#listeners) listener();
-    // A pool of one has no connection to wait for.
-    if (roster()?.members.length === 1) this.review();
   }
 
   /** The secret in use, if it is the generated one. */

@@ -38,6 +38,7 @@ const stateShape = v.object({
 });
 
 type State = v.InferOutput<typeof stateShape>;
+type StatePlace = { readonly folder: string; readonly log?: Log };
 
 export interface AdminTokenOptions {
   readonly folder: string;
@@ -230,19 +231,19 @@ export class AdminTokens {
 
 /** The pool's token as a data folder last knew it. */
 export async function readPoolToken(
-  place: Pick<AdminTokenOptions, "folder" | "log">,
+  place: StatePlace,
 ): Promise<string | undefined> {
   return (await readState(place))?.claim.token;
 }
 
 async function readState(
-  { folder, log }: Pick<AdminTokenOptions, "folder" | "log">,
+  { folder, log }: StatePlace,
 ): Promise<State | undefined> {
   const bytes = await readIfThere(join(folder, poolTokenFile));
   if (bytes === undefined) return undefined;
   const state = parseJsonAs(stateShape, bytes);
   if (state) return state;
-  log.warn("pool_token_unreadable", {
+  log?.warn("pool_token_unreadable", {
     next: "this node will get the admin token from the other nodes",
   });
   return undefined;

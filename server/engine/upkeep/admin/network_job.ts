@@ -1,8 +1,7 @@
-// "Open to my network", and its undo: gives the pool a secret, and then saves the switches on each
-// node and restarts it. The node that runs the job comes last, and resumes it after its restart.
+// "Open to my network", and its undo: saves the switches on each node and restarts it. The node that
+// runs the job comes last, and resumes it after its restart.
 //
-// Invariant: no node saves the switches until every member has stored the secret. Each step may run
-// twice, and the pool is whole between any two of them.
+// Invariant: each step may run twice, and the pool is whole between any two of them.
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { agreeing } from "../../../../shared/base/plurals.ts";
@@ -76,15 +75,13 @@ export async function prepareNetworkJob(
 
 /** Runs the job. Its parameters are the switches, and `starts` as in a rolling restart. */
 export async function runNetworkJob(ports: NetworkPorts, run: JobRun): Promise<void> {
-  const { call, self } = ports;
+  const { call } = ports;
   const wish = {
     network: run.params["network"] === true,
     httpsLan: run.params["httpsLan"] === true,
   };
-  if (wish.network) await call(self, "network.secret", {});
   const starts = startsOf(run);
   for (const [index, { id, bootId: firstBootId }] of starts.entries()) {
-    // Nodes that are connected have the same secret, so this also waits for its hand-over.
     await waitForNodes(ports, run);
     const before = await persistently(ports, run, () => call(id, "network.read", wish));
     // If a node could not listen on the network after this job's restart, it is not retried.

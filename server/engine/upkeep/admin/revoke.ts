@@ -199,15 +199,10 @@ async function findRisks(
   return { ...lost, risks: risk === undefined ? risks : [...risks, risk] };
 }
 
-function requireRoster({ consensus, keyring, tokens }: RevokePorts): Roster {
+function requireRoster({ consensus, tokens }: RevokePorts): Roster {
   const { roster, member } = consensus.status();
   if (roster === undefined || !member) {
     throw new SkyringError("not_ready", "Cannot revoke: this node has not joined a pool yet");
-  }
-  if (keyring.secrets().length === 0) {
-    const text = "Cannot revoke: this pool has no secret, so it admits any node on this machine. " +
-      "Create one under Network access in the dashboard first";
-    throw new SkyringError("conflict", text);
   }
   if (tokens.isApart) {
     const text = "Cannot revoke here: a node with --control self cannot change the pool's token. " +

@@ -3,24 +3,20 @@ import { join } from "node:path";
 import { shareSecrets } from "../../../../../server/apps/cluster/cluster_process.ts";
 import { readProcessConfig } from "../../../../../server/apps/launch/process_config.ts";
 import { openFirstSecret } from "../../../../../server/platform/disk/first_secret.ts";
+import { tempFolder } from "../../../../temp_folder.ts";
 
-Deno.test("--https gives a new cluster a lasting secret, and an existing one none", async () => {
-  const root = await Deno.makeTempDir();
-  const start = async (name: string, args = ["--https=files.example"]) =>
-    (await shareSecrets(readProcessConfig(args), join(root, name))).secrets;
-  try {
-    const secrets = await start("new");
-    assert.equal(secrets?.length, 1);
-    assert.deepEqual(await start("new"), secrets);
-    assert.equal(await start("old", []), undefined);
-    assert.equal(await start("old"), undefined);
-    await Deno.writeTextFile(join(root, "old", "skyring.db"), "used");
-    await start("old", ["--host=0.0.0.0"]);
-    assert.ok(
-      await openFirstSecret(join(root, "old"), "lineage"),
-      "its links will be carried over",
-    );
-  } finally {
-    await Deno.remove(root, { recursive: true });
-  }
+Deno.test("a cluster has a lasting secret, even if its first node loses its folder", async () => {
+  await using home = await tempFolder();
+  const dataRoot = join(home.path, "data");
+  const [first, second] = [join(dataRoot, "7000"), join(dataRoot, "7002")];
+  const start = async () =>
+    (await shareSecrets({ ...readProcessConfig([]), dataRoot }, [first, second])).secrets;
+  await Deno.mkdir(first, { recursive: true });
+  await Deno.writeTextFile(join(first, "skyring.db"), "used without a secret");
+  const secrets = await start();
+  assert.equal(secrets.length, 1);
+  assert.ok(await openFirstSecret(first, "lineage"), "its links will be carried over");
+  assert.deepEqual(await start(), secrets);
+  await Deno.rename(first, second);
+  assert.deepEqual(await start(), secrets);
 });

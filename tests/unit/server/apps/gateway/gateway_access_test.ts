@@ -124,11 +124,12 @@ Deno.test("an event stream ends normally when its node fails", async () => {
   });
 });
 
-Deno.test("upgrades are joined to a node both ways; foreign pages and proxies are not", async () => {
+Deno.test("upgrades are joined to a node both ways; foreign pages are not", async () => {
   await withGateway([{}], async ({ port, nodes }) => {
     nodes[0]?.http.node.on("upgrade", (request, socket) => {
       socket.write(
-        `HTTP/1.1 101 Switching Protocols\r\nX-Origin: ${request.headers.origin}\r\n\r\n`,
+        `HTTP/1.1 101 Switching Protocols\r\nX-Origin: ${request.headers.origin}\r\n` +
+          `X-Mark: ${request.headers.forwarded}\r\n\r\n`,
       );
       socket.on("data", (bytes: Uint8Array) => socket.write(bytes));
       socket.on("end", () => socket.destroy());
@@ -146,6 +147,7 @@ Deno.test("upgrades are joined to a node both ways; foreign pages and proxies ar
       head,
       new RegExp(`^HTTP/1.1 101 .*X-Origin: http://127.0.0.1:${nodes[0]?.port}`, "s"),
     );
+    assert.match(head, /X-Mark: undefined/);
     own.write("echo");
     await own.until(/echo$/);
     own.socket.destroy();
@@ -153,7 +155,9 @@ Deno.test("upgrades are joined to a node both ways; foreign pages and proxies ar
       await (await upgrade("Origin: http://evil.example\r\n")).closed(),
       /^HTTP\/1\.1 403/,
     );
-    assert.match(await (await upgrade("X-Forwarded-For: 1.2.3.4\r\n")).closed(), /^HTTP\/1\.1 403/);
+    const proxied = await upgrade("X-Forwarded-For: 1.2.3.4\r\n");
+    assert.match(await proxied.until(/\r\n\r\n/), /^HTTP\/1\.1 101 .*X-Mark: for=unknown/s);
+    proxied.socket.destroy();
     assert.match(await (await upgrade("", "evil.example")).closed(), /^HTTP\/1\.1 403/);
   });
 });

@@ -50,7 +50,6 @@ export async function withGateway(
     allowHosts: [],
     lineAuth: false,
     isPublic: false,
-    hasSecret: false,
     nodes: nodes.map(({ base }) => base),
     log: quiet,
     ...options,

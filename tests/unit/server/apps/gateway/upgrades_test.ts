@@ -32,7 +32,6 @@ async function withDoor(
   const server = createServer();
   const leave = joinUpgrades(server, {
     nodes,
-    hasSecret: true,
     isOwnHost: () => true,
     connectionsMax: 4,
   });

@@ -62,8 +62,8 @@ Deno.test("takeSeat() keeps the name that a stored node has", async () => {
     await Deno.mkdir(join(checkout, "data/node-1"), { recursive: true });
     await Deno.writeTextFile(join(checkout, "data/node-1/identity"), "from an older version");
     assert.equal(await nameOf(), "node-1");
-    assert.equal(await nameOf("--data=disk", "--name=kitchen"), "kitchen");
-    assert.equal(await nameOf("--data=disk"), "kitchen");
+    assert.equal(await nameOf("--data=disk", "--name=kitchen", "--group=b"), "kitchen");
+    assert.equal(await nameOf("--data=disk", "--group=b"), "kitchen");
   });
 });
 
@@ -155,10 +155,10 @@ Deno.test("takeSeat() refuses a data folder that another node has", async () => 
   });
 });
 
-Deno.test("takeSeat() makes a token, and beyond loopback a secret, and keeps them", async () => {
+Deno.test("takeSeat() makes a token and a secret, and keeps them", async () => {
   await withCheckout(async (checkout) => {
     const local = await takeSeat(configOf(checkout, ["--name=local"]), () => 1);
-    assert.deepEqual([local.secrets, local.tokenMade], [undefined, false]);
+    assert.deepEqual([local.secrets.length, local.tokenMade], [1, false]);
     assert.match(local.token, /^[\w-]{43}$/);
     const { mode } = await Deno.stat(join(local.lock.folder, "token"));
     assert.equal((mode ?? 0) & 0o777, 0o600, "readable by its owner alone");
@@ -170,14 +170,6 @@ Deno.test("takeSeat() makes a token, and beyond loopback a secret, and keeps the
     assert.deepEqual([again.secrets, again.token], [open.secrets, open.token]);
     assert.equal(again.tokenMade, false);
     await again.lock.release();
-    for (const flag of ["--join=/ip4/10.0.0.1/tcp/1", "--advertise=https://files.example.org"]) {
-      const reachable = await takeSeat(
-        configOf(checkout, [`--name=${flag.slice(2, 6)}`, flag]),
-        () => 4,
-      );
-      assert.ok(reachable.secrets?.[0], flag);
-      await reachable.lock.release();
-    }
   });
 });
 
@@ -190,8 +182,12 @@ Deno.test("takeSeat() gives nodes of a group that lie beside each other the same
     await second.lock.publish({ ...second.info, p2p: ["/ip4/127.0.0.1/tcp/2/p2p/12D3KooWy"] });
     const other = await takeSeat(configOf(checkout, ["--group=other"]), () => 3);
     const elsewhere = await takeSeat(configOf(checkout, ["--data=elsewhere"]), () => 4);
+    assert.deepEqual([elsewhere.token, elsewhere.secrets], [first.token, first.secrets]);
+    assert.deepEqual([elsewhere.join.length, elsewhere.joinedFolder], [2, first.lock.folder]);
     const given = await takeSeat(configOf(checkout, ["--token=given-by-the-user"]), () => 5);
-    assert.equal(new Set([first, other, elsewhere, given].map(({ token }) => token)).size, 4);
+    assert.deepEqual([given.join, given.apartFrom], [[], first.lock.folder]);
+    const pools = [first, other, given];
+    assert.equal(new Set(pools.flatMap(({ token, secrets }) => [token, ...secrets])).size, 6);
     for (const seat of [first, second, other, elsewhere, given]) await seat.lock.release();
   });
 });
@@ -250,7 +246,7 @@ Deno.test("a saved invitation does not undo a change of the secret, but a new on
     await assertUses(3, invited(3));
     await assertUses(3, invited(1));
     await assertUses(3, invited(2));
-    const cluster = await shareSecrets(configOf(checkout, [invited(1)]), folder);
+    const cluster = await shareSecrets(configOf(checkout, [invited(1)]), [folder]);
     assert.deepEqual(cluster.secrets, [secret(3)]);
 
     // An invitation that --secret has overridden is not new, although it was never used.

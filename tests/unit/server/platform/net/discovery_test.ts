@@ -113,20 +113,18 @@ Deno.test("a member that has moved is found at the address that another member k
     await until(isFound, { what: "a reaches who has moved" });
   }));
 
-for (const [what, secrets] of [["by mDNS", ["s"]], ["on loopback without a secret", []]] as const) {
-  Deno.test(`nodes of one group find each other ${what}, and no others`, () =>
-    withHosts(async (make) => {
-      const group = `g${crypto.randomUUID()}`;
-      const [a, b, other] = [
-        await make({ group, mdns: true, secrets }),
-        await make({ group, mdns: true, secrets }),
-        await make({ mdns: true, secrets }),
-      ];
-      const found = new Map<NodeId, readonly string[]>();
-      a.host.onDiscovered(({ id, addresses }) => found.set(id, addresses));
-      for (const { host } of [a, b, other]) await host.start();
-      await until(() => found.has(b.host.self), { what: "a found b" });
-      assert.deepEqual([...found.keys()], [b.host.self]);
-      assert.deepEqual(found.get(b.host.self), b.host.addresses());
-    }));
-}
+Deno.test("nodes of one group find each other by mDNS, and no others", () =>
+  withHosts(async (make) => {
+    const [group, secrets] = [`g${crypto.randomUUID()}`, ["s"]];
+    const [a, b, other] = [
+      await make({ group, mdns: true, secrets }),
+      await make({ group, mdns: true, secrets }),
+      await make({ mdns: true, secrets }),
+    ];
+    const found = new Map<NodeId, readonly string[]>();
+    a.host.onDiscovered(({ id, addresses }) => found.set(id, addresses));
+    for (const { host } of [a, b, other]) await host.start();
+    await until(() => found.has(b.host.self), { what: "a found b" });
+    assert.deepEqual([...found.keys()], [b.host.self]);
+    assert.deepEqual(found.get(b.host.self), b.host.addresses());
+  }));

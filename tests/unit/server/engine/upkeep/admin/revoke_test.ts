@@ -94,7 +94,7 @@ Deno.test("revoke() refuses some requests even with force", async () => {
     ...[undefined, "own", "other", "revoked"].map((token) => [{}, { token }, /has not used/]),
     [{}, { nodes: [self] }, /cannot revoke itself/],
     [{ member: false }, {}, /has not joined/],
-    [{ keyring: { secrets: () => [] } }, {}, /has no secret/],
+
     [{ tokens: { isApart: true } }, {}, /--control self/],
     [{ features: tooOld }, {}, /too old/],
     [{ online: [self] }, {}, /b would be shut out too/],
