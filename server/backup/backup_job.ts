@@ -30,7 +30,7 @@ import type { Pruned } from "./packs/pack_prune.ts";
 import { PackRun } from "./packs/pack_run.ts";
 import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
 import { proxyWarning } from "../transfer/s3/store_proxy.ts";
-import { writePlainBackup } from "./backup_folder.ts";
+import { newestRunHasKeys, plainBackupAdvice, writePlainBackup } from "./backup_folder.ts";
 import { pruneBackup, PrunePostponed, updateMergedIndexes } from "./backup_prune.ts";
 import { Reporter } from "./backup_reporter.ts";
 import { compareWithPool, runBackup, type RunResult } from "./backup_run.ts";
@@ -224,15 +224,25 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
 }
 
 async function toTarget(job: Job): Promise<Written> {
-  const { target: { name, pace, encrypted, cacheFolder }, latestTime: now } = job;
-  const options = { pace, now, readsHeaders: job.checkedShare === 1 };
-  if (!encrypted) return await copyPool(job, await writePlainBackup(name, options));
+  const { encrypted, cacheFolder } = job.target;
+  if (!encrypted) return await toPlainFolder(job);
   const written = await withCacheFallback(
     job,
     (target) => toEncrypted({ ...job, target }, encrypted),
   );
   if (job.checkedShare === 1 && cacheFolder !== undefined) await finishFullCheck(cacheFolder);
   return written;
+}
+
+async function toPlainFolder(job: Job): Promise<Written> {
+  const { target: { name, pace }, latestTime: now, checkedShare, own, output } = job;
+  const hadKeys = newestRunHasKeys(name, now);
+  const writer = await writePlainBackup(name, { pace, now, readsHeaders: checkedShare === 1 });
+  const written = await copyPool(job, writer);
+  if (own.keys !== undefined || hadKeys === false) return written;
+  output.warn(plainBackupAdvice);
+  // The pool has got its secret since the last run, and nobody may read this run's output.
+  return hadKeys ? { ...written, warning: plainBackupAdvice } : written;
 }
 
 async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {

@@ -11,6 +11,7 @@ import { MiB } from "../../shared/base/limits.ts";
 import { counted } from "../../shared/base/words.ts";
 import { decodeEntry } from "../../shared/files/file_entry.ts";
 import type { Version } from "../../shared/files/kept_list.ts";
+import { ownFolders } from "../../shared/names/own_names.ts";
 import { restoredAtOnceMax } from "../../shared/names/record_json.ts";
 import { type Content, contentsOf } from "../../shared/upkeep/replication/contents.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
@@ -160,6 +161,7 @@ function tell(run: Run, at: number): ExitCode {
 }
 
 async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
+  let sealedCount = 0;
   for await (const line of saved.own()) {
     let name = "the pool's internal records";
     try {
@@ -172,10 +174,23 @@ async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
       else if (subject !== null) run.subjects[outcome].push(subject);
     } catch (error) {
       if (error instanceof SyntaxError) run.counts.fail(name, "a line is damaged");
-      else if (isOfOneRecord(error)) run.counts.fail(name, error.message);
-      else throw error;
+      else if (!isOfOneRecord(error)) throw error;
+      else if (saved.keys === undefined && isSealedAway(name, error)) sealedCount++;
+      else run.counts.fail(name, error.message);
     }
   }
+  if (sealedCount === 0) return;
+  run.counts.fail(
+    "users, permissions, access keys and links",
+    `${counted(sealedCount, "record")} cannot be decrypted without the secret of the pool that ` +
+      "was backed up. Start this pool's nodes with the same --group as that pool, and with " +
+      "--secret-file and the file named secret from one of its data folders. Then restore again",
+  );
+}
+
+/** Whether a record failed because the pool lacks the key of its seal. */
+function isSealedAway(name: string, { code }: SkyringError): boolean {
+  return name === ownFolders.secret && code === "bad_setting";
 }
 
 function isOfOneRecord(error: unknown): error is SkyringError {

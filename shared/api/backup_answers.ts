@@ -42,7 +42,7 @@ export const poolKeysShape = v.object({
 /** What opens the sealed records of a pool, also in another one. */
 export type PoolKeys = v.InferOutput<typeof poolKeysShape>;
 
-/** The keys of a pool. Without a secret they follow from its id, and no new pool can have them. */
+/** The keys of a pool. `hasSecret` is false only on 0.10.0, where they may follow from its ID. */
 export const poolKeysAnswer = answer(
   "PoolKeys",
   v.object({ keys: poolKeysShape, hasSecret: v.boolean() }),

@@ -1,5 +1,5 @@
-// Nodes that nobody introduced find each other by mDNS on loopback, and become one pool. As many
-// more of both kinds as wanted: tests/soak/gathering_test.ts.
+// Nodes that nobody introduced find each other in their home, and become one pool. As many more of
+// both kinds as wanted: tests/soak/gathering_test.ts.
 
 import { repetitions } from "../repetitions.ts";
 import { Gathering } from "./gathering.ts";

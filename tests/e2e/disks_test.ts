@@ -104,14 +104,27 @@ Deno.test("one command runs a node for each disk, also for a new one and a late 
   }
 });
 
-Deno.test("a node that starts empty beside a used folder says so", async () => {
+Deno.test("new folders of a home form one pool, unless one has another token", async () => {
   const home = await Deno.makeTempDir();
-  const { start, stopAll, seen } = userIn(home);
+  const { start, run, stopAll, seen, members } = userIn(home);
+  const startNode = (...flags: string[]) => start("node", "--port=0", "--p2p-port=0", ...flags);
   try {
-    await Deno.mkdir(join(home, "data/attic"), { recursive: true });
-    await Deno.writeTextFile(join(home, "data/attic/skyring.db"), "used");
-    start("node", "--no-mdns", `--port=${freePort()}`, `--p2p-port=${freePort()}`, "--data=new");
-    await seen(`It does not include the files in ${join(home, "data/attic")},`);
+    // Neither launcher can know the other's folder when it chooses its node's permissions.
+    for (const folder of ["a", "b"]) startNode(`--data=${folder}`);
+    await members(2);
+    await seen(`joins the running pool of ${home}`);
+    startNode("--data=c", "--token=the-token-of-another-pool");
+    await seen(`new, and separate from the running pool of ${home}`);
+    await until("a pool of one", async () => (await holderOf(join(home, "c")))?.id || undefined);
+    const secretIn = (folder: string) => Deno.readTextFileSync(join(home, folder, "secret"));
+    assert.equal(secretIn("a"), secretIn("b"));
+    assert.notEqual(secretIn("a"), secretIn("c"));
+    await Deno.writeTextFile(join(home, "file"), "content");
+    await run("upload", "file", `--node=${join(home, "b")}`);
+    await stopAll();
+
+    assert.equal((await startNode("--data=new").status).code, 2);
+    await seen(`--data=${join(home, "new")}\n  To start a separate pool, add: --group NAME`);
   } finally {
     await stopAll();
     await Deno.remove(home, { recursive: true });

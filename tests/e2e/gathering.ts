@@ -1,5 +1,5 @@
-// Fresh nodes that nobody introduced, on loopback: they find each other by mDNS alone, and must end
-// in one roster, with every file that any of them had.
+// Fresh nodes of one home that nobody introduced, each with its own --data: they must end in one
+// roster, with every file that any of them had.
 
 import { get, store } from "./content.ts";
 import { freePort } from "./free_port.ts";
@@ -10,7 +10,7 @@ import { until } from "./until.ts";
 export class Gathering {
   readonly nodes: NodeChild[] = [];
   readonly #folder: string;
-  readonly #group = `mdns-${crypto.randomUUID().slice(0, 8)}`;
+  readonly #group = `home-${crypto.randomUUID().slice(0, 8)}`;
 
   private constructor(folder: string) {
     this.#folder = folder;
@@ -18,7 +18,7 @@ export class Gathering {
 
   /** Runs `use` and ends every node in any case. */
   static async with(use: (gathering: Gathering) => Promise<void>): Promise<void> {
-    const gathering = new Gathering(await Deno.makeTempDir({ prefix: "skyring-mdns-" }));
+    const gathering = new Gathering(await Deno.makeTempDir({ prefix: "skyring-gathering-" }));
     try {
       await use(gathering);
     } finally {

@@ -17,7 +17,7 @@ async function nodeTask(
     args: ["task", "--quiet", "--config", join(checkout, "deno.json"), "node", ...args],
     cwd: folder,
     // A task that runs these tests has set where *its* user stands: it is not handed on.
-    env: { INIT_CWD: folder, ...env },
+    env: { INIT_CWD: folder, SKYRING_HOME: folder, ...env },
     stdin: "null",
     stdout: "piped",
     stderr: "piped",
@@ -68,7 +68,7 @@ Deno.test("deno task node takes any data folder, and ends with its task", async 
           ...["--port=0", "--p2p-port=0", "--no-mdns"],
         ],
         cwd: folder,
-        env: { INIT_CWD: folder },
+        env: { INIT_CWD: folder, SKYRING_HOME: folder },
         stdin: "null",
         stdout: "piped",
         stderr: "inherit",

@@ -72,11 +72,23 @@ simulatedTest(
 simulatedTest(
   "a folder without encryption never gets the keys of a pool with a secret",
   async () => {
-    await using pool = await LocalPool.start({ nodes: 1, flags: ["--secret=a-secret-of-a-pool"] });
-    await operate(pool).send("POST /api/users", { name: "anna" });
-    await operate(pool).run("backup saved");
+    await using pool = await LocalPool.start({ nodes: 1 });
+    const access = await giveAccess(operate(pool));
+    const advice = /not encrypted.*Keep a copy of the file named secret/;
+    assert.match(await operate(pool).run("backup saved"), advice);
     const files = [...Deno.readDirSync(join(pool.folder, "saved/snapshots"))];
     assert.deepEqual(files.map(({ name }) => name.split(".").at(-1)).sort(), ["own", "records"]);
+    assert.doesNotMatch(await operate(pool).run("backup saved"), advice);
+
+    await using next = await LocalPool.start({ nodes: 1, flags: ["--secret=the-second-secret"] });
+    const fresh = operate(next, pool.folder);
+    const missing = await fresh.run("backup --restore saved", 4);
+    assert.equal(missing.match(/access keys and links: \d+ records .* --secret-file/g)?.length, 1);
+    await next.node(0).stop();
+    await next.node(0).start([`--secret-file=${join(pool.node(0).folder, "secret")}`]);
+    await next.settled();
+    await fresh.run("backup --restore saved");
+    await assertAccess(fresh, access);
   },
 );
 

@@ -1,4 +1,4 @@
-// Machines that are added without a word: fresh nodes that start together, and a pool with files
+// Nodes that are added without a word: fresh nodes that start together, and a pool with files
 // beside which several start at once. Each time all must end in one roster, with every file.
 
 import { Gathering } from "../e2e/gathering.ts";

@@ -115,10 +115,17 @@ Deno.test("kept versions outlive their database, and the join of two pools", () 
     const first = pool.node(0);
     const other = new NodeChild({
       name: "other",
-      folder: pool.folder,
+      folder: Deno.makeTempDirSync({ dir: pool.folder }),
       port: freePort(),
       p2pPort: freePort(),
-      flags: [`--group=${pool.group}`, "--no-mdns", "--capacity=1GiB", ...flags],
+      flags: [
+        `--group=${pool.group}`,
+        "--no-mdns",
+        "--capacity=1GiB",
+        `--secret-file=${join(first.data, "secret")}`,
+        ...flags,
+      ],
+      hasAllPermissions: true,
     });
     const ready = (node: NodeChild) =>
       until(`${node.name} to take writes`, async () => {

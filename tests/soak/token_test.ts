@@ -35,7 +35,9 @@ Deno.test("a pool has one token, which a gateway uses and one command changes", 
         env: { SKYRING_HOME: join(folder, "home") },
       }).spawn();
     const place = [`--port=${ports.joiner}`, "--p2p-port=0", "--no-mdns", `--group=${group}`];
-    const children = [run("node", ...place, `--join=${first.url}`)];
+    const children = [
+      run("node", ...place, `--join=${first.url}`, `--secret-file=${join(first.data, "secret")}`),
+    ];
     const accepts = (url: string, token: string) =>
       until(`${url} to accept a token`, async () => await statusAt(url, token) === 200);
     try {
