@@ -100,7 +100,7 @@ async function shown(node: NodeChild): Promise<unknown> {
 }
 
 Deno.test("the files of a single node come out, whatever breaks", (test) =>
-  // Without a secret, an access key is derived from the pool's ID, which a renewal changes.
+  // The new pool needs the same secret to restore the access key from an unencrypted backup.
   NodePool.with({ nodes: 1, flags: ["--keep=2s", "--secret=secret-of-the-pool"] }, async (pool) => {
     const node = pool.node(0);
     const backup = ["skyring", "backup", "backup"];

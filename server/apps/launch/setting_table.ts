@@ -237,7 +237,7 @@ const secretCharactersMin = 16;
 /** One secret, or `new,old` during a change; newest first. The old one may be shorter. */
 const secretSetting = optional<readonly string[]>("secret", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces, for each secret`,
-  help: "shared secret for nodes on other machines; to rotate it, pass NEW,OLD",
+  help: "the pool secret (default: generated); to rotate it, pass NEW,OLD",
   read: (text) => {
     const parts = text.split(",").map((part) => part.trim());
     const isStrong = (parts[0] ?? "").length >= secretCharactersMin;

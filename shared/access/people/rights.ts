@@ -90,7 +90,7 @@ const actionsOfAccess: Readonly<Record<Access, readonly Action[]>> = {
   write: actions,
 };
 
-/** Whether a caller may learn the whole lineage, the key source of a pool without a secret. */
+/** Whether a caller may learn the whole lineage, from which older pools derived their keys. */
 export function maySeeLineage({ role, mayWrite }: Caller): boolean {
   return role === "admin" && mayWrite;
 }

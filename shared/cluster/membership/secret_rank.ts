@@ -1,5 +1,5 @@
 // Chooses between first secrets that members of one pool have generated independently, as when all
-// are stopped and then restarted with --host. The order is total, so all end up with the same one.
+// are stopped and then upgraded. The order is total, so all end up with the same one.
 
 import * as v from "valibot";
 

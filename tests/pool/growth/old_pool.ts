@@ -4,6 +4,7 @@
 import { CredentialUpkeep } from "../../../server/engine/access/revocation/credential_upkeep.ts";
 import { Keyring } from "../../../server/engine/cluster/membership/keyring.ts";
 import { credentialKeysOf } from "../../../server/platform/net/group_keys.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import { LocalPool } from "../local_pool.ts";
 
 /** Forms such a pool, lets `use` fill it, and stops it. A node's next start is its upgrade. */
@@ -35,6 +36,6 @@ export async function poolWithoutSecret<Made>(
 /** Keeps all nodes from storing links and keys under a new secret. @returns what ends that */
 export function pauseCarryOver(): () => void {
   const { run } = CredentialUpkeep.prototype;
-  CredentialUpkeep.prototype.run = () => Promise.resolve();
+  CredentialUpkeep.prototype.run = () => waitFor(500);
   return () => void (CredentialUpkeep.prototype.run = run);
 }

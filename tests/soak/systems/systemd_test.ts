@@ -117,7 +117,8 @@ async function failureDrills(box: Box): Promise<void> {
   await kill("5s");
   await box.until("ready; anna skyring stat os-release");
   await box.run(`root systemd-run --unit second --setenv HOME=/root \
-    skyring node --name second --data /root/second --port 8081 --join http://127.0.0.1:8080`);
+    skyring node --name second --data /root/second --port 8081 --join http://127.0.0.1:8080 \
+    --secret-file /mnt/usb/secret`);
   const token = (await box.run("root cat /mnt/usb/token")).trim();
   const ask = `root curl -fs -H "Authorization: Bearer ${token}" http://127.0.0.1:8081/api`;
   const untilAlive = (count: number) =>

@@ -98,7 +98,10 @@ Deno.test({
       mkdir wine; /usr/lib/wine/wineserver -p; /usr/lib/wine/wine64 wineboot`);
     await box.startNode();
     const windows = { program: "$WINDOWS", port: 8090 };
-    const node = await box.startNode("--name windows --join http://127.0.0.1:8080", windows);
+    const node = await box.startNode(
+      "--name windows --join http://127.0.0.1:8080 --secret-file home/data/node-1/secret",
+      windows,
+    );
     await test.step("backslashes, patterns, drives and forbidden names", () => names(box));
     await test.step("the other verbs", () => otherVerbs(box));
     await test.step("files that another program holds open", () => heldFiles(box));
