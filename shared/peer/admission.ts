@@ -32,9 +32,9 @@ export const secretsMax = 2;
 /** Why a peer was not admitted. Both sides log it. */
 export const refusalReasons = [
   "no_secret", // this node has a secret, and the peer proved none
-  "secret_here_missing", // the peer has a secret and this node has none
+  "secret_here_missing", // sent only by a node of 0.10.0 that has no secret
   "wrong_secret", // no proof matches
-  "not_loopback", // no secret on either side, and the address is not this machine's
+  "not_loopback", // the same, to a peer on another machine
   "bad_ticket",
   "expired_ticket",
   "other_version", // its protocols or features do not fit (speech.ts)

@@ -43,11 +43,9 @@ export interface DialContext {
   readonly selfId: string;
   readonly remoteId: string;
   readonly bootId: string;
-  /** Keys of the group's secrets, newest first; empty without a secret, and in a tab. */
+  /** Keys of the group's secrets, newest first; empty in a tab. */
   readonly proofs: readonly Uint8Array[];
   readonly equal: Equal;
-  /** Whether the remote address can only be this machine. */
-  readonly loopback: boolean;
   /** If set, this side is a tab and shows this permit instead of a secret. */
   readonly ticket?: Ticket;
   /** What this side speaks and needs now. A tab needs nothing. */
@@ -64,9 +62,6 @@ export async function dialExchange(
   context: DialContext,
 ): Promise<ExchangeOutcome> {
   const { proofs } = context;
-  if (proofs.length === 0 && context.ticket === undefined && !context.loopback) {
-    return refuse(mail, "not_loopback");
-  }
   const nonce = crypto.getRandomValues(new Uint8Array(nonceBytes));
   const speaks = context.speaks ?? ownSpeech;
   const role: PeerRole = context.ticket === undefined ? "member" : "tab";

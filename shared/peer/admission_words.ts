@@ -82,7 +82,7 @@ export type Judged =
   | { readonly ok: true; readonly key: Uint8Array | undefined }
   | { readonly ok: false; readonly reason: RefusalReason };
 
-/** Checks proofs. Both sides may lack a secret: the loopback rule was checked before. */
+/** Checks a peer's proofs against this side's keys. */
 export function judgeProofs(
   transcript: Transcript,
   options: {
@@ -92,12 +92,7 @@ export function judgeProofs(
     readonly side: "dialler" | "acceptor";
   },
 ): Judged {
-  const ours = options.proofs.length;
-  const theirs = options.macs.length;
-  if (ours === 0) {
-    return theirs === 0 ? { ok: true, key: undefined } : refused("secret_here_missing");
-  }
-  if (theirs === 0) return refused("no_secret");
+  if (options.macs.length === 0) return refused("no_secret");
   const key = provenKey(transcript, { ...options, keys: options.proofs });
   return key === undefined ? refused("wrong_secret") : { ok: true, key };
 }

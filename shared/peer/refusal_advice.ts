@@ -13,15 +13,12 @@ const invitation = "--join and an invitation from `skyring invite`";
 /** The sentence for a log. It is the same whichever side dialled. `peer` is a name or an ID. */
 export function explainRefusal({ code, by }: PeerRefusal, peer: string): string {
   const [refuser, refused] = by === "us" ? ["this node", peer] : [peer, "this node"];
-  const withoutSecret = (node: string, holder: string): string =>
-    `${node} has no pool secret, but ${holder} has one; restart ${node} with --secret-file and ` +
-    `the file named secret in the data folder of ${holder}, or with ${invitation}`;
   switch (code) {
     case "no_secret":
     case "secret_here_missing":
-      return (code === "no_secret") === (by === "us")
-        ? withoutSecret(peer, "this node")
-        : withoutSecret("this node", peer);
+    case "not_loopback":
+      return `${peer} runs an older release without a pool secret; upgrade it, and if it is in ` +
+        `another pool, restart the node that should join with ${invitation}`;
     case "wrong_secret":
       return `${peer} and this node have different pool secrets; if they belong to one pool and ` +
         `neither was revoked, restart the one that is outside the pool with ${invitation}`;

@@ -53,7 +53,7 @@ async function makeNode(withHttp: boolean) {
   const host = await createHost({
     group: "bench",
     privateKey: await generateKeyPair("Ed25519"),
-    secrets: [],
+    secrets: ["bench"],
     bootId: "0123456789abcdef",
     listen: ["/ip4/127.0.0.1/tcp/0"],
     announce: [],

@@ -73,7 +73,7 @@ async function makeHost(): Promise<Host> {
   return await createHost({
     group: "bench-raw",
     privateKey: await generateKeyPair("Ed25519"),
-    secrets: [],
+    secrets: ["bench"],
     bootId: "0123456789abcdef",
     listen: ["/ip4/127.0.0.1/tcp/0"],
     announce: [],

@@ -85,6 +85,7 @@ simulatedTest(
     const missing = await fresh.run("backup --restore saved", 4);
     assert.equal(missing.match(/access keys and links: \d+ records .* --secret-file/g)?.length, 1);
     await next.node(0).stop();
+    next.node(0).omitted = ["--secret"];
     await next.node(0).start([`--secret-file=${join(pool.node(0).folder, "secret")}`]);
     await next.settled();
     await fresh.run("backup --restore saved");

@@ -120,7 +120,6 @@ async function showTicket(connection: Connection, options: {
   const outcome = await dialExchange(mail, {
     ...options,
     remoteId: connection.remotePeer.toString(),
-    loopback: false,
     // A tab knows no secret, so it neither makes nor checks proofs.
     proofs: [],
     equal: () => false,

@@ -6,7 +6,6 @@
 // Invariant: a connection settles once, as admitted, stranger or refused, and never changes.
 
 import type { Connection, Libp2p, Stream } from "@libp2p/interface";
-import type { Multiaddr } from "@multiformats/multiaddr";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
 import { connectionsPerPeerMax, strangersMax } from "../../../shared/base/connection_limits.ts";
@@ -63,7 +62,6 @@ export interface AdmissionOptions {
   readonly bootId: string;
   readonly keys: PeerKeys;
   readonly public: boolean;
-  readonly isLoopback: (address: Multiaddr) => boolean;
   readonly now: () => number;
   readonly deadlineMs?: number;
   /** If set, this side is a tab with this permit. */
@@ -371,7 +369,6 @@ export class Admission {
         ...firstSecret && { firstSecret },
       },
       remoteId: peerOf(connection),
-      loopback: this.#options.isLoopback(connection.remoteAddr),
       start: this.#options.proofs.own,
       objectionTo: (beginning) => this.#objectionTo(connection, beginning),
       refusalOf: (role) => this.#refusalOf(peerOf(connection), role),

@@ -43,8 +43,6 @@ export async function acceptExchange(
   const speaks = context.speaks ?? ownSpeech;
   const other = hello.message.speaks;
   if (clashOf(speaks, other) !== undefined) return refuseVersion(mail, { own: speaks, other });
-  const { proofs } = context;
-  if (proofs.length === 0 && !context.loopback) return refuse(mail, "not_loopback");
   const nonce = crypto.getRandomValues(new Uint8Array(nonceBytes));
   const own = { nonce, boot: context.bootId, speaks, ...toldStart(context) };
   mail.send(encodeAdmission({ t: "challenge", ...own }));

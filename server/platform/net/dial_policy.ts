@@ -1,23 +1,18 @@
-// Which addresses this node dials and accepts. Without a secret, only this machine. On a public
-// node, libraries may also dial addresses from strangers, and these must be global. An address from
-// an operator or member is allowed while it is being dialled.
+// Which addresses this node dials. On a public node, libraries may also dial addresses from
+// strangers, and these must be global. An address from an operator or member is allowed while it is
+// being dialled.
 
 import type { Multiaddr } from "@multiformats/multiaddr";
 import { dialableAddress, endpointOf, isStrangersAddress } from "./address.ts";
 
 export interface DialPolicyOptions {
-  /** Whether this side has a secret or a ticket to show. */
-  readonly hasProof: () => boolean;
   readonly public: boolean;
   /** `local`: all nodes, and strangers too, are on this machine. */
   readonly profile: "local" | "normal";
-  readonly isLoopback: (address: Multiaddr) => boolean;
 }
 
 export interface DialPolicy {
-  /** Whether a connection to or from this address is allowed. */
-  allows(address: Multiaddr): boolean;
-  /** Whether any code may dial it now. */
+  /** Whether any code may dial this address now. */
   mayDial(address: Multiaddr): boolean;
   /** Dials addresses that an operator or member gave. */
   naming<T>(addresses: readonly Multiaddr[], dial: () => Promise<T>): Promise<T>;
@@ -26,12 +21,9 @@ export interface DialPolicy {
 /** The policy of one node. */
 export function createDialPolicy(options: DialPolicyOptions): DialPolicy {
   const named = new Set<string>();
-  const allows = (address: Multiaddr) =>
-    options.hasProof() || options.public || options.isLoopback(address);
   return {
-    allows,
     mayDial(address) {
-      if (!allows(address) || dialableAddress(`${address}`) === undefined) return false;
+      if (dialableAddress(`${address}`) === undefined) return false;
       if (!options.public || options.profile === "local") return true;
       return isStrangersAddress(address) || named.has(endpointOf(address) ?? "");
     },

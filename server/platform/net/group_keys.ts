@@ -1,15 +1,13 @@
-// Derives the keys of a group from its secrets with scrypt. A group without a secret admits only
-// this machine, and everybody there could make its key for tickets.
+// Derives the keys of a group from its secrets with scrypt.
 
 import nodeCrypto, { createHmac, timingSafeEqual } from "node:crypto";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { sha256Text } from "../../../shared/base/hash.ts";
 import { groupKeyBytes, secretsMax } from "../../../shared/peer/admission.ts";
 
 /** About 60 ms and 32 MiB: cheap once, expensive for many guesses. Source: RFC 7914 */
 const cost = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
 
-/** Keys of one group. `proofs` is empty without a secret; `tickets` never is. */
+/** Keys of one group, newest first. */
 export interface GroupKeys {
   readonly proofs: readonly Uint8Array[];
   readonly tickets: readonly Uint8Array[];
@@ -32,8 +30,7 @@ export async function deriveGroupKeys(
     });
   }
   const proofs = await Promise.all(secrets.map((secret) => stretch(secret, `skyring/${group}`)));
-  if (proofs.length > 0) return { proofs, tickets: proofs };
-  return { proofs, tickets: [sha256Text(`skyring group without secret: ${group}`)] };
+  return { proofs, tickets: proofs };
 }
 
 /** The keys that one pool secret yields, equal on all nodes. */
@@ -44,7 +41,7 @@ export interface CredentialKeys {
   readonly access: Uint8Array;
 }
 
-/** Derives them from one of `proofs` or, in a pool without a secret, from its random lineage. */
+/** Derives them from one of `proofs` or, for the time before a pool's secret, from its lineage. */
 export function credentialKeysOf(source: Uint8Array | string): CredentialKeys {
   return {
     share: createHmac("sha256", source).update("skyring share").digest(),

@@ -63,7 +63,7 @@ export interface HostOptions
     Pick<Libp2pOptions, "privateKey" | "bootId" | "listen" | "announce" | "profile">,
     Omit<RelayOptions, "admission">,
     Pick<AdmissionOptions, "group" | "public" | "ticket" | "speech" | "marks"> {
-  /** Newest first. If empty, only this machine can connect. */
+  /** Newest first. If empty, no member is admitted. */
   readonly secrets: readonly string[];
   /** The HTTP server that accepts WebSocket peers on `/`. */
   readonly upgrade?: UpgradePort;
@@ -122,9 +122,7 @@ export class Host implements Network {
     this.#options = options;
     this.keys = new PeerKeys(keys);
     const { isLoopback = isLoopbackAddress } = options;
-    const hasSecret = (): boolean => this.keys.current.proofs.length > 0;
-    const hasProof = (): boolean => hasSecret() || options.ticket !== undefined;
-    this.#policy = createDialPolicy({ ...options, hasProof, isLoopback });
+    this.#policy = createDialPolicy(options);
     this.#now = options.now ?? Date.now;
     this.self = asNodeId(peerIdFromPrivateKey(options.privateKey).toString());
     this.gossip = createGossip(options.group);
@@ -136,7 +134,6 @@ export class Host implements Network {
       keys: this.keys,
       proofs,
       distanceMs: (peer) => this.timing.distanceMs(peer),
-      isLoopback,
       now: this.#now,
       deadlineMs: options.admissionDeadlineMs ?? admissionDeadlineMs,
       onEvent: (event) => this.#announce(event),
@@ -146,8 +143,7 @@ export class Host implements Network {
     const dialling: MemberDialPorts = {
       isLoopback,
       connectionsOf: (id) => this.#admission.connectionsOf(id),
-      // Without a secret only this machine is admitted, and a relayed peer may be anywhere.
-      relays: () => hasSecret() ? this.#relay.candidates(this.timing) : [],
+      relays: () => this.#relay.candidates(this.timing),
       dial: (addresses, how) => this.#connect(addresses, how),
       dialBeside: (address, how) =>
         this.#connect([address], { ...how, label: `${address}`, beside: address }),
@@ -208,7 +204,6 @@ export class Host implements Network {
       holds: this.#options.holds ?? (() => false),
       isMember: (peer) => this.#members.has(peer),
       mayDial: this.#policy.mayDial,
-      mayAccept: this.#policy.allows,
       handshakes,
       relay: this.#relay,
       onSelf: (sighting) => this.#onSelf(sighting),
@@ -388,8 +383,7 @@ export class Host implements Network {
   #onAnnounced(announced: Announced): void {
     const id = asNodeId(announced.id);
     if (id === this.self || this.#admission.connectionsOf(id).length > 0) return;
-    const allowed = announced.addresses.filter(this.#policy.allows);
-    const addresses = this.#found.toDial({ ...announced, addresses: allowed });
+    const addresses = this.#found.toDial(announced);
     if (addresses.length === 0) return;
     for (const listener of this.#discoveries) listener({ id, addresses });
   }
@@ -411,8 +405,6 @@ export class Host implements Network {
     if (node === undefined) {
       throw new SkyringError("not_ready", "Cannot connect: the network has not started yet");
     }
-    const refused = addresses.find((address) => !this.#policy.allows(address));
-    if (refused !== undefined) throw notAdmitted(options.label, "not_loopback");
     const { beside, signal, force = false } = options;
     using handshake = watchHandshake(options.onHandshake);
     const how = { ...signal && { signal }, force, onProgress: handshake.onProgress };

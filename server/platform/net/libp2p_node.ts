@@ -67,7 +67,6 @@ export interface Libp2pOptions {
   readonly gossipGate: Gate;
   readonly dhtGate: Gate;
   readonly mayDial: (address: Multiaddr) => boolean;
-  readonly mayAccept: (address: Multiaddr) => boolean;
   /** Eight random bytes as hex; they identify this start. */
   readonly bootId: string;
   readonly handshakes: HandshakePlaces;
@@ -107,7 +106,6 @@ export async function createNode(options: Libp2pOptions) {
     streamMuxers: [muxer],
     connectionGater: {
       denyDialMultiaddr: (address) => !options.mayDial(address),
-      denyInboundConnection: (connection) => !options.mayAccept(connection.remoteAddr),
     },
     connectionManager: {
       maxConnections: connectionsMax,

@@ -121,7 +121,7 @@ simulatedTest("links and keys work and are listed unchanged before their carry-o
   const resume = pauseCarryOver();
   using _paused = { [Symbol.dispose]: resume };
   await startAll(pool.nodes);
-  assert.ok(await untilWhole(pool));
+  await pool.settled({ membersOnly: true });
   await assertAllWork(pool, all);
   assert.deepEqual(await listedAt(node), listed);
   assert.deepEqual(await unrecorded(), [false, false]);

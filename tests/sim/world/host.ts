@@ -185,12 +185,7 @@ export class SimulatedHost {
 
   /** Both ends act on a handshake that has failed for lack of a common secret. */
   async #refuse(other: SimulatedHost): Promise<Error> {
-    const [ours, theirs] = [this, other].map(({ keys }) => keys.current.proofs.length);
-    const code: RefusalReason = !ours
-      ? "no_secret"
-      : theirs
-      ? "wrong_secret"
-      : "secret_here_missing";
+    const code: RefusalReason = "wrong_secret";
     this.keys.noteRefusal(other.self);
     const ends = [[this, other, "them"], [other, this, "us"]] as const;
     const speeches = ends.map(([host, peer]) => peer.#speechFor(host.self));
@@ -221,7 +216,7 @@ export class SimulatedHost {
     const key = accepted.find((one) => includesKey(offered, one));
     const shownTo = (host, peer) => ({ key, speaks: peer.keys.forPeer(host.self) });
     const [token, ends] = [{}, [[this, other], [other, this]] as const];
-    const isAdmitted = (key !== undefined || offered.length + accepted.length === 0) &&
+    const isAdmitted = key !== undefined &&
       ends.every(([host, peer]) => host.keys.allows(peer.self, shownTo(host, peer)));
     if (!isAdmitted) return false;
     for (const [host, peer] of ends) {

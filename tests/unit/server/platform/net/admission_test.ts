@@ -47,7 +47,6 @@ Deno.test("settled() keeps nothing of a connection that has closed before", asyn
     deadlineMs: 5,
     distanceMs: () => 0,
     keys: new PeerKeys(await deriveGroupKeys("g", [])),
-    isLoopback: () => true,
     now: () => 0,
     proofs: await createStartProofs({ group: "g", bootId: "b", starts: 1, privateKey }),
     onEvent: () => undefined,
@@ -57,14 +56,14 @@ Deno.test("settled() keeps nothing of a connection that has closed before", asyn
 });
 
 const cases: readonly [string, readonly string[], readonly string[], string][] = [
-  ["both without a secret", [], [], "admitted"],
+  ["no secret on either side", [], [], "no_secret"],
   ["the same secret", ["a"], ["a"], "admitted"],
   ["rotated: dialler new and old, acceptor old", ["new", "old"], ["old"], "admitted"],
   ["rotated: dialler old, acceptor new and old", ["old"], ["new", "old"], "admitted"],
   ["rotated on both sides", ["c", "b"], ["b", "a"], "admitted"],
   ["a wrong secret", ["a"], ["b"], "wrong_secret"],
   ["a dialler without a secret", [], ["b"], "no_secret"],
-  ["an acceptor without a secret", ["a"], [], "secret_here_missing"],
+  ["an acceptor without a secret", ["a"], [], "wrong_secret"],
 ];
 
 for (const [what, dialler, acceptor, expected] of cases) {
@@ -131,17 +130,6 @@ Deno.test("dial() refuses a group of another name", () =>
     await a.host.start();
     await b.host.start();
     assert.equal(await outcomeOf(a.host, b.host), "other_group");
-  }));
-
-Deno.test("a node without a secret neither dials nor accepts an address that is not loopback", () =>
-  withHosts(async (make) => {
-    const far = { isLoopback: () => false };
-    const [near, nowhere] = [await make(), await make(far)];
-    await near.host.start();
-    await nowhere.host.start();
-    assert.equal(await outcomeOf(nowhere.host, near.host), "not_loopback");
-    assert.equal(await outcomeOf(near.host, nowhere.host), "unreachable");
-    assert.equal(nowhere.host.peers().length + near.host.peers().length, 0);
   }));
 
 Deno.test("a node with a secret accepts an address that is not loopback", () =>

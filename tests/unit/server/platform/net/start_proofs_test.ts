@@ -20,29 +20,27 @@ async function signedStart(privateKey: PrivateKey, starts: number): Promise<Sign
 
 Deno.test("a node with an older disk than its last start is refused, and shown that start", () =>
   withHosts(async (make) => {
-    for (const secrets of [[], ["s"]]) {
-      for (const side of ["dialler", "acceptor"]) {
-        const privateKey = await generateKeyPair("Ed25519");
-        const known = await signedStart(privateKey, 5);
-        const noted: unknown[] = [];
-        const marks = { last: () => known, note: (...of: unknown[]) => void noted.push(of) };
-        const member = await make({ secrets, marks, starts: 1 });
-        const restored = await make({ secrets, privateKey, starts: 5 });
-        await member.host.start();
-        await restored.host.start();
-        const [from, to] = side === "dialler" ? [restored, member] : [member, restored];
-        assert.equal(await outcomeOf(from.host, to.host), "restored_disk");
-        const told = () => restored.events.find(({ kind }) => kind === "restored_disk");
-        await until(() => told() !== undefined, { what: `${side}: knows it` });
-        assert.equal(Reflect.get(Object(told()), "id"), member.host.self);
-        assert.ok(!member.events.some(({ kind }) => kind === "restored_disk"));
-        assert.deepEqual(noted, []);
-        await restored.host.stop();
-        const later = await make({ secrets, privateKey, starts: 6 });
-        await later.host.start();
-        assert.equal(await outcomeOf(later.host, member.host), "admitted");
-        await until(() => noted.length === 1, { what: `${side}: its mark` });
-      }
+    for (const side of ["dialler", "acceptor"]) {
+      const privateKey = await generateKeyPair("Ed25519");
+      const known = await signedStart(privateKey, 5);
+      const noted: unknown[] = [];
+      const marks = { last: () => known, note: (...of: unknown[]) => void noted.push(of) };
+      const member = await make({ marks, starts: 1 });
+      const restored = await make({ privateKey, starts: 5 });
+      await member.host.start();
+      await restored.host.start();
+      const [from, to] = side === "dialler" ? [restored, member] : [member, restored];
+      assert.equal(await outcomeOf(from.host, to.host), "restored_disk");
+      const told = () => restored.events.find(({ kind }) => kind === "restored_disk");
+      await until(() => told() !== undefined, { what: `${side}: knows it` });
+      assert.equal(Reflect.get(Object(told()), "id"), member.host.self);
+      assert.ok(!member.events.some(({ kind }) => kind === "restored_disk"));
+      assert.deepEqual(noted, []);
+      await restored.host.stop();
+      const later = await make({ privateKey, starts: 6 });
+      await later.host.start();
+      assert.equal(await outcomeOf(later.host, member.host), "admitted");
+      await until(() => noted.length === 1, { what: `${side}: its mark` });
     }
   }));
 

@@ -21,7 +21,7 @@ export async function makeHost(
   const host = await createHost({
     group: "test",
     privateKey: await generateKeyPair("Ed25519"),
-    secrets: [],
+    secrets: options.ticket ? [] : ["s"],
     bootId: Array.from(bootBytes, (byte) => byte.toString(16).padStart(2, "0")).join(""),
     listen: ["/ip4/127.0.0.1/tcp/0"],
     announce: [],

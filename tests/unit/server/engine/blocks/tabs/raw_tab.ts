@@ -129,7 +129,6 @@ async function admit(
     bootId: boot,
     proofs: [],
     equal: equalInConstantTime,
-    loopback: false,
   });
   await mail.close();
   if (!outcome.ok) throw new Error(outcome.reason);
