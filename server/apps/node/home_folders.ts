@@ -90,12 +90,14 @@ async function readFolder(
 ): Promise<HomeFolder & Pick<Config, "group">> {
   const holder = await holderOf(folder);
   const isUnnamed = holder === undefined && await isHeld(folder);
-  const [isUsed, hasLeft] = [await hasBeenInPool(folder), await hasDeparted(folder)];
-  const isMissing = !isUsed && !hasLeft && !await holdsDatabase(folder) &&
-    await mayBeUnmounted(place, folder);
+  const [credentials, hasLeft] = [await readCredentials(folder), await hasDeparted(folder)];
+  // An unencrypted backup has blocks and snapshots too, but neither of these.
+  const isOfNode = credentials.tokens.length > 0 || await holdsDatabase(folder);
+  const isUsed = isOfNode && await hasBeenInPool(folder);
+  const isMissing = !isOfNode && !hasLeft && await mayBeUnmounted(place, folder);
   return {
     ...positionOf(folder, place),
-    ...await readCredentials(folder),
+    ...credentials,
     group: holder?.group ?? (isUnnamed ? place.group : await readGroup(folder)),
     p2p: holder?.p2p ?? [],
     hasPool: isUsed && !hasLeft || isMissing,
