@@ -22,9 +22,6 @@ export function explainRefusal({ code, by }: PeerRefusal, peer: string): string 
     case "wrong_secret":
       return `${peer} and this node have different pool secrets; if they belong to one pool and ` +
         `neither was revoked, restart the one that is outside the pool with ${invitation}`;
-    case "not_loopback":
-      return `${refuser} has no pool secret, so it accepts only nodes on its own machine; ` +
-        'choose "Open to my network" in its dashboard, and join with the invitation';
     case "other_group":
       return `${peer} belongs to a pool with another name; check --group and --join`;
     case "other_version":
