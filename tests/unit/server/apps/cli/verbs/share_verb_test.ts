@@ -12,8 +12,8 @@ Deno.test("share asks for a link to one or several files, for the time given", a
       const { expires, ...what } = bodies.at(-1) ?? { expires: 0 };
       return [what, Math.round((expires - Date.now()) / 3_600_000)];
     };
-    assert.deepEqual(await asked("a.txt"), [{ name: "a.txt" }, 24]);
-    assert.deepEqual(await asked("a.txt", "--expires", "2h"), [{ name: "a.txt" }, 2]);
+    assert.deepEqual(await asked("a.txt"), [{ names: ["a.txt"] }, 24]);
+    assert.deepEqual(await asked("a.txt", "--expires", "2h"), [{ names: ["a.txt"] }, 2]);
     assert.deepEqual(await asked("a", "b/", "--for", "2d"), [{ names: ["a", "b/"] }, 48]);
     assert.deepEqual(await asked("b/"), [{ names: ["b/"] }, 24]);
     assert.deepEqual(await asked("a.mp4", "--crowd"), [{ names: ["a.mp4"], crowd: true }, 24]);
