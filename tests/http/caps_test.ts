@@ -15,8 +15,8 @@ Deno.test("a new share replaces one whose folder has left the trash, and no othe
     for (let index = 0; index < 80; index++) {
       assert.ok((await share(carl, `carl/${index}/`)).status < 300);
     }
-    await order("DELETE /api/folders?name=carl/7/");
-    await order("DELETE /api/folders?name=carl/9/");
+    await order("DELETE /api/folders?name=carl/7/&keep-access=1");
+    await order("DELETE /api/folders?name=carl/9/&keep-access=1");
     const refused = await share(bob, "bob/new/");
     assert.equal(refused.status, 413);
     assert.match(refused.text, /Revoke one of those shares/);

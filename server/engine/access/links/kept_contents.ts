@@ -8,7 +8,8 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { decodeEntry, type FileEntry, historyOf } from "../../../../shared/files/file_entry.ts";
-import { fileKey } from "../../../../shared/files/file_record.ts";
+import { type ExpiringVersion, fileKey } from "../../../../shared/files/file_record.ts";
+import { endTimeOf } from "../../../../shared/files/version_fates.ts";
 import { lastFileIdOf } from "../../../../shared/files/file_ids.ts";
 import { withSuccessors } from "../../../../shared/files/file_successors.ts";
 import { linkedFileIds, retainedFrom } from "../../../../shared/files/linked_versions.ts";
@@ -142,11 +143,19 @@ async function isAt(
     : file.changedAt >= sought.since;
   if (!isLinkedFile) return false;
   const entry = name === fileName ? file : await readEntry(ports.catalog, name);
-  // Without an ID, a version that has ended may be that of any deleted file with this name.
-  const expiring = entry.expiring.filter(({ fate = "replaced" }) =>
-    fate === "replaced" || isIdentified || sought.includesDeleted
-  );
+  const expiring = isIdentified || sought.includesDeleted ? entry.expiring : ownVersions(entry);
   return await keeps(ports, { name, cid: sought.cid, entry: { ...entry, expiring } });
+}
+
+/** The earlier versions of a name's current file, without those of files that were deleted there. */
+function ownVersions(entry: FileEntry): ExpiringVersion[] {
+  // A restored file keeps versions that ended with its deletion, which was after its first state.
+  const fileId = entry.current?.fileId;
+  const first = timelineOf(entry).findLast((state) => fileId && state.fileId === fileId);
+  return entry.expiring.filter((version) => {
+    const endedAt = version.fate && endTimeOf(version);
+    return endedAt === undefined || endedAt >= (first?.from ?? Infinity);
+  });
 }
 
 async function readEntry(catalog: ContentPorts["catalog"], name: string): Promise<FileEntry> {
