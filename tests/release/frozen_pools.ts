@@ -13,7 +13,7 @@ import { readFolder, type SavedFolder } from "../sim/world/saved_folder.ts";
 import { secretFlag } from "./releases.ts";
 import { harmfulValueKinds } from "./stored/harmful_values.ts";
 import { type Kinds, kindsOf, type Saved } from "./stored/kind.ts";
-import { noSecretKinds } from "./stored/late_secret.ts";
+import { firstSecretKinds, noSecretKinds } from "./stored/late_secret.ts";
 import { lostMachineKinds, renewedToken } from "./stored/lost_machine.ts";
 import { poolKinds } from "./stored/pool_kinds.ts";
 
@@ -45,6 +45,7 @@ const scenarios = [
   { name: "lost-machine", kinds: lostMachineKinds, token: renewedToken, members: 2 },
   { name: "harmful-values", kinds: harmfulValueKinds },
   { name: "no-secret", kinds: noSecretKinds, flags: [] },
+  { name: "first-secret", kinds: firstSecretKinds, flags: [] },
 ];
 
 /** The pools that a release must have. */

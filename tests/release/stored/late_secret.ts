@@ -14,7 +14,7 @@ import { ask, get, outcomeOf, post, put, withJson } from "../requests.ts";
 import { credentials, people } from "./access.ts";
 import { type Kind, type Kinds, tomorrow } from "./kind.ts";
 import { folderLink, linksWithRecords, shareLink } from "./links.ts";
-import { chosenKey, objectsAndUploads } from "./s3.ts";
+import { chosen, chosenKey, objectsAndUploads } from "./s3.ts";
 import { sameNodes } from "./settings.ts";
 
 /** Every pool of a later release begins with a secret. */
@@ -85,20 +85,36 @@ const recordInReserve: Kind = {
   },
 };
 
+/** The secret of this access key is encrypted with a key from before the first secret. */
+const sealedKey: Kind = {
+  ...chosenKey,
+  async store({ pool }) {
+    await put(pool.node(0), "/api/files/app/a", "a");
+    await post(pool.node(0), "/api/access", { ...chosen, bucket: "app", rights: "write" });
+  },
+};
+
 const signedKinds: Kinds = {
   sameNodes,
   shareLink,
   folderLink,
   linksWithRecords,
-  people,
   credentials,
   objectsAndUploads,
-  chosenKey,
   changeCursor,
 };
 
-export const noSecretKinds: Kinds = Object.fromEntries(
-  Object.entries(signedKinds).map(([name, kind]) => [name, { ...kind, ...onlyRelease }]),
-);
+export const noSecretKinds: Kinds = ofOnlyRelease({ ...signedKinds, people, chosenKey });
 
-export const firstSecretKinds: Kinds = { ...noSecretKinds, recordInReserve, firstSecret };
+export const firstSecretKinds: Kinds = ofOnlyRelease({
+  ...signedKinds,
+  sealedKey,
+  recordInReserve,
+  firstSecret,
+});
+
+function ofOnlyRelease(kinds: Kinds): Kinds {
+  return Object.fromEntries(
+    Object.entries(kinds).map(([name, kind]) => [name, { ...kind, ...onlyRelease }]),
+  );
+}

@@ -12,7 +12,7 @@ import { contentOf, type Kind, type Place } from "./kind.ts";
 const Bucket = "bucket";
 const object = contentOf(6, 70_000);
 const parts = [contentOf(7, 5 * 2 ** 20), contentOf(8, 1_000)] as const;
-const chosen = { id: "chosen", secret: "a secret of my own" };
+export const chosen = { id: "chosen", secret: "a secret of my own" };
 
 export const objectsAndUploads: Kind = {
   since: "0.1.0",
