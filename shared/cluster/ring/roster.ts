@@ -45,7 +45,7 @@ export interface Roster {
   readonly parent?: Place;
   /** Where the parent had left its own parent, and so on, newest first. */
   readonly older?: readonly Place[];
-  /** Absent until the first one is switched on, so that version 0.1.0 can read the roster (R9). */
+  /** Absent until the first one is switched on (R9). */
   readonly features?: readonly Feature[];
   /** Absent until it is first set: the first three owners of a slot then vote on its names. */
   readonly voters?: VoterRule;

@@ -138,7 +138,7 @@ export async function makeKey(
   const { buckets = [], isAdmin = false, grants } = wish;
   const facts: KeyFacts = {
     ...wish,
-    // An older node reads only these two fields, and so finds no right.
+    // Grants replace these two fields, which must then allow nothing.
     ...grants && { buckets: [], mayWrite: false },
     label: wish.label === undefined ? undefined : checkedLabel(wish.label),
     expiresAt: expiryWithin(caller, wish.expiresAt),

@@ -3,8 +3,7 @@
 // the name too, so nobody can show the content under another name. All nodes share the key, so
 // each can reject a forged URL without reading a record.
 //
-// Links of 0.1.0 have the expiry alone in the place of the id. Its nodes read the expiry up to the
-// hyphen, so they serve the plain links of later releases, too.
+// Links of 0.1.0 have the expiry alone in the place of the id.
 
 import { createHash } from "node:crypto";
 import { isSame, sign } from "../auth/signing.ts";

@@ -64,7 +64,7 @@ const shape = v.object({
   pause: v.optional(pauseShape),
   /** None for the admin token. */
   maker: v.optional(v.object({ id: v.string(), name: v.string() })),
-  /** The key with which it was made. An older node would drop it from `maker`. */
+  /** The key with which it was made. */
   makerKey: v.optional(v.string()),
   password: v.optional(v.string()),
   /** The fingerprint of the pool key that signed its URL and password. Absent before 0.9.0. */

@@ -49,7 +49,7 @@ import { formatSize } from "../../../../shared/base/units.ts";
 
 /** All keys of a user must fit into one record. */
 const keysMax = 50;
-/** Leaves room for an admin's changes on a node of 0.9.0, whose records have no reserve. */
+/** A member's keys must leave room in the record for an admin's changes. */
 const recordBytesMax = 60 * 1024;
 
 /** The keys of a user, for that user or an admin. @throws {SkyringError} not_found, forbidden */

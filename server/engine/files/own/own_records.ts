@@ -34,10 +34,7 @@ import { allPages } from "../../../../shared/base/paging.ts";
 
 /** Every catalog has every value. */
 const valueBytesMax = 64 * 1024;
-/**
- * Space above that limit, so that a full record can still be suspended, paused or revoked. Nodes of
- * 0.9.0 read and replicate such a record, but store an edit of it only if the result fits.
- */
+/** Space above that limit, so that a full record can still be suspended, paused or revoked. */
 const reserveBytes = 64 * 1024;
 /** The JSON of the values that are kept parsed, since each request peeks at some. */
 const parsedCharactersMax = 2 ** 20;
