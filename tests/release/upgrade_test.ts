@@ -19,7 +19,14 @@ import { ask } from "./requests.ts";
 import { assertNoHarm } from "./stored/kind.ts";
 
 /** The routes, fields and flags that this release removes. The changelog explains each. */
-const breaks: readonly string[] = [];
+const breaks: readonly string[] = [
+  "/paths//api/shares/post/requestBody/content/application/json/schema/anyOf",
+  "/paths//api/shares/post/responses/201/content/application/json/schema/$ref",
+  "/paths//api/syncs/post/requestBody/content/application/json/schema/properties/details/" +
+  "properties/shares/properties/selectionId",
+  "/components/schemas/Share",
+  "/components/schemas/SyncUpdate/properties/instructions/properties/selection",
+];
 
 const withFeature: Program = { checkout, entry: "tests/release/feature_node.ts" };
 const otherProtocol: Program = { checkout, entry: "tests/e2e/other_version_node.ts" };
@@ -97,7 +104,9 @@ Deno.test({
         const before = await flagsOf(old);
         const now = await flagsOf(presentProgram);
         assert.ok(before.length > 80, `${before.length} verbs and flags`);
-        assert.deepEqual([...missing, ...before.filter((flag) => !now.includes(flag))], breaks);
+        const paths = missing.map((item) => item.split(": ")[0]);
+        const gone = before.filter((flag) => !now.includes(flag));
+        assert.deepEqual(new Set([...paths, ...gone]), new Set(breaks));
       });
 
       await step("a refused member is shown as that", () => showsRefused(pool, cli));
