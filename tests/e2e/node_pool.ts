@@ -64,6 +64,11 @@ export class NodePool {
     return node;
   }
 
+  /** The flag for a node that cannot take the secret from this home, such as an older one. */
+  get secretFlag(): string {
+    return `--secret=${Deno.readTextFileSync(`${this.node(0).data}/secret`).trim()}`;
+  }
+
   /** One more node of the group, not started; the first founds, the others join the first two. */
   add(more: Partial<NodeChildOptions> = {}): NodeChild {
     const index = this.nodes.length;

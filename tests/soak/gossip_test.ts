@@ -14,7 +14,7 @@ Deno.test({
   async fn() {
     const old = await programOf(lastRelease);
     await NodePool.with({ nodes: 8, flags: ["--grace=10m"] }, async (pool) => {
-      const earlier = pool.add();
+      const earlier = pool.add({ flags: [pool.secretFlag] });
       earlier.program = old;
       await earlier.start();
       await pool.settled({ membersOnly: true });

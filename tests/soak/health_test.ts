@@ -231,7 +231,7 @@ async function damage(node: NodeChild, text: string): Promise<boolean> {
 Deno.test("a node of the last release: both kinds of node give the same verdict", async () => {
   const old = await programOf(lastRelease);
   await withGreenPool({ nodes: 3, flags: ["--grace=10m"] }, async (pool) => {
-    const earlier = pool.add();
+    const earlier = pool.add({ flags: [pool.secretFlag] });
     earlier.program = old;
     await earlier.start();
     await agreed(pool.node(0), {

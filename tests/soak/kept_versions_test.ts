@@ -122,10 +122,9 @@ Deno.test("kept versions outlive their database, and the join of two pools", () 
         `--group=${pool.group}`,
         "--no-mdns",
         "--capacity=1GiB",
-        `--secret-file=${join(first.data, "secret")}`,
+        pool.secretFlag,
         ...flags,
       ],
-      hasAllPermissions: true,
     });
     const ready = (node: NodeChild) =>
       until(`${node.name} to take writes`, async () => {

@@ -8,7 +8,7 @@ import { lastRelease, programOf } from "../release/releases.ts";
 Deno.test("old and new nodes open and end the links of each other", async () => {
   const earlier = await programOf(lastRelease);
   await NodePool.with({ nodes: 1 }, async (pool) => {
-    const [fresh, old] = [pool.node(0), pool.add()];
+    const [fresh, old] = [pool.node(0), pool.add({ flags: [pool.secretFlag] })];
     old.program = earlier;
     old.spawn();
     await old.listening();

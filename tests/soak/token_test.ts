@@ -21,7 +21,7 @@ async function statusAt(url: string, token: string): Promise<number> {
 Deno.test("a pool has one token, which a gateway uses and one command changes", async () => {
   await NodePool.with({ nodes: 1 }, async (pool) => {
     const { folder, group } = pool;
-    const [first, old] = [pool.node(0), pool.add()];
+    const [first, old] = [pool.node(0), pool.add({ flags: [pool.secretFlag] })];
     const ownToken = "the-token-of-this-node";
     const own = pool.add({ flags: [`--token=${ownToken}`] });
     old.program = await programOf(lastRelease);
@@ -36,7 +36,7 @@ Deno.test("a pool has one token, which a gateway uses and one command changes", 
       }).spawn();
     const place = [`--port=${ports.joiner}`, "--p2p-port=0", "--no-mdns", `--group=${group}`];
     const children = [
-      run("node", ...place, `--join=${first.url}`, `--secret-file=${join(first.data, "secret")}`),
+      run("node", ...place, `--join=${first.url}`, pool.secretFlag),
     ];
     const accepts = (url: string, token: string) =>
       until(`${url} to accept a token`, async () => await statusAt(url, token) === 200);
