@@ -3,7 +3,7 @@
 // the client could otherwise send another request unchecked.
 //
 // A page must belong to the gateway or to a node: the gateway checks its Origin and replaces it by
-// the node's. Peers then prove the pool secret or a ticket to the node, so the gateway needs neither.
+// the node's. Peers then prove the pool secret or a ticket to the node, so the gateway needs none.
 
 import type { IncomingMessage, Server } from "node:http";
 import type { Socket } from "node:net";

@@ -1,6 +1,6 @@
 // The group secret and the admin token as files in the data folder, mode 0600. Each is 32 random
-// bytes, generated at the first start. A value from the settings is stored too, so a restart without
-// the flag keeps it.
+// bytes, generated at the first start. A value from the settings is stored too, so a restart
+// without the flag keeps it.
 
 import { join } from "node:path";
 import { readIfThere, writeDurably } from "./durable_file.ts";

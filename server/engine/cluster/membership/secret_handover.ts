@@ -1,4 +1,4 @@
-// Spreads the secret that an upgraded node has generated for a pool that had none (CONSENSUS.md V8).
+// Spreads the secret that an upgraded node generated for a pool that had none (CONSENSUS.md V8).
 // Each holder offers it in its handshakes with the members of that time, encrypted to their
 // identities. That handshake fails; the member stores the secret, and the next one succeeds. This
 // needs no quorum, and reaches a member whenever it returns.

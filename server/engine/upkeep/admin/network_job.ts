@@ -1,5 +1,5 @@
-// "Open to my network", and its undo: saves the switches on each node and restarts it. The node that
-// runs the job comes last, and resumes it after its restart.
+// "Open to my network", and its undo: saves the switches on each node and restarts it. The node
+// that runs the job comes last, and resumes it after its restart.
 //
 // Invariant: each step may run twice, and the pool is whole between any two of them.
 
