@@ -144,8 +144,8 @@ async function mayReplace(
 }
 
 /**
- * Reads each file through its own quorum, which most have even if the list is incomplete. The others
- * are left out, so their uploads fail instead of being skipped as unchanged.
+ * Reads each file through its own quorum, which most have even if the list is incomplete. The
+ * others are left out, so their uploads fail instead of being skipped as unchanged.
  */
 async function confirmed({ client }: Command, files: readonly KnownFile[]): Promise<KnownFile[]> {
   const current: KnownFile[] = [];

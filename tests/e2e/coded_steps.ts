@@ -33,7 +33,7 @@ async function assertGives(url: string, bytes: Uint8Array, init?: RequestInit): 
   assert.ok((await ask(url, init)).equals(bytes), `${url} gives other bytes`);
 }
 
-/** Reads the file of `storeCoded()` at a node, even if two of its voters are among the lost nodes. */
+/** Reads the file of `storeCoded()` at a node, even if most of its voters are lost. */
 export async function readInAllWays(url: string, { cid, link }: CodedFile): Promise<void> {
   await assertGives(`${url}/api/files/coded.bin?stale=1`, content);
   await assertGives(`${url}/api/files/again.bin?stale=1`, content);

@@ -1,6 +1,6 @@
 // Five nodes on five machines. First two of them lose each other, and the rest reaches both. Then
-// all are cut 3/2: the three go on, the two refuse writes and unconfirmed reads, and after the cut all is
-// one again without loss.
+// all are cut 3/2: the three go on, the two refuse writes and unconfirmed reads, and after the
+// cut all is one again without loss.
 
 import { GetObjectCommand } from "../packages/aws_s3.ts";
 import { getSignedUrl } from "../packages/aws_presigner.ts";

@@ -42,6 +42,7 @@ simulatedTest("without a quorum, a read by name fails unless it opts in", async 
   }
   await test.step("drives, links and S3 need --stale-reads, which our clients ignore", async () => {
     for (const url of site.unasking) assert.match(await read(node, url), /^503 .*--stale-reads/s);
+    assert.doesNotMatch(await read(node, site.unasking[1]), /docs/, "a link hides the folder");
     const page = await read(node, site.unasking[1], { headers: { accept: "text/html" } });
     assert.match(page, /^503 .*cannot be confirmed.*--stale-reads/s);
     await pool.node(0).start();

@@ -121,7 +121,7 @@ export async function interceptForHttps(
   return isNavigation && isCovered && isTrusted && !mustStay ? redirect(307) : undefined;
 }
 
-/** Without a proof of the token, no gateway sends its requests to an address that it has learned. */
+/** It gives no proof of the token, so no gateway uses this address after learning it. */
 function serveAnonymously({ incoming: { headers }, outgoing }: Exchange, publicUrl: string): void {
   for (const name of ["authorization", "cookie", challengeHeader]) delete headers[name];
   outgoing.setHeader(httpsOnlyHeader, publicUrl);

@@ -1,6 +1,7 @@
 // /s/<grant>/<name>: all that visitors do with a link. People get pages, also when a link opens
 // nothing. Programs, and the pictures of a page, get bytes and problems from the same addresses.
 
+import { staleRefusal } from "../../../shared/api/stale_reads.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { networkOf } from "../../../shared/base/places.ts";
 import { text } from "../../../shared/api/fields.ts";
@@ -42,7 +43,10 @@ export function routeLinkVisits(app: App, services: Services): void {
       if (visit.link.subject === "upload") return await answerUpload(visit, uploads);
       if (["GET", "HEAD"].includes(request.method)) return await answerRead(visit);
       throw new SkyringError("forbidden", "Cannot make changes: this link is read-only");
-    } catch (error) {
+    } catch (thrown) {
+      // The pool's refusal has the file's full name, which a visitor must not learn.
+      const isStale = hasCode(thrown, "no_quorum") && thrown.data["stale"] === true;
+      const error = isStale ? staleRefusal("this file") : thrown;
       const isForm = request.method === "GET" || typeOf(request).includes("form");
       if (!isRefusal(error) || !isForm || !wantsPage(request)) throw error;
       return failurePage(error, request);
