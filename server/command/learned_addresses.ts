@@ -19,6 +19,7 @@ const fileShape = v.object({
       source: v.string(),
       first: v.custom<PoolAddresses>(isPoolAddresses),
       retired: v.array(v.string()),
+      pinned: v.optional(v.array(v.string())),
       fallback: v.optional(v.object({ url: v.string(), since: v.number() })),
     }),
   ]),

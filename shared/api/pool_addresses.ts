@@ -6,6 +6,9 @@
 // Each list comes with a random ID and a secret that any node can derive from that ID. To check an
 // address, the client sends the ID and a nonce to /health, and the node signs the nonce and its own
 // host. The secret is unique to the client, so one member cannot impersonate the pool to another.
+//
+// That secret is lost when the pool's own changes. A client that was offline meanwhile sends the ID
+// of its key instead, and the node signs with what it stores of that key.
 
 import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";
@@ -17,6 +20,10 @@ import { toHex } from "../base/hash.ts";
 export const addressesHeader = "skyring-addresses";
 /** In a request to /health, "ID.NONCE". In the response, "HOST,PROOF,...", one proof per key. */
 export const addressProofHeader = "skyring-address-proof";
+/** Replaces the ID in a challenge, to ask for a proof with the admin token. */
+export const tokenProofId = "token";
+/** Replaces the host in a proof for an alias or a mapped port, which a node cannot verify. */
+export const unknownHost = "*";
 /** The list must fit in the 4 KiB that a proxy such as nginx allows for response headers. */
 export const addressesMax = 16;
 

@@ -77,7 +77,18 @@ Deno.test("login stores what works, later verbs fail over, and logout forgets", 
     assert.equal((Deno.statSync(learnedPath(home)).mode ?? 0) & 0o777, 0o600);
     await second.stop();
     await expect(0, /^Hello$/, ["pull", "hello.txt", "-"]);
-    await expect(1, /no node is listening/, ["ls", "--node", second.url]);
+    await expect(1, /no node of this pool responds/, ["ls", "--node", second.url]);
+    const sent = new Set<string | null>();
+    {
+      const place = { hostname: "127.0.0.1", port: second.options.port, onListen: () => {} };
+      await using _squatter = Deno.serve(place, ({ headers }) => {
+        sent.add(headers.get("authorization"));
+        return Response.json({ ok: true });
+      });
+      await expect(0, /^Hello$/, ["pull", "hello.txt", "-"]);
+      await expect(1, /cannot prove that it belongs/, ["ls", "--node", second.url]);
+    }
+    assert.deepEqual([...sent], [null]);
     await Deno.writeTextFile(file, saved);
     await expect(0, /^Hello$/, ["pull", "hello.txt", "-"]);
     await expect(0, /Küche +alive/, ["nodes"]);

@@ -7,7 +7,7 @@ import { failureOf } from "../../server/command/cli_failure.ts";
 import type { Verb } from "../../server/command/command.ts";
 import { tableLines, type Terminal } from "../../server/command/terminal.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
-import { SkyringClient } from "../../web/client/skyring_client.ts";
+import { type FollowOptions, SkyringClient } from "../../web/client/skyring_client.ts";
 
 /** Runs `skyring WORDS` in `folder`. @returns its exit code, and both outputs as one text */
 export async function runVerb(
@@ -21,11 +21,14 @@ export async function runVerb(
     onText,
     reconnects,
     fallbacks = [],
+    follow,
     answer,
   }: {
     readonly url: string;
     /** Other nodes to fail over to. */
     readonly fallbacks?: readonly string[];
+    /** What a saved login has learned about its pool. */
+    readonly follow?: FollowOptions;
     /** What a person at the terminal types in response to a question. */
     readonly answer?: (question: string) => string | undefined;
     readonly token: string;
@@ -50,7 +53,12 @@ export async function runVerb(
     const verb = given ?? verbs[args.verb];
     assert.ok(verb, `there is no verb ${args.verb}`);
     const { signal } = stop;
-    const client = new SkyringClient([url, ...fallbacks], { token, signal, patienceMs: 30_000 });
+    const client = new SkyringClient([url, ...fallbacks], {
+      token,
+      signal,
+      patienceMs: 30_000,
+      follow,
+    });
     const code = await verb.run({
       args,
       client,

@@ -196,8 +196,9 @@ async function askAny(nodes: NodeList, given: Request): Promise<WholeAnswer> {
       last = last?.waitMs !== undefined && answer.waitMs === undefined ? last : answer;
     }
     const { error, waitMs } = last ?? {
-      error: notInPool(nodes.base),
-      waitMs: request.insists === true ? retryAfterMsDefault : undefined,
+      error: nodes.stranger === undefined ? notInPool(nodes.base) : unproven(nodes.stranger),
+      // A node that is starting has no proof yet.
+      waitMs: request.insists || nodes.stranger ? retryAfterMsDefault : undefined,
     };
     if (waitMs === undefined || failedAt + waitMs > giveUpAt) {
       throw settled(error, doubt);
@@ -302,6 +303,13 @@ function unwrapLate(bytes: Uint8Array): Response {
 function notInPool(base: string): SkyringError {
   const text = `Cannot reach ${base}: no node of this pool responds there`;
   return new SkyringError("unreachable", text, { data: { base, refused: true }, retriable: true });
+}
+
+function unproven(base: string): SkyringError {
+  const text = `Cannot use ${base}: the server there cannot prove that it belongs to your pool. ` +
+    "If the pool was rebuilt, or a gateway has taken that address, log in again";
+  const data = { base, refused: true, isStranger: true };
+  return new SkyringError("unreachable", text, { data, retriable: true });
 }
 
 /** Whether a refusal may come from another pool or program that has taken over the address. */

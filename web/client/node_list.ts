@@ -1,10 +1,11 @@
 // The addresses of a connection, and the order in which a request tries them.
 //
 // A *given* address comes from the caller. It is trusted without a proof, because it may be a
-// gateway or a proxy. A *learned* address comes from the pool
-// (shared/api/pool_addresses.ts), and is used only while its proof is valid. So is a *retired* one:
-// a given address that the pool has stopped listing. Until the client has learned an address, it
-// sends no probes, and tries the given ones in turn.
+// gateway or a proxy. But a saved login *pins* a given HTTP address that has once given a proof,
+// and then always requires one: on another network, anyone may answer there. A *learned* address
+// comes from the pool (shared/api/pool_addresses.ts), and is used only while its proof is valid. So
+// is a *retired* one: a given address that the pool has stopped listing. Until the client has
+// learned an address, it sends no probes, and tries the given ones in turn.
 
 import * as v from "valibot";
 import {
@@ -16,7 +17,7 @@ import {
 import { SkyringError } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { isWithin, NodeMonitor } from "./node_monitor.ts";
-import { firstToPass, probeNode, type ProbeResult } from "./node_probe.ts";
+import { firstToPass, probeNode, type ProbeResult, type ProofCheck } from "./node_probe.ts";
 import { untilAborted } from "./quiet_watch.ts";
 
 const probeMsMax = 10_000;
@@ -26,6 +27,8 @@ const graceMs = 10_000;
 const returnEveryMs = 600_000;
 /** Limits how often a busy client makes the node compare address lists. */
 const refreshEveryMs = 2_000;
+/** How often an address that has never given a proof is asked again, and for how long. */
+const [pinEveryMs, pinMsMax] = [3_600_000, 2_000];
 const offerShape = v.pipe(v.string(), v.parseJson(), v.custom<PoolAddresses>(isPoolAddresses));
 
 /** What a client has learned about its pool, as plain JSON. Store it as safely as the token. */
@@ -34,6 +37,8 @@ export interface FollowState extends PoolAddresses {
   readonly source: string;
   /** The given addresses that used to belong to a node, and may now be a stranger's. */
   readonly retired: readonly string[];
+  /** The given addresses that must always give a proof. */
+  readonly pinned?: readonly string[] | undefined;
   /**
    * The first list received. Only its addresses can be retired, and its secret verifies them, so a
    * stranger who plants later lists cannot keep the client away from its pool.
@@ -54,6 +59,13 @@ export interface FollowOptions {
    * with HTTPS, or a stranger who answers the name once can redirect the client permanently.
    */
   readonly prefersLearned?: boolean;
+  /**
+   * Checks that a server knows the token of the given address `base`. It enables pinning, which
+   * would otherwise lock out a client that was offline while the pool's secret changed.
+   */
+  readonly loginCheckOf?: (base: string) => ProofCheck | undefined;
+  /** Uses `saved` only to verify the given addresses, and learns nothing. */
+  readonly isFixed?: boolean;
 }
 
 export interface NodeListOptions {
@@ -78,12 +90,15 @@ export class NodeList {
   base: string;
   /** The given addresses, then the learned ones. */
   all: readonly string[];
+  /** A given address at which a server has responded, but without the proof that it must give. */
+  stranger: string | undefined;
   readonly #given: readonly string[];
   readonly #primary: string;
   readonly #spread: boolean;
   readonly #follow: FollowOptions | undefined;
   readonly #monitors = new Map<string, NodeMonitor>();
   readonly #searches = new Map<string, Promise<string | undefined>>();
+  readonly #pinAttempts = new Map<string, { at: number; done: Promise<unknown> }>();
   #state: FollowState | undefined;
   #preferred: string;
   #primaryTriedAt: number;
@@ -97,7 +112,8 @@ export class NodeList {
     this.#spread = spread;
     this.#follow = follow === true ? {} : follow || undefined;
     const saved = this.#follow?.saved;
-    if (saved && this.#given.includes(saved.source)) this.#setState(saved);
+    if (saved && this.#follow?.isFixed) this.#state = { ...saved, urls: [], fallback: undefined };
+    else if (saved && this.#given.includes(saved.source)) this.#setState(saved);
     const fallback = this.#state?.fallback;
     this.#preferred = fallback?.url ?? primary;
     this.#primaryTriedAt = fallback?.since ?? Date.now();
@@ -120,16 +136,19 @@ export class NodeList {
       left = left.filter((other) =>
         other !== base && (found ? !this.#monitor(other).isAvoided : this.#isTrusted(other))
       );
-      const source: string | undefined = this.#isTrusted(base) ? undefined : this.#state?.source;
+      const hasOwnToken: boolean = this.#isCurrent(base) || this.#follow?.isFixed === true;
+      const source: string | undefined = hasOwnToken ? undefined : this.#state?.source;
       hasTriedLearned ||= source !== undefined;
-      const isLast = hasTriedLearned || !left.some(this.#isTrusted);
+      const isLast = hasTriedLearned || !left.some(this.#isCurrent);
+      if (this.#mayPin(base)) await untilAborted(this.#tryToPin(base), signal);
       yield { monitor: this.#monitor(base), tokenBase: source ?? base, isLast };
     }
   }
 
   /** The headers that ask a node for a newer address list, when that is due. */
   refreshHeaders(): Record<string, string> | undefined {
-    if (this.#follow === undefined || isWithin(refreshEveryMs, this.#refreshedAt)) return undefined;
+    if (this.#follow === undefined || this.#follow.isFixed) return undefined;
+    if (isWithin(refreshEveryMs, this.#refreshedAt)) return undefined;
     return { [addressesHeader]: this.#state ? tagOf(this.#state) : "none" };
   }
 
@@ -146,7 +165,8 @@ export class NodeList {
     const { success, output } = v.safeParse(offerShape, headers.get(addressesHeader));
     if (!success) return this.#update(this.#state);
     const retired = this.#retiredBy(output, monitor.base);
-    this.#update({ ...output, source: tokenBase, retired, first: this.#state?.first ?? output });
+    const { first = output, pinned } = this.#state ?? {};
+    this.#update({ ...output, source: tokenBase, retired, pinned, first });
   }
 
   /** Whether `base` fails a probe that another address passes. @throws never */
@@ -156,8 +176,27 @@ export class NodeList {
     return (await this.#search([base, ...others]) ?? base) !== base;
   }
 
-  readonly #isTrusted = (base: string): boolean =>
+  /** Whether an address is given, and not retired. */
+  readonly #isCurrent = (base: string): boolean =>
     this.#given.includes(base) && !this.#state?.retired.includes(base);
+
+  /** Whether an address may get its token without a proof. */
+  readonly #isTrusted = (base: string): boolean =>
+    this.#isCurrent(base) && !this.#state?.pinned?.includes(base);
+
+  /** HTTPS needs no pin, because its certificate identifies the server. */
+  #mayPin(base: string): boolean {
+    return this.#state !== undefined && this.#follow?.loginCheckOf !== undefined &&
+      base.startsWith("http:") && this.#isTrusted(base);
+  }
+
+  #tryToPin(base: string): Promise<unknown> {
+    const last = this.#pinAttempts.get(base);
+    if (last !== undefined && isWithin(pinEveryMs, last.at)) return last.done;
+    const done = this.#probe(base, { signal: new AbortController().signal, timeoutMs: pinMsMax });
+    this.#pinAttempts.set(base, { at: Date.now(), done });
+    return done;
+  }
 
   #inOrder(except: readonly string[]): readonly string[] {
     const { all } = this;
@@ -172,7 +211,7 @@ export class NodeList {
     const order = [...all.slice(start), ...all.slice(0, start)];
     if (prefersLearned) {
       const rankOf = (base: string): number =>
-        2 * Number(this.#monitor(base).isSuspect) + Number(this.#isTrusted(base));
+        2 * Number(this.#monitor(base).isSuspect) + Number(this.#isCurrent(base));
       order.sort((one, other) => rankOf(one) - rankOf(other));
     }
     const others = order.filter((base) => !except.includes(base));
@@ -209,13 +248,29 @@ export class NodeList {
     return search;
   }
 
-  #probe(base: string, limits: { signal: AbortSignal; timeoutMs?: number }): Promise<ProbeResult> {
-    const pool = this.#state?.retired.includes(base) ? this.#state.first : this.#state;
-    return probeNode(base, { ...limits, pool });
+  /** Also pins the address, if it gives a proof. */
+  async #probe(
+    base: string,
+    limits: { signal: AbortSignal; timeoutMs?: number },
+  ): Promise<ProbeResult> {
+    const state = this.#state;
+    const pool = state?.retired.includes(base) ? state.first : state;
+    const tokenBase = this.#given.includes(base) ? base : state?.source ?? base;
+    const fallback = this.#follow?.loginCheckOf?.(tokenBase);
+    const result = await probeNode(base, { ...limits, pool, fallback });
+    if ((result === "proven" || result === "indirect") && this.#state && this.#mayPin(base)) {
+      this.#monitor(base).markVerified();
+      this.#update({ ...this.#state, pinned: [...this.#state.pinned ?? [], base] });
+    }
+    const isRefused = (result === "foreign" || result === "unproven") && !this.#isTrusted(base);
+    if (isRefused && this.#given.includes(base)) this.stranger = base;
+    else if (this.stranger === base) this.stranger = undefined;
+    return result;
   }
 
   #accepts(base: string, result: ProbeResult): boolean {
-    return result === "proven" || (result === "unproven" && this.#isTrusted(base));
+    return result === "proven" || (result === "indirect" && this.#isCurrent(base)) ||
+      (result === "unproven" && this.#isTrusted(base));
   }
 
   #monitor(base: string): NodeMonitor {
@@ -259,7 +314,7 @@ export class NodeList {
   #retiredBy(offer: PoolAddresses, sender: string): string[] {
     return this.#given.filter((base) =>
       this.#state?.first.urls.includes(base) && !offer.urls.includes(base) &&
-      (!this.#isTrusted(base) || base !== sender && this.#state?.urls.includes(base))
+      (!this.#isCurrent(base) || base !== sender && this.#state?.urls.includes(base))
     );
   }
 }

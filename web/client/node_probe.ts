@@ -13,32 +13,64 @@ import { startWatch } from "./quiet_watch.ts";
 const headStartMs = 250;
 
 /**
- * "unproven" is a gateway, which gives no proof, or a proxy that relays the proof
- * of another host. "foreign" is any other response, including a wrong proof.
+ * "indirect" is a valid proof for another host, as from an alias, a mapped port or a proxy.
+ * "unproven" is a gateway, which gives no proof. "foreign" is any other response, including a wrong
+ * proof.
  */
-export type ProbeResult = "proven" | "unproven" | "foreign" | "down" | "silent";
+export type ProbeResult = "proven" | "indirect" | "unproven" | "foreign" | "down" | "silent";
 
-/** Checks who responds at `base`. @throws never */
-export async function probeNode(base: string, { pool, signal, timeoutMs }: {
-  readonly pool?: PoolAddresses | undefined;
+/** Checks that a server knows one secret. */
+export interface ProofCheck {
+  /** Tells the server which secret to use. */
+  readonly id: string;
+  accepts(proofs: readonly string[], claim: { nonce: string; host: string }): Promise<boolean>;
+}
+
+interface ProbeLimits {
   readonly signal: AbortSignal;
   readonly timeoutMs?: number;
+}
+
+/**
+ * Checks who responds at `base`. `fallback` is tried if the proof for `pool` is wrong.
+ * @throws never
+ */
+export async function probeNode(base: string, { pool, fallback, ...limits }: ProbeLimits & {
+  readonly pool?: PoolAddresses | undefined;
+  readonly fallback?: ProofCheck | undefined;
 }): Promise<ProbeResult> {
+  const result = await challenge(base, { ...limits, check: pool && proofCheckOf(pool) });
+  if (result !== "wrong") return result;
+  const second = fallback && await challenge(base, { ...limits, check: fallback });
+  return second === undefined || second === "wrong" || second === "unproven" ? "foreign" : second;
+}
+
+function proofCheckOf({ id, secret }: PoolAddresses): ProofCheck {
+  return {
+    id,
+    accepts: (proofs, claim) => Promise.resolve(proofs.includes(addressProof(secret, claim))),
+  };
+}
+
+async function challenge(
+  base: string,
+  { check, signal, timeoutMs }: ProbeLimits & { readonly check: ProofCheck | undefined },
+): Promise<ProbeResult | "wrong"> {
   const nonce = toHex(crypto.getRandomValues(new Uint8Array(16)));
   const watch = startWatch(timeoutMs, signal);
   try {
     const { ok, headers, body } = await fetch(`${base}/health`, {
-      headers: pool ? { [addressProofHeader]: `${pool.id}.${nonce}` } : {},
+      headers: check ? { [addressProofHeader]: `${check.id}.${nonce}` } : {},
       redirect: "manual",
       signal: watch.signal,
     });
     await body?.cancel();
     if (!ok) return "foreign";
-    if (pool === undefined) return "unproven";
+    if (check === undefined) return "unproven";
     const [host, ...proofs] = headers.get(addressProofHeader)?.split(",") ?? [];
     if (!host) return headers.has("skyring-version") ? "unproven" : "foreign";
-    if (!proofs.includes(addressProof(pool.secret, { nonce, host }))) return "foreign";
-    return host === new URL(base).host ? "proven" : "unproven";
+    if (!await check.accepts(proofs, { nonce, host })) return "wrong";
+    return host === new URL(base).host ? "proven" : "indirect";
   } catch {
     return watch.signal.aborted && !signal.aborted ? "silent" : "down";
   } finally {

@@ -9,6 +9,7 @@ import {
   addressProof,
   type PoolAddresses,
   tagOf,
+  tokenProofId,
 } from "../../../shared/api/pool_addresses.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { isSame, sign } from "../../engine/access/auth/signing.ts";
@@ -50,6 +51,24 @@ export function proveAddress({ text, host }: Challenge, keys: readonly string[])
   const [, id, nonce] = /^([0-9a-f]{32})\.([0-9a-f]{32})$/.exec(text) ?? [];
   if (id === undefined || nonce === undefined || keys.length === 0) return "";
   return [host, ...keys.map((key) => addressProof(secretOf(id, key), { nonce, host }))].join();
+}
+
+/**
+ * Answers a challenge that names the client's own key, or the admin token.
+ * @returns "" if it names neither, or the key is not valid
+ */
+export async function proveLogin(
+  { text, host }: Challenge,
+  { accounts, prove }: Pick<Services, "accounts" | "prove">,
+): Promise<string> {
+  const [, id, nonce] = /^(\w{1,20})\.([0-9a-f]{32})$/.exec(text) ?? [];
+  if (id === undefined || nonce === undefined) return "";
+  if (id === tokenProofId) {
+    return [host, ...Object.values(await prove({ text: nonce, host }))].join();
+  }
+  // /health must answer even while the node cannot read its accounts.
+  const found = await accounts.findKey(id).catch(() => undefined);
+  return found ? [host, addressProof(found.key.hash, { nonce, host })].join() : "";
 }
 
 function secretOf(id: string, key: string): string {

@@ -10,8 +10,8 @@ import { inOtherForm, jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { problemResponse } from "../http/problems.ts";
-import { addressProofHeader } from "../../../shared/api/pool_addresses.ts";
-import { proveAddress } from "../app/pool_addresses.ts";
+import { addressProofHeader, unknownHost } from "../../../shared/api/pool_addresses.ts";
+import { proveAddress, proveLogin } from "../app/pool_addresses.ts";
 import { type Challenge, challengeHeader } from "../http/token_proof.ts";
 import { healthAnswer } from "../../../shared/api/health_answers.ts";
 
@@ -21,10 +21,10 @@ export function routeHealth(app: App, services: Services): void {
     summary: "Whether the process is responding",
     gives: okAnswer,
     access: "public",
-    handle: ({ req, env }) => {
-      const client = env?.remoteAddress ?? "";
-      const challenge = challengeIn(req.raw, { header: addressProofHeader, services, client });
-      const proofs = challenge && proveAddress(challenge, services.addressKeys());
+    handle: async ({ req, env }) => {
+      const challenge = addressChallengeIn(req.raw, { services, client: env?.remoteAddress ?? "" });
+      const proofs = challenge &&
+        (proveAddress(challenge, services.addressKeys()) || await proveLogin(challenge, services));
       return jsonResponse({ ok: true }, {
         headers: proofs ? { [addressProofHeader]: proofs } : {},
       });
@@ -66,6 +66,20 @@ export function routeHealth(app: App, services: Services): void {
     gives: healthAnswer,
     handle: accepting(false),
   });
+}
+
+/**
+ * Returns a client's challenge. It covers no host if the client uses an alias, such as the pool's
+ * mDNS name. A proxy gets no such proof, since it may also lead to a gateway, which has none.
+ */
+function addressChallengeIn(
+  request: Request,
+  ports: { readonly services: Services; readonly client: string },
+): Challenge | undefined {
+  const text = request.headers.get(addressProofHeader);
+  if (text === null) return undefined;
+  return challengeIn(request, { ...ports, header: addressProofHeader }) ??
+    (isProxied(request.headers.keys()) ? undefined : { text, host: unknownHost });
 }
 
 /**

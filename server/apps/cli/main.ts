@@ -15,7 +15,7 @@ import { homeFolder, pathPlaces, userFolder } from "../../platform/program/progr
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { readLogin, savedCaPath } from "../../command/login_file.ts";
-import { readLearned, saveLearned } from "../../command/learned_addresses.ts";
+import { followLogin, verifyLogin } from "../../command/login_proofs.ts";
 import { answeringFirst, chooseNode, waitForNode } from "./base/node_choice.ts";
 import { loadCommand } from "./command_loader.ts";
 import { readPassphrase } from "../../command/secrets.ts";
@@ -77,7 +77,8 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     });
     return code ?? exitCodes.done;
   } catch (error) {
-    const isGuessed = !verb.choosesNodes && advice !== undefined && hasCode(error, "unreachable");
+    const isGuessed = !verb.choosesNodes && advice !== undefined && hasCode(error, "unreachable") &&
+      !error.data["isStranger"];
     throw isGuessed
       ? new Error(`Cannot reach ${urls.join(", ")}: ${advice}`, { cause: error })
       : error;
@@ -98,28 +99,32 @@ async function connect(
   { flags, verb: name }: CliArguments,
   { verb, signal }: { readonly verb: Verb; readonly signal: AbortSignal },
 ): Promise<Awaited<ReturnType<typeof chooseNode>> & { readonly client: SkyringClient }> {
+  const saved = verb.choosesNodes ? undefined : readLogin(homeFolder());
   const chosen = await chooseNode({
     node: flags.get("node"),
     token: flags.get("token"),
     environment: (name) => verb.choosesNodes ? undefined : Deno.env.get(name),
-    login: verb.choosesNodes ? undefined : readLogin(homeFolder()),
+    login: saved,
     poolCa: readTextFile(savedCaPath(homeFolder())),
     dataRoot: join(homeFolder(), "data"),
     places: pathPlaces(),
   });
-  const { login } = chosen;
-  const follow: FollowOptions | undefined = login && {
-    saved: readLearned(homeFolder(), login),
-    // The pool's mDNS name moves between machines. Other commands keep it, to print it in links.
-    prefersLearned: name === "sync" && login.urls.some((url) => /\.local(:|$)/.test(url)) &&
-      login.urls.every((url) => url.startsWith("https:")),
-    onChange: (state) => saveLearned(homeFolder(), { login, state }),
-  };
+  const { login, tokens } = chosen;
+  const follow: FollowOptions | undefined = login
+    ? {
+      ...followLogin(homeFolder(), { login, tokens }),
+      // The pool's mDNS name moves between machines. Other commands keep it, to print it in links.
+      prefersLearned: name === "sync" && login.urls.some((url) => /\.local(:|$)/.test(url)) &&
+        login.urls.every((url) => url.startsWith("https:")),
+    }
+    : saved && chosen.urls.some((url) => saved.tokens[url] && saved.tokens[url] === tokens[url])
+    ? verifyLogin(homeFolder(), { login: saved, tokens })
+    : undefined;
   // A client with learned addresses finds a responding node itself.
-  const urls = follow?.saved ? chosen.urls : await answeringFirst(chosen.urls, signal);
+  const urls = login && follow?.saved ? chosen.urls : await answeringFirst(chosen.urls, signal);
   const client = new SkyringClient(urls, {
     follow,
-    tokens: chosen.tokens,
+    tokens,
     signal,
     patienceMs,
     nameSecret: flags.has("hide-names") ? readPassphrase() : undefined,

@@ -11,6 +11,7 @@ import { poolCaPath } from "../../../api/http/managed_https.ts";
 import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { readLogin, savedCaPath } from "../../../command/login_file.ts";
+import { verifyLogin } from "../../../command/login_proofs.ts";
 import { agrees } from "../../../command/question.ts";
 import { writeDurably } from "../../../platform/disk/durable_file.ts";
 import {
@@ -123,10 +124,14 @@ async function findSavedLogin(
   if (login === undefined) return;
   const known = urls.filter((url) => login.tokens[url] !== undefined);
   if (known.length > 0) {
-    const client = new SkyringClient(known, { tokens: login.tokens, signal });
-    const caller = await undefinedIf("unauthorized", fetchCaller(client, signal));
-    if (caller === undefined) return;
-    if (caller.name !== undefined && !caller.isLimited) return client;
+    const follow = verifyLogin(homeFolder(), { login });
+    const client = new SkyringClient(known, { tokens: login.tokens, follow, signal });
+    const caller = await fetchCaller(client, signal).catch((error) => {
+      if (hasCode(error, "unauthorized")) return "revoked" as const;
+      if (!hasCode(error, "unreachable") || !error.data["isStranger"]) throw error;
+    });
+    if (caller === "revoked") return;
+    if (caller?.name !== undefined && !caller.isLimited) return client;
   }
   const other = `the saved login to ${login.urls[0]}`;
   if (await agrees(command, `Replace ${other}?`)) return;

@@ -4,6 +4,7 @@
 import { existsSync } from "node:fs";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { probeNode } from "../../../../web/client/node_probe.ts";
 import { type FollowState, SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { statusAnswer } from "../../../../shared/api/node_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
@@ -81,7 +82,12 @@ async function login(command: Command): Promise<void> {
   const tokens = Object.fromEntries(answers.map(({ url, token }) => [url, token ?? known[0]]));
   await writeLogin(homeFolder(), { urls, tokens });
   const [state] = answers.flatMap((answer) => "pool" in answer && answer.state || []);
-  saveLearned(homeFolder(), { login: { urls, tokens }, state });
+  const pinned = state &&
+    await findProvable(answers.flatMap((one) => "pool" in one ? one.url : []), {
+      pool: state,
+      signal,
+    });
+  saveLearned(homeFolder(), { login: { urls, tokens }, state: state && { ...state, pinned } });
   for (const answer of answers) {
     if ("error" in answer) {
       terminal.warn(`${failureOf(answer.error).message}; the login is saved anyway`);
@@ -142,6 +148,18 @@ async function tryTokens(
     const answer = { url, token, error };
     return isRefusal(answer) && others.length > 0 ? await tryTokens(url, others, signal) : answer;
   }
+}
+
+/** The HTTP addresses that give a proof. The next command may already run on another network. */
+async function findProvable(
+  urls: readonly string[],
+  options: { readonly pool: FollowState; readonly signal: AbortSignal },
+): Promise<string[]> {
+  const found = urls.filter((url) => url.startsWith("http:")).map(async (url) => {
+    const result = await probeNode(url, { ...options, timeoutMs: answerMsMax });
+    return result === "proven" || result === "indirect" ? [url] : [];
+  });
+  return (await Promise.all(found)).flat();
 }
 
 function isRefusal(answer: Answer): boolean {

@@ -124,8 +124,8 @@ async function sync(command: Command): Promise<ExitCode | void> {
       folder: poolNameOf(one, place),
     }))
   );
-  const isWholeView = given.isWholeView ||
-    args.operands.length === 1 && hasView(root) && saved?.folder === readView(root).user.name;
+  const isWholeView = given.isWholeView || args.operands.length === 1 && !given.hidesNames &&
+      hasView(root) && saved?.folder === readView(root).user.name;
   const savedExcludes = remainingExcludes(command, { given, saved });
   const context = syncContextOf(command, { ...given, choices, isWholeView, savedExcludes });
   const controls = new SyncControls(context, root);

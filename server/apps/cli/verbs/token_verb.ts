@@ -5,13 +5,14 @@ import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { hasCode, messageOf } from "../../../../shared/base/errors.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { SkyringClient } from "../../../../web/client/skyring_client.ts";
+import { type FollowOptions, SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { addressesOf, readLearned, saveLearned } from "../../../command/learned_addresses.ts";
 import { readLogin, writeLogin } from "../../../command/login_file.ts";
+import { verifyLogin } from "../../../command/login_proofs.ts";
 import { readInputText } from "../../../command/secrets.ts";
 import { checkedToken } from "../base/node_choice.ts";
 
@@ -43,7 +44,8 @@ async function changeToken(command: Command): Promise<void> {
   const state = login && readLearned(homeFolder(), login);
   // A retired address may be a stranger's, who must not receive the new token.
   const skipped = [client.url, ...!flags.has("node") && state?.retired || []];
-  const kept = await tellOthers(command, { token, skipped });
+  const follow = login && verifyLogin(homeFolder(), { login });
+  const kept = await tellOthers(command, { token, skipped, follow });
   if (login && addressesOf(login, state).includes(client.url)) {
     const changed = login.urls.filter((url) => !kept.includes(url)).map((url) => [url, token]);
     const tokens = { ...login.tokens, ...Object.fromEntries(changed) };
@@ -68,11 +70,15 @@ async function changeToken(command: Command): Promise<void> {
  */
 async function tellOthers(
   { addresses, terminal, signal }: Command,
-  { token, skipped }: { readonly token: string; readonly skipped: readonly string[] },
+  { token, skipped, follow }: {
+    readonly token: string;
+    readonly skipped: readonly string[];
+    readonly follow: FollowOptions | undefined;
+  },
 ): Promise<string[]> {
   const { urls = [], tokens } = addresses ?? {};
   const kept = urls.filter((url) => !skipped.includes(url)).map(async (url) => {
-    const call = { signal, patienceMs: 0 };
+    const call = { signal, patienceMs: 0, follow };
     try {
       await new SkyringClient(url, { ...call, tokens })
         .json("PUT", "/api/token", { json: { token } }).catch((error) => {
