@@ -70,7 +70,7 @@ export function AddDiskPage({ view, frame }: PageProps<AddDiskView>) {
 function Steps(
   { form: { node, folder }, plan }: Pick<AddDiskView, "form"> & { readonly plan: DiskPlan },
 ) {
-  const { name, kind, bytes, warning, setsSize } = plan;
+  const { name, kind, bytes, warning } = plan;
   return (
     <Section id="steps" title={`On ${name}'s machine`} look="block-s stack">
       {warning
@@ -102,10 +102,7 @@ function Steps(
         and 10091.
       </p>
       <p>
-        The new node then appears under <a href="/ui/nodes">Nodes</a>
-        {setsSize
-          ? `, with ${formatSize(bytes)}.`
-          : `. Resize it to ${formatSize(bytes)} there, which ${name}'s release cannot do for you.`}
+        The new node then appears under <a href="/ui/nodes">Nodes</a>, with {formatSize(bytes)}.
       </p>
     </Section>
   );
