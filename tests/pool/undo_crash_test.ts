@@ -9,7 +9,7 @@ import { repetitions } from "../repetitions.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { Crash } from "./stories/crash.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { orAborted } from "../../server/platform/work/until_aborted.ts";
+import { orAborted } from "../../shared/peer/wait.ts";
 
 /** The number of writes between tested crash points. */
 const stride = repetitions({ gate: 3, exhaustive: 1 });

@@ -8,11 +8,11 @@ import { isReadByName, isUnaskedStale, staleRefusal } from "../../shared/api/sta
 import { SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
-import { waitFor } from "../../shared/peer/wait.ts";
+import { orAborted, waitFor } from "../../shared/peer/wait.ts";
 import { errorOfAnswer, isProxyFailure, unreachable } from "./answer_error.ts";
 import { type Candidate, NodeList, type NodeListOptions } from "./node_list.ts";
 import { labelRequest } from "./pending_probe.ts";
-import { livenessOf, type QuietWatch, startWatch, untilAborted } from "./quiet_watch.ts";
+import { livenessOf, type QuietWatch, startWatch } from "./quiet_watch.ts";
 import { checkBeforeChange, noteRelease, type ReleaseNeed, tooOld } from "./release_check.ts";
 import { BodyFailure, bytesIn, type Progress, sendBody, type SentBody } from "./sent_body.ts";
 import { cutMsMin } from "./upload_window.ts";
@@ -269,7 +269,7 @@ async function askOne(
       return { response, bytes };
     }
     const error = errorOfAnswer(response.status, await response.text());
-    if (mayBeForeign(response) && await untilAborted(nodes.isReplaced(base), request.signal)) {
+    if (mayBeForeign(response) && await orAborted(nodes.isReplaced(base), request.signal)) {
       return { error: notInPool(base), waitMs: undefined };
     }
     const after = response.headers.get("retry-after");

@@ -15,10 +15,9 @@ import {
   tagOf,
 } from "../../shared/api/pool_addresses.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
-import { waitFor } from "../../shared/peer/wait.ts";
+import { orAborted, waitFor } from "../../shared/peer/wait.ts";
 import { isWithin, NodeMonitor } from "./node_monitor.ts";
 import { firstToPass, probeNode, type ProbeResult, type ProofCheck } from "./node_probe.ts";
-import { untilAborted } from "./quiet_watch.ts";
 
 const probeMsMax = 10_000;
 /** How long a silent node has to answer a probe before other nodes are considered. */
@@ -127,7 +126,7 @@ export class NodeList {
     let hasTriedLearned = false;
     while (left[0] !== undefined) {
       const found = this.#needsProbe(left[0])
-        ? await untilAborted(this.#search(left), signal)
+        ? await orAborted(this.#search(left), signal)
         : left[0];
       // A given address may work although its probe fails, and otherwise supplies the error.
       const base: string | undefined = found ??
@@ -140,7 +139,7 @@ export class NodeList {
       const source: string | undefined = hasOwnToken ? undefined : this.#state?.source;
       hasTriedLearned ||= source !== undefined;
       const isLast = hasTriedLearned || !left.some(this.#isCurrent);
-      if (this.#mayPin(base)) await untilAborted(this.#tryToPin(base), signal);
+      if (this.#mayPin(base)) await orAborted(this.#tryToPin(base), signal);
       yield { monitor: this.#monitor(base), tokenBase: source ?? base, isLast };
     }
   }

@@ -19,7 +19,7 @@ import { backoffMs } from "../../shared/base/backoff.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
-import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
+import { orAborted, waitFor, workIsOver } from "../../shared/peer/wait.ts";
 import { readShape } from "./answer_shape.ts";
 import { type ByteRange, PoolVersion } from "./changed_leaves.ts";
 import { blockOf } from "./checked_download.ts";
@@ -45,7 +45,6 @@ import {
 import { bodyOf, type Progress, type SentBody } from "./sent_body.ts";
 import { isCutOff, requestBytesMin, UploadWindow } from "./upload_window.ts";
 import { isBrowser } from "./browser_upload.ts";
-import { untilAborted } from "./quiet_watch.ts";
 
 /** Of all files together, but each file has one. While a part waits for disks, others travel. */
 const partsAtOnce = 3;
@@ -149,7 +148,7 @@ export class PartUploads {
     let parts = file ? blobPartsOf(file, partBytes) : partsOf(body, partBytes);
     if (body.size === undefined) {
       // Only its end tells whether a stream is large.
-      const { value: first } = await untilAborted(parts.next(), this.#signalOf(upload));
+      const { value: first } = await orAborted(parts.next(), this.#signalOf(upload));
       if (first.isLast) return await this.#attempt({ ...upload, body: bodyOfPart(first) });
       parts = prepended(first, parts);
     } else if (body.size <= partBytes) {
@@ -256,7 +255,7 @@ export class PartUploads {
     this.#running++;
     try {
       for (let number = 1, isLast = false; !isLast; number++) {
-        const part: CutPart = (await untilAborted(parts.next(), signal)).value;
+        const part: CutPart = (await orAborted(parts.next(), signal)).value;
         isLast = part.isLast;
         const work: Promise<unknown> = send(part, number).catch((error) => failure.abort(error))
           .finally(() => sending.delete(work));

@@ -1,6 +1,7 @@
 // Ends a request that makes no progress for a while. A node that hangs keeps its connections open,
 // so without a limit its client would wait for ever.
 
+import { orAborted } from "../../shared/peer/wait.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import type { NodeMonitor } from "./node_monitor.ts";
 import type { PendingProbe } from "./pending_probe.ts";
@@ -93,7 +94,7 @@ export async function readSoon(
 ): Promise<ReadableStreamReadResult<Uint8Array>> {
   const watch = startWatch(quietMs, signal, liveness);
   try {
-    const read = await untilAborted(reader.read(), watch.signal);
+    const read = await orAborted(reader.read(), watch.signal);
     liveness.monitor?.markAlive();
     return read;
   } catch (error) {
@@ -102,14 +103,4 @@ export async function readSoon(
   } finally {
     watch.end();
   }
-}
-
-/** Waits for `work` without cancelling it. @throws as `work`, or the signal's reason */
-export function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(signal?.reason);
-    if (signal?.aborted) abort();
-    signal?.addEventListener("abort", abort);
-    work.then(resolve, reject).finally(() => signal?.removeEventListener("abort", abort));
-  });
 }

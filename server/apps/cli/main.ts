@@ -12,7 +12,7 @@ import type { Verb } from "../../command/command.ts";
 import { commonHelpText, helpText, verbHelp } from "./base/cli_help.ts";
 import { type ExitCode, exitCodes, failureOf } from "../../command/cli_failure.ts";
 import { homeFolder, pathPlaces, userFolder } from "../../platform/program/program.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { readLogin, savedCaPath } from "../../command/login_file.ts";
 import { followLogin, verifyLogin } from "../../command/login_proofs.ts";

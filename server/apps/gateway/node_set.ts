@@ -36,7 +36,8 @@ import { nodeAnswer } from "../../../shared/api/node_answers.ts";
 import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
-import { orAborted, within } from "../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
+import { within } from "../../platform/work/until_aborted.ts";
 import { NodeConnections } from "./node_connections.ts";
 import { PollDeadline } from "./poll_deadline.ts";
 

@@ -9,7 +9,7 @@ import { parseArguments } from "../launch/deno_program.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { flushContents } from "../../platform/disk/flush.ts";
 import { type BuildName, builtPathOf } from "../../platform/program/built_node.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 import { checkout } from "./bundled_folder.ts";
 import { withMergedImports } from "./merged_imports.ts";
 import { minify } from "./minify.ts";

@@ -2,7 +2,7 @@
 // the node's HTTP handler, so a backup needs no open port, certificate or saved token. Requests to
 // the destination bucket use node:http instead, and go over the network.
 
-import { orAborted } from "../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 import { failureOf } from "../../command/cli_failure.ts";
 import { BackupOperations, type ProgressState } from "./backup_operations.ts";
 import { threadMain, type ThreadScope } from "../../platform/work/thread.ts";

@@ -6,7 +6,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { chunkBytesLarge } from "../../../shared/base/limits.ts";
 import { createDagBuilder, type InnerBlock } from "../../../shared/blocks/dag_builder.ts";
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 import { reportProgress } from "../../platform/work/work_progress.ts";
 import { BlockFetcher } from "./block_fetcher.ts";
 import { hashBlock } from "./block_hash.ts";

@@ -8,7 +8,7 @@ import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
 import { needPossible } from "../../../shared/upkeep/replication/push_rule.ts";
 import { isShardId, needForSize, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 import { reportProgress } from "../../platform/work/work_progress.ts";
 import { BlockFetcher } from "./block_fetcher.ts";
 import { blocksOf } from "./dag_blocks.ts";

@@ -14,7 +14,7 @@ import { pullWindowBlocks, pullWindowBytes } from "../../../shared/base/limits.t
 import { codecOf } from "../../../shared/blocks/cid.ts";
 import { type DagStep, DagWalk, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import type { FileNodeOutcome } from "../../../shared/blocks/unixfs.ts";
-import { workIsOver } from "../../../shared/peer/wait.ts";
+import { orAborted, workIsOver } from "../../../shared/peer/wait.ts";
 import { BlockFetcher, type FetchOptions, type FetchPorts, localBlock } from "./block_fetcher.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import { decodedBlock, keptBlock } from "./decoded_blocks.ts";
@@ -23,7 +23,6 @@ import { fetchPart, type PartPorts } from "./part_fetch.ts";
 import type { BlockFiles } from "./store/block_files.ts";
 import type { LeafRange } from "./store/block_sums.ts";
 import type { TransferShare, TransferShares } from "./transfer_shares.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
 
 /** The window of a coded file is filled again when only this share of it is in flight. */
 const codedRefillShare = 5 / 8;

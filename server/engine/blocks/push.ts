@@ -35,7 +35,7 @@ import { shardTakers } from "./place.ts";
 import { SentCopies } from "./send_copies.ts";
 import type { TransferShare, TransferShares } from "./transfer_shares.ts";
 import { freeBehind } from "../../platform/net/socket_buffers.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 
 export interface PushPorts extends HoldersPorts {

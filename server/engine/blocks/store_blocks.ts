@@ -6,7 +6,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
 import { needPossible } from "../../../shared/upkeep/replication/push_rule.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 import { hashBlock } from "./block_hash.ts";
 import { shardTakers } from "./place.ts";
 import type { PushPorts } from "./push.ts";

@@ -22,7 +22,7 @@ import { featuresOfRecord } from "../../../shared/files/record_features.ts";
 import { compareStamps } from "../../../shared/cluster/consensus/clock.ts";
 import { recordKeyOf, registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import { hasVersions, type RecordKey } from "../../../shared/cluster/consensus/value.ts";
-import { waitFor } from "../../../shared/peer/wait.ts";
+import { orAborted, waitFor } from "../../../shared/peer/wait.ts";
 import { readCatalogLineage } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import {
@@ -34,7 +34,6 @@ import {
 } from "../cluster/consensus/offer_table.ts";
 import type { Catalog } from "./catalog.ts";
 import type { Operate } from "./records.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
 import type { StepReport, WorkerOptions } from "../../platform/work/workers.ts";
 import { isRefusal } from "../../../shared/base/errors.ts";
 

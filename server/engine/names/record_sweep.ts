@@ -30,7 +30,7 @@ import {
 import type { RegisterHead } from "../cluster/consensus/written_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import type { SweepFile } from "./sweep_file.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 import type { StepReport, WorkerOptions } from "../../platform/work/workers.ts";
 import { readLastVote, trimVoteLog } from "./vote_log.ts";
 import { nextTurn } from "../../platform/work/clock.ts";

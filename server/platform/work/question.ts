@@ -1,6 +1,6 @@
 // Asks a person at the terminal of this process. Scripts have none, so nobody asks them.
 
-import { orAborted } from "./until_aborted.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 
 const lineBytesMax = 4_096;
 

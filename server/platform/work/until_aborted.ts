@@ -1,6 +1,8 @@
 // Waits for work, a signal or a time, whichever comes first. The work itself continues, but nobody
 // waits for it, and its later errors are ignored.
 
+import { listenDuring } from "../../../shared/peer/wait.ts";
+
 /** The result of the work; undefined as soon as the signal aborts. @throws what the work throws */
 export function untilAborted<T>(
   work: Promise<T>,
@@ -9,17 +11,7 @@ export function untilAborted<T>(
   if (signal === undefined) return work;
   return new Promise((resolve, reject) => {
     const leave = () => resolve(undefined);
-    listen(signal, { work, leave });
-    work.then(resolve, reject);
-  });
-}
-
-/** The result of the work. @throws the signal's reason when it aborts; what the work throws */
-export function orAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return work;
-  return new Promise((resolve, reject) => {
-    const leave = () => reject(signal.reason);
-    listen(signal, { work, leave });
+    listenDuring(signal, { work, leave });
     work.then(resolve, reject);
   });
 }
@@ -33,15 +25,4 @@ export async function within<T>(work: Promise<T>, ms: number): Promise<T | undef
   } finally {
     clearTimeout(timer);
   }
-}
-
-/** Listens to the signal only while the work runs. */
-function listen(
-  signal: AbortSignal,
-  wait: { readonly work: Promise<unknown>; readonly leave: () => void },
-): void {
-  if (signal.aborted) return wait.leave();
-  signal.addEventListener("abort", wait.leave, { once: true });
-  const unlisten = () => signal.removeEventListener("abort", wait.leave);
-  wait.work.then(unlisten, unlisten);
 }

@@ -8,7 +8,7 @@ import { counted } from "../../../../shared/base/words.ts";
 import { type Notice, Notices, type Poster } from "../../../../shared/upkeep/health/notices.ts";
 import type { Problem } from "../../../../shared/upkeep/health/problem.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
-import { orAborted } from "../../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../../shared/peer/wait.ts";
 import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { Netmap } from "../../cluster/membership/netmap.ts";
 import type { HealthFile } from "./health_file.ts";

@@ -7,7 +7,7 @@ import { formatSize } from "../../../../shared/base/units.ts";
 import type { Conversion } from "../../../../shared/upkeep/policies/conversion.ts";
 import { type Form, formWords } from "../../../../shared/upkeep/policies/form.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
-import { orAborted } from "../../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../../shared/peer/wait.ts";
 
 export interface BatchPorts {
   /** Bytes of files that still fit in a form, as the members last said. */

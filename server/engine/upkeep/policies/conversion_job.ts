@@ -19,7 +19,7 @@ import {
   policyFor,
 } from "../../../../shared/upkeep/policies/policy.ts";
 import { forEachConcurrent, Semaphore } from "../../../platform/work/semaphore.ts";
-import { orAborted } from "../../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../../shared/peer/wait.ts";
 import type { JobRun, Jobs } from "../admin/jobs.ts";
 import {
   convertName,

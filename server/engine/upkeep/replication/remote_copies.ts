@@ -45,8 +45,7 @@ export class RemoteCopies {
 
   /**
    * Has the holder read the first few of these blocks.
-   * @returns for each block that it has read, whether it is intact; nothing if it is busy or does not
-   * respond
+   * @returns for each block that it has read, whether it is intact; nothing if it is busy or silent
    */
   async verifyFirst({ holder, cids, signal }: HeldCopies): Promise<readonly boolean[]> {
     const request = { kind: "verify", cids: cids.slice(0, vouchBlocksMax) } as const;

@@ -4,7 +4,7 @@
 
 import type { Progress } from "../../../../shared/upkeep/admin/job.ts";
 import { Semaphore } from "../../../platform/work/semaphore.ts";
-import { orAborted } from "../../../platform/work/until_aborted.ts";
+import { orAborted } from "../../../../shared/peer/wait.ts";
 
 type OnProgress = (records: Progress) => void;
 type Walk<Result> = (signal: AbortSignal, onProgress: OnProgress) => Promise<Result>;

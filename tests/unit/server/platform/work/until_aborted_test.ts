@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { orAborted, untilAborted } from "../../../../../server/platform/work/until_aborted.ts";
+import { orAborted } from "../../../../../shared/peer/wait.ts";
+import { untilAborted } from "../../../../../server/platform/work/until_aborted.ts";
 
 const never = new Promise<number>(() => {});
 
