@@ -7,7 +7,7 @@ import {
   eraseIfMarked,
   isMarkedForErasure,
   markDeparted,
-  refuseErasedFolder,
+  refuseDepartedFolder,
 } from "../../server/engine/cluster/membership/departed.ts";
 import { namesIn } from "../../server/platform/disk/durable_file.ts";
 import { unreadLog } from "../http/test_logs.ts";
@@ -58,10 +58,15 @@ simulatedTest("leave --erase hands over, erases, and prevents rejoining", async 
   await assert.rejects(erased.start([`--join=${node.url}`]), /has left its pool.* is erased/);
   assert.deepEqual(namesIn(erased.folder).sort(), kept, "the start stored no credentials");
 
-  assert.match((await run("leave n1")).text, /disk still has file contents.*can rejoin/);
+  assert.match((await run("leave n1")).text, /cannot rejoin.*disk still has file contents/);
   await plain.running.exited;
   await plain.stop();
-  assert.ok(namesIn(plain.folder).includes("skyring.db"));
+  const credentials = () =>
+    namesIn(plain.folder).filter((name) => /secret|token|identity/.test(name));
+  assert.deepEqual(credentials(), []);
+  await assert.rejects(plain.start([`--join=${node.url}`]), /has left its pool.*skyring rescue/s);
+  assert.deepEqual(credentials(), [], "the start stored no credentials");
+  assert.match((await run(`rescue --list ${plain.folder}`)).text, /whole +\d B +file-\d/);
 
   assert.match((await run("leave --erase --force n0")).text, /this is the last node/);
   for (const name of names) {
@@ -69,7 +74,12 @@ simulatedTest("leave --erase hands over, erases, and prevents rejoining", async 
   }
   await Deno.remove(join(erased.folder, "left"));
   await erased.start([`--join=${node.url}`]);
+  await node.json("/api/files/file-0", { method: "DELETE" });
+  await Deno.remove(join(plain.folder, "left"));
+  await assert.rejects(plain.start(), /has the data of a node that left.*invitation/s);
+  await plain.start([`--join=${node.url}`]);
   await pool.settled();
+  assert.equal((await plain.json("/api/files")).items.length, names.length - 1);
 });
 
 simulatedTest("a power failure at any write erases all or nothing", async (_, world) => {
@@ -90,7 +100,7 @@ simulatedTest("a power failure at any write erases all or nothing", async (_, wo
       machine.disk.loseUnflushed();
       if (process.isAlive) outcomes.add("no crash");
       else if (await isMarkedForErasure(folder)) {
-        await assert.rejects(refuseErasedFolder(folder), /is erased/);
+        await assert.rejects(refuseDepartedFolder(folder), /is erased/);
         outcomes.add("resumed");
       } else {
         for (const name of files) assert.equal(await Deno.readTextFile(join(folder, name)), name);
@@ -113,17 +123,21 @@ for (const [name, arrange] of Object.entries(missingDisks)) {
       await createFiles(folder, ["secret"]);
       await arrange(blocks, disk);
       await markDeparted(folder, "id", { erase: true });
-      await assert.rejects(refuseErasedFolder(folder), /Mount their disk/);
+      await assert.rejects(refuseDepartedFolder(folder), /Mount their disk/);
       assert.deepEqual(namesIn(folder).sort(), ["blocks", "left"]);
 
       await createFiles(disk, ["segments/1", "photo.jpg"]);
       await Deno.remove(blocks);
       await Deno.symlink(disk, blocks);
-      await assert.rejects(refuseErasedFolder(folder), /is erased/);
+      await assert.rejects(refuseDepartedFolder(folder), /is erased/);
       assert.deepEqual(namesIn(disk), ["photo.jpg"]);
 
       await Deno.remove(disk, { recursive: true });
-      await assert.rejects(refuseErasedFolder(folder), /is erased/, "the disk may now be removed");
+      await assert.rejects(
+        refuseDepartedFolder(folder),
+        /is erased/,
+        "the disk may now be removed",
+      );
     }));
 }
 
@@ -133,10 +147,10 @@ Deno.test("an erasure that 0.9.0 began also fails while blocks/ is a link to not
     await createFiles(folder, ["secret"]);
     await Deno.symlink(disk, join(folder, "blocks"));
     await Deno.writeTextFile(join(folder, "left"), '{"version":1,"left":"id","erase":true}\n');
-    await assert.rejects(refuseErasedFolder(folder), /Mount its disk/);
+    await assert.rejects(refuseDepartedFolder(folder), /Mount its disk/);
     assert.deepEqual(namesIn(folder).sort(), ["blocks", "left"]);
     await createFiles(disk, ["segments/1"]);
-    await assert.rejects(refuseErasedFolder(folder), /is erased/);
+    await assert.rejects(refuseDepartedFolder(folder), /is erased/);
     assert.deepEqual(namesIn(disk), []);
   }));
 

@@ -51,7 +51,7 @@ export const hunts: readonly Hunt[] = [
   { mutant: "force-forgets-voters", profile: "disks-five", seed: 2, runs: 40, fails: "safety" },
   { mutant: "rule-without-feature", profile: "churn-upgrade", seed: 1, runs: 5, fails: "safety" },
   { mutant: "force-forgets-rule", profile: "disks-upgrade", seed: 1, runs: 60, fails: "safety" },
-  { mutant: "old-node-joins-late", profile: "churn-upgrade", seed: 1, runs: 60, fails: "safety" },
+  { mutant: "old-node-joins-late", profile: "churn-upgrade", seed: 25, runs: 60, fails: "safety" },
   { mutant: "voters-ignore-zones", profile: "calm-changes", seed: 1, runs: 20, fails: "safety" },
   { mutant: "five-of-four", profile: "churn-five", seed: 9, runs: 40, fails: "safety" },
   { mutant: "five-in-any-zones", profile: "churn-five", seed: 4, runs: 40, fails: "safety" },

@@ -47,7 +47,7 @@ export function routeNodeActions(app: App, { nodeActions: actions }: Services): 
     });
   }
   route(app, "POST /api/nodes/:id/erase", {
-    summary: "Like leave, but the node then deletes its data and credentials, and cannot rejoin",
+    summary: "Like leave, but the node then also deletes its blocks and databases",
     query: orderQuery,
     gives: orderedAnswer,
     statuses: [200, 202],

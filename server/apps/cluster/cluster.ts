@@ -9,6 +9,7 @@ import { dirname, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
+import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { holderOf, holdersIn, isHeld } from "../../platform/disk/folder_lock.ts";
 import { inheritSecret } from "../launch/inherited_secret.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
@@ -20,9 +21,9 @@ import { founderVariable } from "../launch/supervisor.ts";
 import {
   clusterNodesMax,
   type ClusterPlan,
+  freePlaces,
   isNewPool,
   type PlannedNode,
-  plannedNode,
   requireFreeNode,
 } from "./cluster_plan.ts";
 import { SupervisedNode, type SupervisedState } from "./supervised_node.ts";
@@ -155,6 +156,10 @@ interface Room {
 function changesOf({ options, slots, launch, changed }: Room): Pick<Cluster, "add" | "change"> {
   const turns = new Semaphore(() => 1);
   const begin = async (planned: PlannedNode) => {
+    if (await hasDeparted(planned.folder)) {
+      const text = `Cannot start ${planned.name}: it has left the pool. Add a node instead`;
+      throw new SkyringError("conflict", text);
+    }
     requireFreeNode(planned, options.config.host);
     await requireFree(planned.folder, `start ${planned.name}`);
     return rowOf(launch(planned, true), options);
@@ -191,18 +196,18 @@ function changesOf({ options, slots, launch, changed }: Room): Pick<Cluster, "ad
     return rowOf(slot, options);
   };
   return {
-    add: () => turns.run(() => begin(nextPlace(slots, options))).finally(changed),
+    add: () => turns.run(() => nextPlace(slots, options).then(begin)).finally(changed),
     change: (action, name) => turns.run(() => change(action, name)).finally(changed),
   };
 }
 
 /** The first free place of the cluster. */
-function nextPlace(slots: ReadonlyMap<string, Slot>, options: ClusterOptions): PlannedNode {
-  const { plan: { basePort }, dataRoot } = options;
-  for (let index = 0; index < clusterNodesMax; index++) {
-    const place = plannedNode(index, { basePort, dataRoot });
-    if (!slots.has(place.name)) return place;
-  }
+async function nextPlace(
+  slots: ReadonlyMap<string, Slot>,
+  { plan: { basePort }, dataRoot }: ClusterOptions,
+): Promise<PlannedNode> {
+  const [place] = await freePlaces(1, { basePort, dataRoot, taken: slots });
+  if (place !== undefined) return place;
   throw new SkyringError("conflict", `Cannot add a node: the limit is ${clusterNodesMax} nodes`, {
     data: { limit: clusterNodesMax },
   });

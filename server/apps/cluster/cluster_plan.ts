@@ -4,6 +4,7 @@
 import { join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { unquoted } from "../../../shared/base/pasted.ts";
+import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import { takeFlags } from "../launch/config.ts";
 import type { Flags } from "../../platform/program/flags.ts";
@@ -79,6 +80,29 @@ export function plannedNode(
     linePort: basePort + 100 + index,
     folder: join(dataRoot, String(port)),
   };
+}
+
+/** The first `count` places that are not `taken`, and whose nodes have not left the pool. */
+export async function freePlaces(
+  count: number,
+  { taken = new Set(), ...place }: Parameters<typeof plannedNode>[1] & {
+    readonly taken?: Pick<ReadonlySet<string>, "has">;
+  },
+): Promise<PlannedNode[]> {
+  const nodes: PlannedNode[] = [];
+  for (let index = 0; index < clusterNodesMax && nodes.length < count; index++) {
+    const node = plannedNode(index, place);
+    if (!taken.has(node.name) && !await hasDeparted(node.folder)) nodes.push(node);
+  }
+  return nodes;
+}
+
+/** A plan in which the next places replace nodes that have left. @throws as planCluster() */
+export async function withoutDeparted(plan: ClusterPlan, dataRoot: string): Promise<ClusterPlan> {
+  if (plan.wipe) return plan;
+  const nodes = await freePlaces(plan.nodes.length, { basePort: plan.basePort, dataRoot });
+  refuseTwice({ ...plan, nodes });
+  return { ...plan, nodes };
 }
 
 /** Whether only the first node may have data; then it founds a pool. @throws system errors */

@@ -14,7 +14,12 @@ import { sayFailure } from "../launch/plain_or_json.ts";
 import { readProcessConfig } from "../launch/process_config.ts";
 import { userFolder } from "../../platform/program/program.ts";
 import { type Cluster, type ClusterNode, nodeUrl, startCluster } from "./cluster.ts";
-import { type ClusterPlan, planCluster, requireFreePorts } from "./cluster_plan.ts";
+import {
+  type ClusterPlan,
+  planCluster,
+  requireFreePorts,
+  withoutDeparted,
+} from "./cluster_plan.ts";
 import { startClusterOutput } from "./cluster_output.ts";
 import { type GatewayChild, startGatewayChild } from "./gateway_child.ts";
 import { startProcessGuard } from "./process_guard.ts";
@@ -88,7 +93,8 @@ export async function runClusterProcess(
   watchEnds(stop);
   bypassProxy("all");
   try {
-    await runPlanned(planCluster(args, options.dataRoot), { ...options, signal: stop.signal });
+    const plan = await withoutDeparted(planCluster(args, options.dataRoot), options.dataRoot);
+    await runPlanned(plan, { ...options, signal: stop.signal });
     return 0;
   } catch (error) {
     sayFailure(error, args);

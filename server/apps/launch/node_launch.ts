@@ -74,7 +74,9 @@ export async function runNodes(given: readonly string[]): Promise<number> {
   if (config.disks.length < 2) return await runOneNode({ args, config, signal: stopping.signal });
   const launch = { args, config, signal: stopping.signal, running: new Set<string>() };
   // A disk that was used and is empty now may not be mounted. Its node decides whether it starts.
-  const isNew = (disk: string) => !holdsNode(disk) && !existsSync(usedNotePath(config, disk));
+  // A disk that has left gets no credentials. Its node finishes any deletions, and then refuses.
+  const isNew = (disk: string) =>
+    !holdsNode(disk) && !hasLeft(disk) && !existsSync(usedNotePath(config, disk));
   // A new disk in the first place must not found a pool beside that of the others.
   const disks = config.disks.toSorted((one, other) => Number(isNew(one)) - Number(isNew(other)));
   const withoutSecret = disks.filter((disk) => !existsSync(join(disk, "secret")));
@@ -82,8 +84,7 @@ export async function runNodes(given: readonly string[]): Promise<number> {
   let sibling: Sibling | undefined;
   for (const disk of disks) {
     if (stopping.signal.aborted) break;
-    // The node of an erased disk must start, since it may have to finish the erasure.
-    const needsSibling = isNew(disk) && config.join.length === 0 && !isErased(disk);
+    const needsSibling = isNew(disk) && config.join.length === 0;
     if (ends.length > 0 && !sibling && needsSibling) {
       say(
         `${disk} was not started: it is a new disk, and no other disk has a running node for ` +
@@ -118,15 +119,11 @@ async function runOneNode({ args, config, signal }: Omit<Launch, "running">): Pr
 }
 
 function holdsNode(disk: string): boolean {
-  return existsSync(join(disk, "identity")) && !existsSync(join(disk, "left"));
+  return existsSync(join(disk, "identity")) && !hasLeft(disk);
 }
 
-function isErased(disk: string): boolean {
-  try {
-    return JSON.parse(readTextFile(join(disk, "left")) ?? "{}").erase === true;
-  } catch {
-    return false; // an unreadable disk must not keep the others from starting
-  }
+function hasLeft(disk: string): boolean {
+  return existsSync(join(disk, "left"));
 }
 
 function startNode(

@@ -6,7 +6,7 @@ import type {
   NearbyFolder,
   PoolCredentials,
 } from "../../../shared/cluster/membership/pool_choice.ts";
-import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
+import { hasDeparted, hasOutdatedData } from "../../engine/cluster/membership/departed.ts";
 import { readPoolToken } from "../../engine/upkeep/admin/admin_tokens.ts";
 import { remainsIn } from "../../engine/upkeep/rescue/renewed_start.ts";
 import { readIfThere, removeIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
@@ -57,8 +57,9 @@ export async function readHomeFolders(place: HomePlace): Promise<HomeFolder[]> {
   return found.filter(({ group }) => group === place.group);
 }
 
-/** Whether a node has been in a pool with this folder. @throws {SkyringError} disk_failed */
+/** Whether a node has been in a pool with this folder, and may return. @throws {SkyringError} disk_failed */
 export async function hasBeenInPool(folder: string): Promise<boolean> {
+  if (await hasOutdatedData(folder)) return false;
   if (!await holdsDatabase(folder)) return remainsIn(folder).length > 0;
   // A node that only ever waited for a pool has a database too, and a secret that nobody shares.
   const generated = await readGeneratedSecret(folder);

@@ -21,7 +21,7 @@ import { startHttps } from "./node_https.ts";
 import { SavedSettings } from "./saved_settings.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import { makeLiveSettings } from "./node_settings.ts";
-import { isMarkedForErasure } from "../../engine/cluster/membership/departed.ts";
+import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { eraseAndReport } from "./node_erasure.ts";
 import { adopt, connect, refresh, refreshDelay, watchClock } from "./node_events.ts";
 import { collectGarbage, releaseWhenIdle } from "../../platform/work/idle_memory.ts";
@@ -55,9 +55,9 @@ export async function startNode(
     onFailed: fail,
   });
   const end = () => {
-    // Erasure is the last step of the stop, and must not be cut short.
-    isMarkedForErasure(options.seat.lock.folder)
-      .then((erases) => erases ? stop() : within(stop(), endMsMax))
+    // Deleting the credentials or data is the last step of the stop, and must not be cut short.
+    hasDeparted(options.seat.lock.folder)
+      .then((hasLeft) => hasLeft ? stop() : within(stop(), endMsMax))
       .then(() => exit.resolve(0), fail);
   };
   let isForgotten = false;

@@ -28,10 +28,10 @@ import {
   runName,
 } from "../../platform/disk/last_run.ts";
 import { waitingEvidenceMigrations } from "../../engine/cluster/consensus/waiting_evidence.ts";
-import { emptyIfDeparted } from "../../engine/cluster/membership/departed.ts";
+import { refuseDepartedFolder } from "../../engine/cluster/membership/departed.ts";
 import { blocksFolder, freeBytes } from "../../platform/disk/disk_space.ts";
 import { type Identity, readStarts } from "../../platform/disk/identity.ts";
-import { closeToOthers, exposesSecrets, privacyAdvice } from "../../platform/disk/secret_file.ts";
+import { closeToOthers } from "../../platform/disk/secret_file.ts";
 import {
   beginRenewal,
   damageAdvice,
@@ -123,8 +123,9 @@ const diskReserveShare = 0.05;
  * @throws {SkyringError} corrupt, disk_failed; bad_setting when a renewal would lead nowhere
  */
 export async function openNodeDisk(options: NodeDiskOptions): Promise<NodeDisk> {
-  const { folder, log } = options;
-  if (await emptyIfDeparted(folder)) log.warn("folder_emptied", { folder, why: "its node left" });
+  const { folder } = options;
+  // A restart within the process takes no new seat.
+  await refuseDepartedFolder(folder);
   await resumeRenewal(folder);
   const mayRenew = options.renew || options.newPool;
   const missing = await missingDatabase(folder);
@@ -206,7 +207,6 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
       capacityBytes: capacityAtStart(database, options.capacityBytes),
     });
     boundCapacity(blocks, options);
-    await warnOfReaders(options);
     const stop = async () => {
       await blocks.stop();
       await database.stop();
@@ -249,12 +249,6 @@ async function begin(
   const breaks = { rebuilt, renewed: isAnother, isAsLeft: last !== undefined };
   const brake = await openBrake({ ...source, ...breaks, node: identity.id, log });
   return { identity, returns, brake };
-}
-
-async function warnOfReaders({ folder, log }: NodeDiskOptions): Promise<void> {
-  if (!await exposesSecrets(folder)) return;
-  const why = "other users of this machine can read the admin token and all files";
-  log.warn("folder_not_private", { why, help: privacyAdvice(folder) });
 }
 
 /** The most space that a node can offer on its disk, in bytes. @throws as statfs */

@@ -22,7 +22,6 @@ import { logUncaught } from "../../platform/work/uncaught.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { isSupervised, supervisorGone } from "../launch/supervisor.ts";
-import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import { diagnoseFailedOpen } from "../../platform/disk/failed_open.ts";
 import { ensureTemporaryFolder } from "../../platform/disk/temporary_folder.ts";
@@ -102,8 +101,8 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
     if (needsRelaunch(error)) return drillExitCode;
     const explained = withDiskAdvice(diagnoseFailedOpen(error), config.data ?? "the data folder");
     sayFailure(withRemedy(explained), args);
-    const erased = error instanceof SkyringError && error.data["erasedFolder"];
-    if (config.stayDown && typeof erased === "string") return await stayDown(erased, log);
+    const departed = error instanceof SkyringError && error.data["departedFolder"];
+    if (config.stayDown && typeof departed === "string") return await stayDown(departed, log);
     const refused = hasCode(error, ...refusals);
     return refused ? refusedCode : 1;
   }
@@ -133,9 +132,6 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
   // A service may have no home folder that it can write to.
   const note = () => noteUsedFolder(config).catch((error) => log.debug("not_noted", { error }));
   try {
-    if (config.stayDown && await hasDeparted(seat.lock.folder)) {
-      return await stayDown(seat.lock.folder, log);
-    }
     if (ensureTemporaryFolder(seat.lock.folder)) {
       const why = "the system has no writable temporary folder";
       log.info("temporary_files_moved", { folder: seat.lock.folder, why });

@@ -6,7 +6,7 @@
 // one token, so that one login and one gateway serve all.
 
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Config } from "../launch/config.ts";
 import { nameIn } from "./node_name.ts";
@@ -14,19 +14,29 @@ import { makeRoomToStart } from "../../platform/disk/disk_space.ts";
 import {
   type FolderInfo,
   type FolderLock,
+  foldersIn,
   holdersIn,
   lockFolder,
   tryLockFolder,
 } from "../../platform/disk/folder_lock.ts";
-import { ensureSecret, readSecret, writeSecret } from "../../platform/disk/secret_file.ts";
+import {
+  ensureSecret,
+  readSecret,
+  requirePrivateFolder,
+  writeSecret,
+} from "../../platform/disk/secret_file.ts";
 import { diskNumberVariable } from "../launch/disk_plan.ts";
 import { findDrillFolder } from "../launch/drill_mark.ts";
 import { machineZone } from "../launch/machine.ts";
 import { PortClaims } from "./port_claims.ts";
 import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
-import { refuseErasedFolder } from "../../engine/cluster/membership/departed.ts";
+import {
+  emptyOutdatedFolder,
+  hasDeparted,
+  refuseDepartedFolder,
+} from "../../engine/cluster/membership/departed.ts";
 import { takePoolSecret } from "./secret_choice.ts";
-import { recordGroup } from "./home_folders.ts";
+import { hasBeenInPool, recordGroup } from "./home_folders.ts";
 import { choosePeers, type Peers } from "./neighbours.ts";
 
 const defaultPort = 8080;
@@ -69,7 +79,7 @@ export async function takeSeat(
   const release = () => claims.release().then(folderLock.release);
   const lock = { ...folderLock, release };
   try {
-    await refuseErasedFolder(lock.folder);
+    await refuseDepartedFolder(lock.folder);
     await makeRoomToStart(lock.folder);
     const name = await nameIn(lock.folder, config);
     const info: FolderInfo = {
@@ -85,6 +95,7 @@ export async function takeSeat(
       startedAt: now(),
     };
     await lock.publish(info);
+    await requirePrivateFolder(lock.folder);
     const place = { claims, host: config.host };
     const port = await choosePort("port", config.port, { ...place, from: defaultPort + index });
     // It opens only with the first block, so this is the moment to say that it is taken.
@@ -102,6 +113,7 @@ export async function takeSeat(
     };
     const zone = config.zone ?? machineZone(config.advertise);
     const { source, ...peers } = await choosePeers(config, { ...info, folder: lock.folder });
+    await emptyOutdatedFolder(lock.folder, { hasPool: peers.join.length > 0 || config.newPool });
     await recordGroup({ ...config, folder: lock.folder });
     const isSurprise = config.join.length === 0 && peers.join.length > 0 && !source?.isBeside;
     return {
@@ -150,7 +162,7 @@ async function takeFolder(
   let index = 0;
   for (let count = 1; index < seatsMax; count++) {
     const folder = `node-${count}`;
-    if (elsewhere.has(folder)) continue;
+    if (elsewhere.has(folder) || await isPassedOver(join(dataRoot, folder))) continue;
     const isSkipped = returning !== undefined && count < returning;
     const lock = isSkipped ? undefined : await tryLockFolder(join(dataRoot, folder));
     if (lock) return { index, lock };
@@ -160,6 +172,18 @@ async function takeFolder(
     "locked",
     `Cannot start node: ${seatsMax} nodes are already running on this machine`,
   );
+}
+
+/**
+ * Whether a folder's node has left, while another under data/ is still a member. If all have left,
+ * the usual command must be refused: in a new folder, it could rejoin or found an empty pool.
+ */
+async function isPassedOver(folder: string): Promise<boolean> {
+  if (!await hasDeparted(folder)) return false;
+  for (const other of await foldersIn(dirname(folder))) {
+    if (!await hasDeparted(other) && await hasBeenInPool(other)) return true;
+  }
+  return false;
 }
 
 /** Claims a port from the settings. @throws {SkyringError} bad_setting if it is in use */

@@ -14,6 +14,7 @@ import { spaceUnitOf } from "../work/space_unit.ts";
 
 /** Source: BTRFS_SUPER_MAGIC in Linux */
 const btrfsType = 0x9123683e;
+const plan9Type = 0x0102_1997;
 
 /**
  * Bytes that this user may still write on the file system of `path`.
@@ -32,10 +33,19 @@ export function spaceOf(path: string): { readonly free: number; readonly total: 
 
 /** Whether a folder is on btrfs; false if that cannot be determined. */
 export function isOnBtrfs(folder: string): boolean {
+  return fileSystemOf(folder) === btrfsType;
+}
+
+/** Whether a folder belongs to the host of a virtual machine, as in WSL or its Docker Desktop. */
+export function isSharedByHost(folder: string): boolean {
+  return fileSystemOf(folder) === plan9Type;
+}
+
+function fileSystemOf(folder: string): number | undefined {
   try {
-    return fs.statfsSync(folder).type === btrfsType;
+    return fs.statfsSync(folder).type;
   } catch {
-    return false; // whoever uses the folder reports what is wrong with it
+    return undefined; // whoever uses the folder reports what is wrong with it
   }
 }
 

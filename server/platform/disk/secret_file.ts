@@ -4,8 +4,9 @@
 
 import { join } from "node:path";
 import { readIfThere, writeDurably } from "./durable_file.ts";
-import { blocksFolder } from "./disk_space.ts";
+import { blocksFolder, isSharedByHost } from "./disk_space.ts";
 import { randomWord } from "../work/random.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
 
 /** Which of the two files. */
@@ -13,6 +14,9 @@ export type SecretName = "secret" | "token";
 
 /** The file with the token of the node's pool, which may differ from its own. */
 export const poolTokenFile = "pool-token.json";
+
+/** A node writes node.json first, so that file reveals a folder's modes before any secret does. */
+const privateFiles = ["node.json", "identity", "token", "secret", poolTokenFile];
 
 /** A new secret or token. */
 export function randomSecret(): string {
@@ -58,19 +62,34 @@ export async function closeToOthers(folder: string, database: string): Promise<v
 
 /** Whether other users of the machine can read the secrets in a data folder, by its modes. */
 export async function exposesSecrets(folder: string): Promise<boolean> {
-  if (Deno.build.os === "windows") return false; // its modes say nothing about other users
+  // On Windows, and in the folders that it shares, modes say nothing about other users.
+  if (Deno.build.os === "windows" || isSharedByHost(folder)) return false;
   const modeOf = async (name: string) =>
     (await Deno.stat(join(folder, name)).catch(() => undefined))?.mode ?? 0;
   // Who may read a file must also be allowed to enter its folder.
   const entering = await modeOf(".") << 2 & 0o044;
-  const modes = await Promise.all(["identity", "token", "secret", poolTokenFile].map(modeOf));
+  const modes = await Promise.all(privateFiles.map(modeOf));
   return modes.some((mode) => (mode & entering) !== 0);
+}
+
+/**
+ * Corrects the modes of a data folder's secrets, which a careless copy may have widened.
+ * @throws {SkyringError} bad_setting if its file system keeps them readable; system errors
+ */
+export async function requirePrivateFolder(folder: string): Promise<void> {
+  if (!await exposesSecrets(folder)) return;
+  for (const name of privateFiles) await setMode(join(folder, name), 0o600);
+  if (!await exposesSecrets(folder)) return;
+  const text = `Cannot use data folder ${folder}: other users of this machine could read the ` +
+    `admin token and all files.\n  To make it private: ${privacyAdvice(folder)}`;
+  throw new SkyringError("bad_setting", text);
 }
 
 /** What to do about exposesSecrets(). */
 export function privacyAdvice(folder: string): string {
   return `chmod 700 ${shellWord(folder)}; on exFAT, FAT or NTFS, mount the disk with ` +
-    "umask=077,uid=UID instead, where UID is the ID of the user who runs the node";
+    "umask=077,uid=UID instead, where UID is the ID of the user who runs the node; in " +
+    "a container, use a volume";
 }
 
 async function setMode(path: string, mode: number): Promise<void> {

@@ -510,8 +510,8 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
       {isPossible && kind === "leave" && (
         <Checkbox name="erase" value="1" checked={view.erase}>
           <span>
-            <b>Erase its data and credentials afterwards.</b>{" "}
-            Otherwise its disk keeps files and admin access, and the node can rejoin when it starts.
+            <b>Erase its data afterwards.</b>{" "}
+            Otherwise its disk keeps a copy of some files. Either way, the node cannot rejoin.
           </span>
         </Checkbox>
       )}

@@ -54,7 +54,7 @@ export const leaveVerb: Verb = {
   operands: [1, 1],
   flagHelp: {
     ...handOverHelp,
-    "--erase": "then deletes the node's data and credentials, and prevents rejoining",
+    "--erase": "also deletes the node's blocks and databases",
   },
   run: leave,
 };

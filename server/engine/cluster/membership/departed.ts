@@ -1,12 +1,13 @@
 // Cleans up the data folder of a node that has left its pool. The node marks the folder once its
 // handover is complete, and nothing is deleted without that mark.
 //
-// After a plain leave, the next start deletes the data, keeps the credentials, and joins as a new
-// node. It removes the mark last, so a crash only repeats the work.
+// The node deletes its credentials as it stops, and after `leave --erase` its data too. The mark
+// stays: every later start finishes an interrupted deletion, and then refuses to run. A disk that
+// is not mounted at `blocks/` looks like an erased one, so the mark also records whether blocks
+// remain.
 //
-// After `leave --erase`, the node deletes data and credentials as it stops. The mark stays: every
-// later start finishes an interrupted erasure, and then refuses to run. A disk that is not mounted
-// at `blocks/` looks like an erased one, so the mark also records whether blocks remain.
+// After a plain leave, a second file says that the remaining data is outdated. If the admin deletes
+// the mark, the folder is emptied before it joins a pool, so deleted files cannot come back.
 //
 // Only known names are deleted, because a data folder may contain unrelated files.
 
@@ -27,10 +28,12 @@ import type { Log } from "../../../platform/work/log.ts";
 import { isSkyringError, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { parseCid } from "../../../../shared/blocks/cid.ts";
 import { isBlockId } from "../../../../shared/blocks/shard_id.ts";
+import { shellCommand } from "../../../../shared/base/shell.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { previewSides } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
 
 const markFile = "left";
+const outdatedFile = "outdated";
 const erasureMark = v.looseObject({ erase: v.literal(true), hasBlocks: v.optional(v.boolean()) });
 const dataNames = [
   "thumbnails",
@@ -43,13 +46,10 @@ const dataNames = [
   "index.db-wal",
   "index.db",
   "blocks",
-  "identity",
   "snapshots",
   "renewing",
   "collector.json",
-  "first-secret.json",
   "cursor-grace.json",
-  "generated-secret.json",
   "catalog-summary",
   "sweep.json",
   "last-run.json",
@@ -63,6 +63,9 @@ const credentialNames = [
   "seen-secrets",
   "retired-secrets",
   "missed-revocation.json",
+  "generated-secret.json",
+  "first-secret.json",
+  "identity",
 ];
 /** In the order of erasure. Deleting terabytes of blocks takes long, so they follow all these. */
 const erasedNames = [
@@ -74,6 +77,7 @@ const erasedNames = [
   "name",
   "name-provisional",
   "killed",
+  outdatedFile,
 ];
 /** The endings of temporary files, which a crash can leave beside a file. */
 const temporaryEnding = /(?:\.new|\.probe|-shm|-journal)$/;
@@ -97,9 +101,9 @@ export async function markDeparted(
   const outcome = erase
     ? "The node now erases its data folder: keep its machine on until it reports that " +
       `it has finished. ${describeKept(folder)}`
-    : "The node's disk still has file contents, file names, user records, the admin token and " +
-      "any pool secret, and the node can rejoin if it is started again. Before you give the " +
-      `disk away, wipe it. The data folder is ${folder}`;
+    : "The node deletes its credentials as it stops, and cannot rejoin. Its disk still has file " +
+      "contents, file names and user records: wipe it before you give it away. The data folder " +
+      `is ${folder}`;
   await writeMark(folder, { version: 1, left: id, ...erase && { erase, hasBlocks: true } });
   return outcome;
 }
@@ -110,11 +114,14 @@ export async function isMarkedForErasure(folder: string): Promise<boolean> {
 }
 
 /**
- * Erases a marked folder whose node has closed its files.
- * @returns whether it was marked @throws {SkyringError} disk_failed
+ * Deletes what a folder's mark requests, once its node has closed its files.
+ * @returns whether that was an erasure @throws {SkyringError} disk_failed
  */
 export async function eraseIfMarked(folder: string, log: Log): Promise<boolean> {
-  if (!await isMarkedForErasure(folder)) return false;
+  if (!await isMarkedForErasure(folder)) {
+    if (await hasDeparted(folder)) await deleteCredentials(folder);
+    return false;
+  }
   log.warn("erasing_folder", { folder, help: "if this is interrupted, start the node to finish" });
   await eraseFolder(folder);
   log.warn("folder_erased", { folder, help: describeKept(folder) });
@@ -122,18 +129,26 @@ export async function eraseIfMarked(folder: string, log: Log): Promise<boolean> 
 }
 
 /**
- * Finishes the erasure of a marked folder, and refuses the start. The caller holds the lock.
- * @throws {SkyringError} bad_setting, with `erasedFolder` in its data; disk_failed
+ * Finishes the deletions in a marked folder, and refuses the start. The caller holds the lock.
+ * @throws {SkyringError} bad_setting, with `departedFolder` in its data; disk_failed
  */
-export async function refuseErasedFolder(folder: string): Promise<void> {
-  if (!await isMarkedForErasure(folder)) return;
-  await eraseFolder(folder);
-  const text = [
-    `Cannot start: this node has left its pool, and its data folder ${folder} is erased.`,
-    `${describeKept(folder)}.`,
-    `To use the folder for a new node, delete the file ${join(folder, markFile)}`,
-  ].join("\n  ");
-  throw new SkyringError("bad_setting", text, { data: { erasedFolder: folder } });
+export async function refuseDepartedFolder(folder: string): Promise<void> {
+  if (!await hasDeparted(folder)) return;
+  const [isErased, mark] = [await isMarkedForErasure(folder), join(folder, markFile)];
+  await (isErased ? eraseFolder(folder) : deleteCredentials(folder));
+  const lines = isErased
+    ? [
+      `Cannot start: this node has left its pool, and its data folder ${folder} is erased.`,
+      `${describeKept(folder)}.`,
+      `To use the folder for a new node, delete the file ${mark}`,
+    ]
+    : [
+      "Cannot start: this node has left its pool. If a service starts it, uninstall that.",
+      `To copy files out of its folder, run: ${rescueCommand(folder)}`,
+      `To empty the folder and join as a new node, delete the file ${mark}, and start with an ` +
+      "invitation",
+    ];
+  throw new SkyringError("bad_setting", lines.join("\n  "), { data: { departedFolder: folder } });
 }
 
 /** Whether a folder is marked. @throws {SkyringError} disk_failed */
@@ -141,16 +156,36 @@ export async function hasDeparted(folder: string): Promise<boolean> {
   return await readIfThere(join(folder, markFile)) !== undefined;
 }
 
+/** Whether a folder still has the data of a node that left. @throws {SkyringError} disk_failed */
+export async function hasOutdatedData(folder: string): Promise<boolean> {
+  return await readIfThere(join(folder, outdatedFile)) !== undefined;
+}
+
 /**
- * Empties a marked folder. The caller holds the folder's lock and has opened nothing.
- * @returns whether it was marked. @throws {SkyringError} as refuseErasedFolder()
+ * Empties a folder with outdated data, whose mark an admin has deleted. The caller holds the lock,
+ * and has opened nothing. `hasPool` says whether the new node has a pool to join or to found.
+ * @throws {SkyringError} bad_setting without `hasPool`; disk_failed
  */
-export async function emptyIfDeparted(folder: string): Promise<boolean> {
-  if (!await hasDeparted(folder)) return false;
-  await refuseErasedFolder(folder);
+export async function emptyOutdatedFolder(
+  folder: string,
+  { hasPool }: { readonly hasPool: boolean },
+): Promise<void> {
+  if (!await hasOutdatedData(folder)) return;
+  if (!hasPool) {
+    const lines = [
+      `Cannot start: ${folder} has the data of a node that left its pool.`,
+      `To copy files out of it, run: ${rescueCommand(folder)}`,
+      "To empty it and join a pool, add --join with an invitation; for a new pool, add --new-pool",
+    ];
+    throw new SkyringError("bad_setting", lines.join("\n  "));
+  }
   await refuseBrokenLink(folder);
-  for (const name of [...dataNames, markFile]) await removeDurably(folder, name);
-  return true;
+  // That file goes last, so a crash only repeats the work.
+  for (const name of [...dataNames, outdatedFile]) await removeDurably(folder, name);
+}
+
+function rescueCommand(folder: string): string {
+  return shellCommand("skyring rescue", [folder], ["--to", "saved"]);
 }
 
 /** If the mark does not say whether blocks remain, only a link can show that a disk is missing. */
@@ -172,22 +207,34 @@ function writeMark(folder: string, mark: object): Promise<void> {
   return writeDurably(join(folder, markFile), `${JSON.stringify(mark)}\n`);
 }
 
+async function deleteCredentials(folder: string): Promise<void> {
+  const failures = await removeEach(folder, credentialNames);
+  // It follows the deletions, which make room on a full disk.
+  if (!await hasOutdatedData(folder)) await writeDurably(join(folder, outdatedFile), "");
+  if (failures.length > 0) throw failures[0];
+}
+
 async function eraseFolder(folder: string): Promise<void> {
+  const failures = await removeEach(folder, erasedNames);
+  await eraseBlocks(folder).catch((error) => failures.push(error));
+  if (failures.length > 0) throw failures[0];
+}
+
+/** One file that cannot be deleted must not leave all the others readable. @returns the errors */
+async function removeEach(folder: string, ownNames: readonly string[]): Promise<unknown[]> {
   const present = namesIn(folder);
   const names = new Set(
-    erasedNames.flatMap((own) =>
+    ownNames.flatMap((own) =>
       present.filter((name) => name === own || name.replace(temporaryEnding, "") === own)
     ),
   );
   // An earlier process may have crashed before it flushed the mark or its last deletion.
   await syncFolder(folder);
-  // One file that cannot be deleted must not leave all the others readable.
   const failures: unknown[] = [];
   for (const name of names) {
     await removeDurably(folder, name).catch((error) => failures.push(error));
   }
-  await eraseBlocks(folder).catch((error) => failures.push(error));
-  if (failures.length > 0) throw failures[0];
+  return failures;
 }
 
 /** The emptied folders stay until the mark is updated, as proof that their disk is mounted. */

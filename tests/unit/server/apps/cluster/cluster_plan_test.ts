@@ -3,8 +3,10 @@ import {
   isNewPool,
   planCluster,
   requireFreePorts,
+  withoutDeparted,
 } from "../../../../../server/apps/cluster/cluster_plan.ts";
 import { createLineStream } from "../../../../../server/apps/cluster/line_stream.ts";
+import { markDeparted } from "../../../../../server/engine/cluster/membership/departed.ts";
 import { tempFolder } from "../../../../temp_folder.ts";
 
 Deno.test("planCluster() gives each node the documented ports and folder", () => {
@@ -94,4 +96,14 @@ Deno.test("createLineStream() gives whole lines whatever the cuts, and cuts endl
   const endless = ReadableStream.from(Array(20).fill(new Uint8Array(10_000).fill(65)));
   const cut = await Array.fromAsync(endless.pipeThrough(createLineStream()));
   assert.ok(cut.length > 1 && cut.join("").length === 200_000);
+});
+
+Deno.test("withoutDeparted() replaces a node that has left, unless the cluster is wiped", async () => {
+  await using temp = await tempFolder();
+  await Deno.mkdir(`${temp.path}/7000`);
+  await markDeparted(`${temp.path}/7000`, "id");
+  const namesOf = async (...args: string[]) =>
+    (await withoutDeparted(planCluster(args, temp.path), temp.path)).nodes.map(({ name }) => name);
+  assert.deepEqual(await namesOf("--nodes=2"), ["node-2", "node-3"]);
+  assert.deepEqual(await namesOf("--nodes=2", "--wipe"), ["node-1", "node-2"]);
 });

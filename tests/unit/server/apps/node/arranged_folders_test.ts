@@ -4,10 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { resolveConfig } from "../../../../../server/apps/launch/config.ts";
 import { takeSeat } from "../../../../../server/apps/node/seat.ts";
-import {
-  emptyIfDeparted,
-  markDeparted,
-} from "../../../../../server/engine/cluster/membership/departed.ts";
+import { emptyOutdatedFolder } from "../../../../../server/engine/cluster/membership/departed.ts";
 import { namesIn } from "../../../../../server/platform/disk/durable_file.ts";
 import { foldersIn } from "../../../../../server/platform/disk/folder_lock.ts";
 
@@ -38,17 +35,19 @@ Deno.test("foldersIn() follows links, and leaves out lost+found and broken links
     assert.deepEqual(await foldersIn(data), [join(data, "node-1"), join(data, "node-2")]);
   }));
 
-Deno.test("emptyIfDeparted() keeps the link to another disk, and what else lies there", () =>
+Deno.test("emptyOutdatedFolder() keeps the link to another disk, and what else lies there", () =>
   inFolder(async (root) => {
     for (const name of ["disk/segments", "disk/lost+found", "disk/photos"]) {
       await Deno.mkdir(join(root, name), { recursive: true });
     }
     await Deno.symlink(join(root, "disk"), join(root, "blocks"));
-    await markDeparted(root, "id");
-    assert.ok(await emptyIfDeparted(root));
+    const empty = async () => {
+      await Deno.writeTextFile(join(root, "outdated"), "");
+      await emptyOutdatedFolder(root, { hasPool: true });
+    };
+    await empty();
     assert.deepEqual(namesIn(join(root, "blocks")).sort(), ["lost+found", "photos"]);
     for (const name of ["lost+found", "photos"]) await Deno.remove(join(root, "disk", name));
-    await markDeparted(root, "id");
-    await emptyIfDeparted(root);
+    await empty();
     assert.ok((await Deno.lstat(join(root, "blocks"))).isSymlink, "even if that disk is empty");
   }));

@@ -3,6 +3,8 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { hasCode } from "../../../../../shared/base/errors.ts";
 import { resolveConfig } from "../../../../../server/apps/launch/config.ts";
+import { markDeparted } from "../../../../../server/engine/cluster/membership/departed.ts";
+import { namesIn } from "../../../../../server/platform/disk/durable_file.ts";
 import { lockFolder } from "../../../../../server/platform/disk/folder_lock.ts";
 import { nameOfHost } from "../../../../../server/apps/node/node_name.ts";
 import { takeSeat } from "../../../../../server/apps/node/seat.ts";
@@ -49,6 +51,40 @@ Deno.test("takeSeat() gives a second node the next folder and the first one's ad
     const again = await takeSeat(configOf(checkout), () => 4);
     assert.equal(again.name, machine);
     await again.lock.release();
+  });
+});
+
+Deno.test("takeSeat() skips a node that has left, unless the machine has no other", async () => {
+  await withCheckout(async (checkout) => {
+    const [first, second] = ["node-1", "node-2"].map((name) => join(checkout, "data", name));
+    for (const folder of [first, second]) {
+      await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
+      await Deno.writeTextFile(join(folder, "skyring.db"), "used");
+    }
+    await markDeparted(first, "id");
+    const seat = await takeSeat(configOf(checkout), () => 1);
+    await seat.lock.release();
+    assert.equal(seat.lock.folder, second);
+    await markDeparted(second, "id");
+    const invitation = encodeInvite({
+      group: "default",
+      addresses: ["http://a:1"],
+      secret: "s".repeat(32),
+    });
+    for (const args of [[], ["--join", invitation]]) {
+      await assert.rejects(takeSeat(configOf(checkout, args), () => 2), /has left its pool/);
+    }
+  });
+});
+
+Deno.test("takeSeat() stores no secret on a file system that ignores modes", async () => {
+  await withCheckout(async (checkout) => {
+    const data = join(checkout, "disk");
+    const { stat } = Deno;
+    Deno.stat = async (path) => ({ ...await stat(path), mode: 0o777 });
+    const seat = takeSeat(configOf(checkout, ["--data", data]), () => 1);
+    await assert.rejects(seat.finally(() => Deno.stat = stat), /could read.*umask=077/s);
+    assert.deepEqual(namesIn(data).filter((name) => /token|secret/.test(name)), []);
   });
 });
 

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { exposesSecrets, writeSecret } from "../../../../../server/platform/disk/secret_file.ts";
+import {
+  exposesSecrets,
+  requirePrivateFolder,
+  writeSecret,
+} from "../../../../../server/platform/disk/secret_file.ts";
 import { tempFolder } from "../../../../temp_folder.ts";
 
 Deno.test("exposesSecrets() needs both a folder and a file that others may read", async () => {
@@ -12,4 +16,6 @@ Deno.test("exposesSecrets() needs both a folder and a file that others may read"
     await Deno.chmod(join(temp.path, "token"), fileMode);
     assert.equal(await exposesSecrets(temp.path), isExposed);
   }
+  await requirePrivateFolder(temp.path);
+  assert.equal(await exposesSecrets(temp.path), false, "a start corrects the modes");
 });

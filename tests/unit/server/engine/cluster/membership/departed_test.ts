@@ -1,5 +1,5 @@
-// The folder of a node that has left is emptied at the next start, also after a start that broke
-// off. A capacity that an operator gave lasts until the settings change.
+// The folder of a node that has left loses its credentials, and is emptied only to join again. A
+// capacity that an operator gave lasts until the settings change.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -10,9 +10,10 @@ import {
 } from "../../../../../../server/engine/cluster/membership/capacity_row.ts";
 import { openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import {
-  emptyIfDeparted,
+  emptyOutdatedFolder,
   eraseIfMarked,
   markDeparted,
+  refuseDepartedFolder,
 } from "../../../../../../server/engine/cluster/membership/departed.ts";
 import { storedIdOf } from "../../../../../../shared/blocks/shard_id.ts";
 import { unreadLog } from "../../../../../http/test_logs.ts";
@@ -32,34 +33,42 @@ async function fill(folder: string): Promise<void> {
   }
 }
 
-Deno.test("emptyIfDeparted() keeps a folder whose node did not leave", () =>
+/** Lets the folder's node leave, deletes the mark, and empties the folder for a new node. */
+async function reuse(folder: string): Promise<void> {
+  await markDeparted(folder, "12D3KooWA");
+  await eraseIfMarked(folder, unreadLog);
+  await Deno.remove(join(folder, "left"));
+  await emptyOutdatedFolder(folder, { hasPool: true });
+}
+
+Deno.test("a folder whose node did not leave is neither refused nor emptied", () =>
   inFolder(async (folder) => {
     await fill(folder);
     const before = await namesIn(folder);
-    assert.equal(await emptyIfDeparted(folder), false);
+    await refuseDepartedFolder(folder);
+    await eraseIfMarked(folder, unreadLog);
+    await emptyOutdatedFolder(folder, { hasPool: true });
     assert.deepEqual(await namesIn(folder), before);
   }));
 
-Deno.test("emptyIfDeparted() empties a marked folder but for secret and token", () =>
+Deno.test("a start after a crash during leave deletes the credentials, and keeps the data", () =>
   inFolder(async (folder) => {
     await fill(folder);
     await markDeparted(folder, "12D3KooWA");
-    assert.equal(await emptyIfDeparted(folder), true);
-    assert.deepEqual(await namesIn(folder), ["secret", "token"]);
-    assert.equal(await emptyIfDeparted(folder), false, "once");
+    const kept = ["blocks", "outdated", "skyring.db", "skyring.db-wal"];
+    for (let start = 0; start < 2; start++) {
+      await assert.rejects(refuseDepartedFolder(folder), /has left its pool/);
+      assert.deepEqual(await namesIn(folder), [...kept, "left"].sort());
+    }
+    await Deno.remove(join(folder, "left"));
+    await assert.rejects(emptyOutdatedFolder(folder, { hasPool: false }), /invitation/);
+    assert.deepEqual(await namesIn(folder), kept);
+    await Deno.remove(join(folder, "skyring.db")); // as an interrupted start leaves it
+    await emptyOutdatedFolder(folder, { hasPool: true });
+    assert.deepEqual(await namesIn(folder), []);
   }));
 
-Deno.test("emptyIfDeparted() goes on where a broken-off start left", () =>
-  inFolder(async (folder) => {
-    await fill(folder);
-    await markDeparted(folder, "12D3KooWA");
-    await Deno.remove(join(folder, "skyring.db"));
-    await Deno.remove(join(folder, "identity"));
-    assert.equal(await emptyIfDeparted(folder), true);
-    assert.deepEqual(await namesIn(folder), ["secret", "token"]);
-  }));
-
-Deno.test("emptyIfDeparted() keeps a mounted blocks/, and its owner's files", () =>
+Deno.test("emptyOutdatedFolder() keeps a mounted blocks/, and its owner's files", () =>
   inFolder(async (folder) => {
     const blocks = join(folder, "blocks");
     await fill(folder);
@@ -68,27 +77,16 @@ Deno.test("emptyIfDeparted() keeps a mounted blocks/, and its owner's files", ()
     for (const name of ["photo.jpg", `quarantine/${cid}`, `quarantine/${storedIdOf(cid, 2)}`]) {
       await Deno.writeTextFile(join(blocks, name), name);
     }
-    await markDeparted(folder, "12D3KooWA");
-    await emptyIfDeparted(folder);
+    await reuse(folder);
     assert.deepEqual(await namesIn(blocks), ["photo.jpg"]);
 
     // Only this error tells a mount of the same file system from a plain folder.
     await Deno.remove(join(blocks, "photo.jpg"));
-    await markDeparted(folder, "12D3KooWA");
     const { remove } = Deno;
     const busy = Object.assign(new Error("Device or resource busy"), { code: "EBUSY" });
     Deno.remove = (path, options) => path === blocks ? Promise.reject(busy) : remove(path, options);
-    await emptyIfDeparted(folder).finally(() => Deno.remove = remove);
-    assert.deepEqual(await namesIn(folder), ["blocks", "secret", "token"]);
-  }));
-
-Deno.test("eraseIfMarked() keeps a folder unless its mark requests erasure", () =>
-  inFolder(async (folder) => {
-    await fill(folder);
-    await markDeparted(folder, "12D3KooWA");
-    const before = await namesIn(folder);
-    assert.equal(await eraseIfMarked(folder, unreadLog), false);
-    assert.deepEqual(await namesIn(folder), before);
+    await reuse(folder).finally(() => Deno.remove = remove);
+    assert.deepEqual(await namesIn(folder), ["blocks"]);
   }));
 
 Deno.test("capacityAtStart() keeps a given capacity until the settings say otherwise", () =>
