@@ -191,7 +191,10 @@ export function addNode(world: World): SimNode {
   if (slowness && prng.chance(0.4)) node.delayMs = prng.between(0, slowness.delayMsMax);
   if (slowness && prng.chance(0.4)) node.fsyncMs = prng.between(0, slowness.fsyncMsMax);
   // Old nodes keep joining during the upgrade, and race with the request for the new rule.
-  if (world.profile.upgradeEveryMs > 0) node.isOld = world.counts.rosters < 2 || prng.chance(0.5);
+  if (world.profile.upgradeEveryMs > 0) {
+    const isUpgrading = world.network.faults !== calmNetwork;
+    node.isOld = world.counts.rosters < 2 || isUpgrading && prng.chance(0.5);
+  }
   world.nodes.set(node.id, node);
   return node;
 }
