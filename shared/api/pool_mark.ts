@@ -6,7 +6,7 @@ import { sha256Text, toHex } from "../base/hash.ts";
 /** The header of responses to signed S3 requests for a bucket. */
 export const poolMarkHeader = "skyring-pool";
 
-/** The header's value. It is a hash, because the keys of earlier releases follow from the lineage. */
+/** The header's value. It is a hash, because keys of earlier releases follow from the lineage. */
 export function poolMarkOf(lineage: string): string {
   return toHex(sha256Text(`pool mark ${lineage}`)).slice(0, 32);
 }

@@ -57,7 +57,7 @@ export async function readHomeFolders(place: HomePlace): Promise<HomeFolder[]> {
   return found.filter(({ group }) => group === place.group);
 }
 
-/** Whether a node has been in a pool with this folder, and may return. @throws {SkyringError} disk_failed */
+/** Whether a folder is that of a pool's member. @throws {SkyringError} disk_failed */
 export async function hasBeenInPool(folder: string): Promise<boolean> {
   if (await hasOutdatedData(folder)) return false;
   if (!await holdsDatabase(folder)) return remainsIn(folder).length > 0;

@@ -1,6 +1,6 @@
-// Deletes the credentials after `leave`. After `leave --erase`, it erases the data folder and reports
-// the result. The node has stopped by then, so it reconnects with a bare host that keeps everything
-// in memory.
+// Deletes the credentials after `leave`. After `leave --erase`, it erases the data folder and
+// reports the result. The node has stopped by then, so it reconnects with a bare host that keeps
+// everything in memory.
 
 import { messageOf } from "../../../shared/base/errors.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";

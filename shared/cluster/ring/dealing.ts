@@ -2,14 +2,8 @@
 // typed arrays, since each round visits every slot of the ring.
 
 import type { NodeId } from "../../base/ids.ts";
+import type { PlacementRule } from "./roster.ts";
 import type { TokenTable } from "./token_table.ts";
-
-/**
- * The number of a placement rule. Under rule 1, fair shares come before zones. Under rule 2, no
- * slot has its first three copies in one zone. A released rule never changes, because the voters of
- * earlier rosters must still be found.
- */
-export type PlacementRule = 1 | 2;
 
 /** Owners of all slots. Each round adds one copy. */
 export interface Spread {

@@ -3,7 +3,6 @@
 
 import { sha256Text, toHex } from "../../base/hash.ts";
 import type { Lineage, NodeId } from "../../base/ids.ts";
-import type { PlacementRule } from "./dealing.ts";
 
 /** One admitted node. A member that comes back gets a new `since`. */
 export interface Member {
@@ -21,6 +20,13 @@ export interface Member {
   /** 0 to 255: which shard of a leaf it holds. Absent until `erasure` is switched on (R10). */
   readonly point?: number;
 }
+
+/**
+ * The number of a placement rule. Under rule 1, fair shares come before zones. Under rule 2, no
+ * slot has its first three copies in one zone. A released rule never changes, because the voters of
+ * earlier rosters must still be found.
+ */
+export type PlacementRule = 1 | 2;
 
 /** One link of the roster chain. Members are ordered by `since`, then by id. */
 export interface Roster {

@@ -7,9 +7,8 @@
 // fewest zones choose first, then in bit-reversed order: so the few copies of a small zone spread
 // evenly.
 //
-// Under rule 2, a slot whose third copy would complete a set in one zone is set aside. The other
-// zones then share these slots by capacity, beyond their fair shares. If there is no such slot, both
-// rules give the same owners.
+// Under rule 2, a third copy that would join the first two in one zone goes to the other zones,
+// beyond their fair shares. If no slot has such a copy, both rules give the same owners.
 //
 // The owners of R copies are the first R owners of R + 1 copies. A join or leave moves little.
 // Source: Mirrokni, Thorup, Zadimoghaddam, Consistent Hashing with Bounded Loads, SODA 2018; zones
@@ -18,8 +17,9 @@
 import { assert } from "../../base/assert.ts";
 import { ownersMax, placementSlack, slotCount } from "../../base/limits.ts";
 import { asSlot, type Slot } from "../../base/ids.ts";
-import type { PlacementRule, Round, Spread } from "./dealing.ts";
+import type { Round, Spread } from "./dealing.ts";
 import { nearestMember, nearestWithRoom, zoneOfAll, zonesSpanned } from "./nearest.ts";
+import type { PlacementRule } from "./roster.ts";
 import type { TokenTable } from "./token_table.ts";
 
 /** Rule 2 keeps so many copies from sharing a zone. */
