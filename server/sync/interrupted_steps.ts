@@ -217,7 +217,9 @@ async function findUploads(
       if (!isRefusal(error) || isFailureOfPool(error)) throw error;
     });
     const cid = past?.operations?.[operation];
-    const earlier = past?.items.find((version) => version.cid === cid);
+    const earlier = [...past?.items ?? [], ...past?.deleted ?? []].find((version) =>
+      version.cid === cid
+    );
     // The remote tree must be at least as new as the upload, or the file would look deleted.
     if ((past?.cid ?? undefined) !== current?.cid) return;
     const file = cid === current?.cid

@@ -141,5 +141,5 @@ async function versionsOf(client: SyncContext["client"], name: string): Promise<
   const past = await client.files.versions(name).catch((error) => {
     if (!hasCode(error, "not_found", "bad_name")) throw error;
   });
-  return past?.items.map(({ cid }) => cid) ?? [];
+  return [...past?.items ?? [], ...past?.deleted ?? []].map(({ cid }) => cid);
 }

@@ -215,7 +215,7 @@ async function deleteInPool(
 ): Promise<void> {
   const operation = moved ? undefined : host.tagDeletion?.();
   const options = { cid, moved, ...operation && { operation }, ...remote.condition };
-  await context.client.files.delete(name, options);
+  await context.client.files.delete(name, { ...options, mayBeSave: !moved });
   remote.record({ name, file: null });
 }
 

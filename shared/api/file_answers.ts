@@ -144,6 +144,10 @@ export const versionsShape = v.object({
   cid: v.nullable(cid),
   writtenAt: v.nullable(time),
   items: v.array(v.object(version)),
+  deleted: v.optional(v.pipe(
+    v.array(v.object(version)),
+    v.description("The versions of other files that had this name, and are in the trash"),
+  )),
   operations: v.optional(
     v.pipe(v.record(text, cid), v.description("The content that each `operation` has stored")),
   ),

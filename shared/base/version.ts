@@ -40,6 +40,12 @@ export const secondZoneFeature = "second-zone";
 export const deletionPausesFeature = "deletion-pauses";
 
 /**
+ * The feature of permissions that hide earlier versions, and of deleted files whose names are in
+ * use again. A node of 0.10.0 would show both to every reader of the name.
+ */
+export const privatePastFeature = "private-past";
+
+/**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
  * A name that was released stays here for ever, because rosters and data folders record it.
@@ -63,6 +69,7 @@ export const knownFeatures: readonly string[] = [
   "zero-quota",
   secondZoneFeature,
   deletionPausesFeature,
+  privatePastFeature,
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

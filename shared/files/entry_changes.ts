@@ -20,6 +20,8 @@ import { asExpiring, type ChangeTime, expiringAfter, mergeVersions } from "./fil
 import { isLocked } from "./object_lock.ts";
 import type { DeleteMarker, KeptFile, OpenPage } from "./kept_list.ts";
 import type { TrustedTime } from "../base/trusted_time.ts";
+import { seesFound } from "./kept_sight.ts";
+import type { MayRead } from "./lineage.ts";
 
 /** What a new version or delete marker needs to find its place. */
 interface NewVersion extends ChangeTime {
@@ -68,6 +70,8 @@ export interface WantedVersion {
   readonly name: string;
   readonly versionId: string | undefined;
   readonly open: OpenPage;
+  /** A version that this caller does not see counts as missing. */
+  readonly mayRead?: MayRead | undefined;
 }
 
 /** Puts a file on top. What it replaces becomes an earlier version. */
@@ -177,14 +181,16 @@ export function expireVersions(
  */
 export function requireVersion(
   entry: FileEntry,
-  { name, versionId: id, open }: WantedVersion,
+  { name, versionId: id, open, mayRead }: WantedVersion,
 ): Found & { readonly version: KeptFile } {
   const history = historyOf(entry);
   const [top] = history;
   const found = id === undefined
     ? top && top.kind !== "page" && { version: top, history, at: 0 }
     : findVersion(history, { id, open });
-  if (!found) throw id === undefined ? notFound(name) : noVersion(name, id);
+  if (!found || !seesFound(found, { name, entry, mayRead, open })) {
+    throw id === undefined ? notFound(name) : noVersion(name, id);
+  }
   const { version } = found;
   if (version.kind === "file") return { ...found, version };
   const data = { name, marker: idOf(version), markedAt: version.writtenAt };

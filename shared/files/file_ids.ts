@@ -10,6 +10,7 @@
 //   replace    write a draft beside `doc`, and rename it over `doc`
 //   back up    rename `doc` to a backup name, and write or rename a draft to `doc`
 //   delete     write `doc.tmp`, delete `doc`, and rename `doc.tmp` to `doc`
+//   rewrite    delete `doc` through a drive or `sync`, and write it again within seconds
 
 import { sha256Text, toHex } from "../base/hash.ts";
 import type { Cid } from "../base/ids.ts";
@@ -21,6 +22,7 @@ import type { Lineage } from "./lineage.ts";
 import { saveMsMax, staysInFolder } from "./renames.ts";
 import type { Cause } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
+import { folderOf } from "../base/name.ts";
 
 /** Where the content of a write comes from. This decides which ID the file gets. */
 export type Provenance =
@@ -61,6 +63,8 @@ const draftSuffix = /^(\.te?mp([.-]?\d+)?|___jb_tmp___)$/i;
 const draftInfix = /\.tmp\.[0-9a-f]{8}(?=(\.[^./]*)?$)/;
 /** An editor that deletes a document has already uploaded the draft, so the rename follows soon. */
 const deletedMsMax = 60_000;
+/** A drive creates the new file at once, and `sync` uploads it a few seconds after it is written. */
+const rewrittenMsMax = 30_000;
 
 /**
  * Returns the ID of the file at the path `name`. Releases before 0.7.0 store no ID, so their files
@@ -88,10 +92,11 @@ export function withDerivedId(name: string, entry: FileEntry): FileEntry {
 }
 
 /**
- * Decides whether restoring a version also restores the file's ID. Only versions of the most
- * recently deleted file do; a version of an older file with this name becomes a new file.
+ * Decides whether restoring a version also restores its file's ID. The record knows the IDs of the
+ * last deleted file and of displaced ones; a version of any other file becomes a new file.
  */
 export function provenanceOfVersion({ gone, expiring }: FileEntry, cid: Cid): Provenance {
+  if (expiring.some((one) => one.cid === cid && one.displacedId)) return { kind: "restored" };
   const [restored, deleted] = [cid, gone?.cid].map((wanted) =>
     expiring.find((version) => version.cid === wanted)?.headers?.[endHeader]
   );
@@ -102,8 +107,9 @@ export function provenanceOfVersion({ gone, expiring }: FileEntry, cid: Cid): Pr
 export function withFileId(before: FileEntry, after: FileEntry, change: IdChange): FileEntry {
   const { name, cause: { other: movedTo, isRoutine } } = change;
   if (after.current !== undefined) {
-    const document = savedDocument(before, { ...change, cid: after.current.cid });
-    const fileId = document ? fileIdOf(name, document, before.changedAt) : chooseId(before, change);
+    const write = { ...change, cid: after.current.cid };
+    const document = savedDocument(before, write);
+    const fileId = document ? fileIdOf(name, document, before.changedAt) : chooseId(before, write);
     // An undo restores the exact attributes, including a missing mode.
     const mode = after.current.mode ?? (isRoutine ? undefined : modeAfterSave(document));
     return { ...after, current: { ...after.current, fileId, ...mode !== undefined && { mode } } };
@@ -120,11 +126,16 @@ export function modeAfterSave(document: FileAttributes = {}): number | undefined
 }
 
 /** The ID after a write that is not part of an editor's save. */
-function chooseId(before: FileEntry, { name, provenance, newId }: IdChange): string {
+function chooseId(
+  before: FileEntry,
+  { name, provenance, newId, cid }: IdChange & { readonly cid: Cid },
+): string {
   if (provenance.kind === "renamed") {
     const { from, fileId, movesWithFolder } = provenance;
     return !movesWithFolder && isEditorBackup(from, name) ? newId : fileId;
   }
+  const { displacedId } = before.expiring.find((version) => version.cid === cid) ?? {};
+  if (displacedId && !before.current && provenance.kind === "restored") return displacedId;
   const keepsId = before.current !== undefined || provenance.kind === "restored";
   return (keepsId ? lastFileIdOf(name, before) : undefined) ?? newId;
 }
@@ -164,6 +175,8 @@ function wasRemovedForSave(
     const isRenamedBack = backup === draft && cid === tombstone.gone?.cid;
     return isEditorBackup(name, backup) && (isRenamedBack || isSameKey && now - from <= saveMsMax);
   }
+  const isTemporary = draft === undefined || isTemporaryName(draft.slice(folderOf(name).length));
+  if (removal.mayBeSave && isTemporary && isSameKey && now - from <= rewrittenMsMax) return true;
   const isOwnDraft = draft?.replace(draftInfix, "") === name ||
     draft?.startsWith(name) === true && draftSuffix.test(draft.slice(name.length));
   return isOwnDraft && isSameKey && !isRoutine && now - from <= deletedMsMax;
@@ -176,7 +189,11 @@ function wasRemovedForSave(
 function mayBeEditorDraft(draft: string, document: string): boolean {
   const path = draft.slice(document.lastIndexOf("/") + 1);
   return staysInFolder(document, draft) &&
-    (!path.includes("/") || path.startsWith(".") || backupName.test(path));
+    (!path.includes("/") || isTemporaryName(path));
+}
+
+function isTemporaryName(path: string): boolean {
+  return path.startsWith(".") || backupName.test(path);
 }
 
 /**

@@ -42,6 +42,16 @@ export const fates = ["replaced", "deleted", "moved"] as const;
 /** Whether an earlier version's file was overwritten, deleted or moved. */
 export type Fate = typeof fates[number];
 
+/** The users and groups who saw a version before its file was moved (past_rights.ts). */
+export interface Audience {
+  readonly holders: readonly string[];
+  /** Permissions that were given after this time, in ms since the epoch, do not show it. */
+  readonly movedAt: number;
+}
+
+/** What decides which permissions show a version. */
+export type Ending = Pick<ExpiringVersion, "replacedAt" | "audience">;
+
 /** A replaced or deleted version, kept for a limited time. Times in ms since the epoch. */
 export interface ExpiringVersion extends FileContent, FileLabels {
   readonly writtenAt: number;
@@ -53,6 +63,9 @@ export interface ExpiringVersion extends FileContent, FileLabels {
   readonly fate?: Fate | undefined;
   /** For a trace, the depth of the enclosing folder that a viewer must read (scopes.ts). */
   readonly scope?: number | undefined;
+  readonly audience?: Audience | undefined;
+  /** The ID of its deleted file, if another file has taken the name (displaced_files.ts). */
+  readonly displacedId?: string | undefined;
   /** When the last link to this version expires (linked_versions.ts). */
   readonly linkedUntil?: number | undefined;
 }
@@ -114,6 +127,8 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
 
 /** The header that stores a version's scope. */
 const scopeHeader = "skyring-move";
+const audienceHeader = "skyring-audience";
+const displacedHeader = "skyring-displaced";
 
 const mtime = v.pipe(v.number(), v.integer(), v.minValue(-timeMax), v.maxValue(timeMax));
 const mode = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(modeMax));
@@ -252,10 +267,13 @@ function isFile(read: unknown): read is WireFile {
 export function wireOfExpiring(version: ExpiringVersion): readonly unknown[] {
   const { cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, mtime, mode } = version;
   const attributes = [mtime ?? null, mode ?? null];
-  const { etag = null, by = null, deletedBy = null, scope } = version;
-  const headers = scope === undefined
-    ? version.headers ?? null
-    : { ...version.headers, [scopeHeader]: String(scope) };
+  const { etag = null, by = null, deletedBy = null, scope, audience, displacedId } = version;
+  const headers = (scope ?? audience ?? displacedId) === undefined ? version.headers ?? null : {
+    ...version.headers,
+    ...scope !== undefined && { [scopeHeader]: String(scope) },
+    ...audience && { [audienceHeader]: [audience.movedAt, ...audience.holders].join(" ") },
+    ...displacedId && { [displacedHeader]: displacedId },
+  };
   const users = by === null && deletedBy === null ? [] : [by, deletedBy];
   const labels = version.need !== undefined
     ? [etag, headers, by, deletedBy, version.need]
@@ -285,7 +303,12 @@ export function expiringOfWire(wire: unknown): ExpiringVersion[] {
     deletedBy,
     need,
   ] = parsed.output;
-  const { [scopeHeader]: scope = "", ...labels } = headers ?? {};
+  const {
+    [scopeHeader]: scope = "",
+    [audienceHeader]: audience,
+    [displacedHeader]: displacedId,
+    ...labels
+  } = headers ?? {};
   return [{
     cid: asCid(cid),
     size,
@@ -298,8 +321,15 @@ export function expiringOfWire(wire: unknown): ExpiringVersion[] {
     ...(typeof etag === "string" && { etag }),
     ...(headers && { headers: labels }),
     ...(/^\d+$/.test(scope) && { scope: Number(scope) }),
+    ...(audience !== undefined && { audience: audienceOfWire(audience) }),
+    ...(displacedId && { displacedId }),
     ...(by && { by }),
     ...(deletedBy && { deletedBy }),
     ...(need !== undefined && { need }),
   }];
+}
+
+function audienceOfWire(text: string): Audience {
+  const [movedAt, ...holders] = text.split(" ");
+  return { movedAt: Number(movedAt) || 0, holders };
 }

@@ -56,12 +56,12 @@ function withoutName(file: FileRecord): FileRecord {
 
 /**
  * Picks the version that represents a deleted file in the trash, and its deletion time. `versions`
- * must contain only the visible, unexpired versions.
+ * must contain only that file's visible, unexpired versions.
  */
-export function deletedVersionOf(
+export function deletedVersionOf<One extends ExpiringVersion>(
   { gone }: FileEntry,
-  versions: readonly ExpiringVersion[],
-): { readonly file: ExpiringVersion; readonly deletedAt: number } | undefined {
+  versions: readonly One[],
+): { readonly file: One; readonly deletedAt: number } | undefined {
   const [first] = versions;
   // Prefer the version that was current when the file was deleted (`gone.cid`). It is not always
   // first in `versions`: an older version may have been deleted later, by its version ID.
@@ -100,6 +100,11 @@ function thinned(
   { now, keeps }: { readonly now: number; readonly keeps: Cid | undefined },
 ): readonly ExpiringVersion[] {
   const kept = [...versions];
+  const trashed = new Set(
+    Map.groupBy(versions, (one) => one.displacedId).values().flatMap(([last]) =>
+      last?.displacedId ? [last] : []
+    ),
+  );
   while (kept.length > fileVersionsMax) {
     let [least, place] = [Infinity, kept.length - 1];
     for (let at = 1; at < kept.length - 1; at++) {
@@ -107,7 +112,9 @@ function thinned(
         .map(({ replacedAt }) => replacedAt);
       // Evict a version that a link points to only if every other candidate has a link too.
       const isLinked = (kept[at]?.linkedUntil ?? 0) > now;
-      const gap = isLinked ? Number.MAX_VALUE : (newer - older) / Math.max(1, now - own);
+      // Edits of a new file must not push a deleted file with its name out of the trash.
+      const bonus = trashed.has(kept[at] as ExpiringVersion) ? 2 ** 42 : 0;
+      const gap = isLinked ? Number.MAX_VALUE : bonus + (newer - older) / Math.max(1, now - own);
       if (gap < least && kept[at]?.cid !== keeps) [least, place] = [gap, at];
     }
     kept.splice(place, 1);

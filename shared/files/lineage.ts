@@ -7,6 +7,7 @@
 
 import { assert } from "../base/assert.ts";
 import { RecentMap } from "../base/recent_map.ts";
+import type { Ending } from "./file_record.ts";
 
 /** The rename of a folder. Both names end with a slash. */
 export interface FolderMove {
@@ -31,8 +32,11 @@ export interface RenameStep {
   readonly newName: string;
 }
 
-/** Whether a caller may read a name, or everything below a folder. */
-export type MayRead = (name: string) => boolean;
+/**
+ * Whether a caller may read a name, or everything below a folder. With `version`, it tells only
+ * whether their permissions there are old enough to show that version (past_rights.ts).
+ */
+export type MayRead = (name: string, version?: Ending) => boolean;
 
 /**
  * An index of folder renames. All lookups return the same object for a given rename, so results can

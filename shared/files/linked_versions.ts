@@ -31,11 +31,12 @@ export function withLinkedVersions(
   entry: FileEntry,
   { name, lookUp }: { readonly name: string; readonly lookUp: LinkedUntil | undefined },
 ): FileEntry {
-  const { fileId } = entry.current ?? entry.gone ?? {};
+  const { fileId: ownId } = entry.current ?? entry.gone ?? {};
   const expiring = entry.expiring.map((version) => {
     if (version.fate === "moved" || version.scope !== undefined) {
       return { ...version, linkedUntil: undefined };
     }
+    const fileId = version.displacedId ?? ownId;
     const linkedUntil = fileId && lookUp?.({ name, fileId, cid: version.cid }) || 0;
     return linkedUntil > retainedFrom(version) ? { ...version, linkedUntil } : version;
   });

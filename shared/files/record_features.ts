@@ -6,6 +6,7 @@ import {
   deletionPausesFeature,
   erasureFeature,
   poolSettingsFeature,
+  privatePastFeature,
 } from "../base/version.ts";
 import type { RecordKey, Value } from "../cluster/consensus/value.ts";
 import {
@@ -25,7 +26,12 @@ const pauseField = /[{,]"paused(Folders|Public)":/;
 export function featuresOfRecord(key: RecordKey, { body }: Pick<Value, "body">): readonly string[] {
   if (key.kind !== "file") return [];
   const headers = isOwnName(key.name) ? decodeCurrent(body)?.headers : undefined;
-  return [...featuresOfOwnRecord(key.name, headers), ...namesCode(body) ? [erasureFeature] : []];
+  const isMarked = decodeEntry({ body }).expiring.some((one) => one.audience ?? one.displacedId);
+  return [
+    ...featuresOfOwnRecord(key.name, headers),
+    ...namesCode(body) ? [erasureFeature] : [],
+    ...isMarked ? [privatePastFeature] : [],
+  ];
 }
 
 /** Whether any version of a file is stored as shards. */

@@ -30,7 +30,7 @@ export function isEmptyMarker(name: string, { current: file, expiring }: FileEnt
   return isFolder && expiring.every(({ size }) => size === 0);
 }
 
-/** The unexpired earlier versions of `source` that `target` does not have. */
+/** The unexpired earlier versions of `source` that `target` lacks, or that are another file's. */
 export function missingVersions(
   target: FileEntry,
   source: FileEntry,
@@ -38,7 +38,7 @@ export function missingVersions(
 ): readonly ExpiringVersion[] {
   const kept = new Set([target.current?.cid, ...target.expiring.map(({ cid }) => cid)]);
   return source.expiring.filter((version) =>
-    retainedFrom(version) > since && !kept.has(version.cid)
+    retainedFrom(version) > since && (version.displacedId !== undefined || !kept.has(version.cid))
   );
 }
 

@@ -1,4 +1,5 @@
-// Every reader of a name sees its earlier versions, except those that a scope restricts.
+// A reader of a name sees the earlier versions that their permissions show (past_rights.ts),
+// except those that a scope restricts.
 //
 // A renamed folder takes its versions along, but may have to leave copies, called traces. Their
 // scope is the folder's old parent, so that a later folder with the old name does not show them.
@@ -12,18 +13,32 @@ export function visibleVersions(
   { expiring }: FileEntry,
   { name, mayRead }: { readonly name: string; readonly mayRead: MayRead },
 ): readonly ExpiringVersion[] {
-  return expiring.filter(({ scope }) => scope === undefined || mayRead(ancestorAt(name, scope)));
+  return expiring.filter((version) => {
+    if (version.scope === undefined) return mayRead(name, version);
+    const folder = ancestorAt(name, version.scope);
+    return mayRead(folder) && mayRead(folder, version);
+  });
+}
+
+/** The versions that go along when a file is renamed: neither traces, nor another file's. */
+export function movableVersions(versions: readonly ExpiringVersion[]): ExpiringVersion[] {
+  return versions.filter(({ scope, displacedId }) => (scope ?? displacedId) === undefined);
 }
 
 /**
- * Whether the caller sees every earlier version below `prefix`. This is true if the caller may
- * read an enclosing folder, and no folder at that path was ever renamed away.
+ * Whether the caller sees every version below `prefix` that ended at `since` or later. This is true
+ * if they could already read an enclosing folder then, and no folder at that path was renamed away.
  */
 export function seesAllVersions(
   prefix: string,
-  { lineage, mayRead }: { readonly lineage: Lineage; readonly mayRead: MayRead },
+  { lineage, mayRead, since }: {
+    readonly lineage: Lineage;
+    readonly mayRead: MayRead;
+    readonly since: number;
+  },
 ): boolean {
-  const outermost = ["", ...foldersOf(prefix)].find((folder) => mayRead(folder));
+  const outermost = ["", ...foldersOf(prefix)]
+    .find((folder) => mayRead(folder) && mayRead(folder, { replacedAt: since }));
   return outermost !== undefined && lineage.nextMove(outermost, 0) === undefined;
 }
 

@@ -59,7 +59,8 @@ export function storedBytesOf(
   if (entry.current) add(isOwnName(name) ? "uploads" : "files", entry.current);
   if (isOwnName(name)) return stored;
   for (const version of spareVersions(entry)) {
-    if (retainedFrom(version) > cutoff) add(entry.current ? "versions" : "trash", version);
+    const category = entry.current && !version.displacedId ? "versions" : "trash";
+    if (retainedFrom(version) > cutoff) add(category, version);
   }
   for (const item of entry.objectVersions) {
     if (item.kind === "file") add("kept", item);

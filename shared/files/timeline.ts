@@ -24,6 +24,8 @@ export interface Cause {
   readonly isCopy?: boolean | undefined;
   /** True for the work of a lifecycle rule or an undo, which is no sign of damage. */
   readonly isRoutine?: boolean | undefined;
+  /** True for a deletion by a drive or `sync`, which may be the first step of a save. */
+  readonly mayBeSave?: boolean | undefined;
 }
 
 /** What a name held from a time on, until the next state. */
@@ -49,7 +51,7 @@ export const emptyCid: Cid = asCid("bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetoj
 /** Enough for each earlier version, a hole after each, and some contents that came back. */
 export const statesMax = 2 * fileVersionsMax + 8;
 
-const [copyFlag, routineFlag] = [1, 2];
+const [copyFlag, routineFlag, saveFlag] = [1, 2, 4];
 
 /**
  * Whether a state has moved a file to the trash. A restore does that with the new name of a renamed
@@ -87,7 +89,8 @@ export function wireOfTimeline(
 function wireOfState(state: NameState): readonly unknown[] {
   // `keptAt` is stored as the other name, and marked as a copy.
   const { from, content, mtime, mode, by, keptAt, other = keptAt, isRoutine, keyId } = state;
-  const flags = (state.isCopy || keptAt ? copyFlag : 0) | (isRoutine ? routineFlag : 0);
+  const flags = (state.isCopy || keptAt ? copyFlag : 0) | (isRoutine ? routineFlag : 0) |
+    (state.mayBeSave ? saveFlag : 0);
   const fields = [from, content, mtime, mode, by, other, flags || undefined, keyId, state.fileId];
   fields.push(state.operation);
   return fields.slice(0, fields.findLastIndex((one) => one !== undefined) + 1)
@@ -114,6 +117,7 @@ export function timelineOfWire(wire: unknown, oldest?: unknown): readonly NameSt
         (isCopy && content === noFile ? { keptAt: other } : { other }),
       ...isCopy && content !== noFile && { isCopy },
       ...(set & routineFlag) !== 0 && { isRoutine: true },
+      ...(set & saveFlag) !== 0 && { mayBeSave: true },
       ...isText(keyId, 64) && { keyId },
       ...isText(fileId, 64) && { fileId },
       ...isText(operation, 64) && { operation },

@@ -1,6 +1,7 @@
 // The trash by folder, and the selection of some of its files.
 
 import { createMatcher, type SearchWord } from "../names/search_words.ts";
+import { foldersOf } from "./lineage.ts";
 
 /** What this file needs to know of a deleted file. A name with a last slash marks a folder. */
 interface Deleted {
@@ -9,6 +10,7 @@ interface Deleted {
   readonly deletedAt: number;
   readonly deletedBy?: string | undefined;
   readonly operation?: string | undefined;
+  readonly cid?: string;
 }
 
 /** A file, or a folder with all deleted files below it. */
@@ -36,22 +38,33 @@ export interface TrashPlace {
  * Returns the row that represents the deleted file `name` on a trash page: either the file itself,
  * or the subfolder that contains it.
  */
-export function trashRowName(name: string, { folder, words, home = "" }: TrashPlace): string {
+function trashRowName(name: string, { folder, words, home = "" }: TrashPlace): string {
   const start = Math.max(folder.length, name.startsWith(home) ? home.length : 0);
   const slash = words.length > 0 ? -1 : name.indexOf("/", start);
   return slash < 0 ? name : name.slice(0, slash + 1);
 }
 
+/** Equal for the deleted files that share a row. Files of one name each have their own. */
+export function trashRowKey(
+  { name, deletedAt }: Pick<Deleted, "name" | "deletedAt">,
+  place: TrashPlace,
+): string {
+  const row = trashRowName(name, place);
+  return row.endsWith("/") ? row : `${row} ${deletedAt}`;
+}
+
 /**
- * Merges trash rows into one row of totals, or none if `rows` is empty. A folder with a single
- * deleted file is shown as that file.
+ * Merges trash rows that have one key into a row of totals. A folder with a single deleted file is
+ * shown as that file.
  */
 export function joinTrashRows<File extends Deleted>(
-  name: string,
   rows: readonly TrashRow<File>[],
-): TrashRow<File>[] {
+  place: TrashPlace,
+): readonly TrashRow<File>[] {
+  const name = trashRowName(rows[0]?.name ?? "", place);
+  if (!name.endsWith("/")) return rows;
   const file = rows.length === 1 ? rows[0]?.file : undefined;
-  return rows.length === 0 ? [] : [{
+  return [{
     name: file?.name ?? name,
     files: rows.reduce((sum, { files }) => sum + files, 0),
     bytes: rows.reduce((sum, { bytes }) => sum + bytes, 0),
@@ -78,15 +91,17 @@ export function trashRows<File extends Deleted>(
     deletedBy: new Set(file.deletedBy === undefined ? [] : [file.deletedBy]),
     ...file.name.endsWith("/") ? { files: 0, file: undefined } : { files: 1, file },
   }));
-  return [...Map.groupBy(rows, ({ name }) => trashRowName(name, place))]
-    .flatMap(([name, parts]) => joinTrashRows(name, parts))
+  return [...Map.groupBy(rows, (row) => trashRowKey(row, place)).values()]
+    .flatMap((parts) => joinTrashRows(parts, place))
     .sort((one, other) => other.deletedAt - one.deletedAt || (one.name < other.name ? -1 : 1));
 }
 
 /** Some of the deleted files below a prefix. By default it is all of them. */
 export interface TrashSelection {
-  /** Only these files, and the files in these folders. */
+  /** Only these files, and the files in these folders. Each is a name, or a result of pickOf(). */
   readonly picks?: readonly string[] | undefined;
+  /** For each pick, a time in ms since the epoch. Its files that were deleted earlier are left out. */
+  readonly pickedSince?: readonly number[] | undefined;
   /** Only files that were deleted at this time or later, in ms since the epoch. */
   readonly since?: number | undefined;
   /** Only files that this author deleted. "" stands for the admin token, which has no name. */
@@ -95,17 +110,48 @@ export interface TrashSelection {
   readonly operation?: string | undefined;
 }
 
+/** Selects one of several deleted files that have the same name. */
+export function pickOf({ name, cid }: Pick<Deleted, "name" | "cid">): string {
+  return `${name}\t${cid}`;
+}
+
+/** The file or folder that a pick refers to. */
+export function pickedName(pick: string): string {
+  return pick.replace(/\tbaf\w+$/, "");
+}
+
 /** Returns the test whether a deleted file is selected. */
 export function trashFilter(
-  { picks, since = 0, by, operation }: TrashSelection,
+  { picks, pickedSince = [], since = 0, by, operation }: TrashSelection,
 ): (file: Deleted) => boolean {
-  const picked = picks && new Set(picks.map((pick) => pick.normalize("NFC")));
-  const isPicked = (name: string) =>
-    picked === undefined || picked.has(name) ||
-    [...name.matchAll(/\//g)].some(({ index }) => picked.has(name.slice(0, index + 1)));
+  const picked = picks &&
+    new Map(picks.map((pick, at) => [pick.normalize("NFC"), pickedSince[at] ?? 0]));
+  const isPicked = (file: Deleted) => {
+    if (picked === undefined) return true;
+    const name = file.name.normalize("NFC");
+    return [name, pickOf({ ...file, name }), ...foldersOf(name)]
+      .some((pick) => file.deletedAt >= (picked.get(pick) ?? Infinity));
+  };
   const isOfDeletion = ({ deletedAt, deletedBy = "", ...file }: Deleted) =>
     operation === undefined
       ? deletedAt >= since && (by === undefined || deletedBy === by)
       : file.operation === operation;
-  return (file) => isOfDeletion(file) && isPicked(file.name.normalize("NFC"));
+  return (file) => isOfDeletion(file) && isPicked(file);
+}
+
+/** Programs that delete file by file send no operation ID, and pause for less than this. */
+const deletionGapMs = 60_000;
+
+/** When the last deletion among some files began: that of one operation, or one unbroken series. */
+export function lastDeletionStart(files: readonly Deleted[]): number {
+  const sorted = files.filter(({ name }) => !name.endsWith("/"))
+    .sort((one, other) => other.deletedAt - one.deletedAt);
+  const [last] = sorted;
+  if (last === undefined) return 0;
+  let start = last.deletedAt;
+  for (const { operation, deletedBy, deletedAt } of sorted) {
+    const isNear = deletedBy === last.deletedBy && start - deletedAt <= deletionGapMs;
+    if (operation === last.operation && (operation !== undefined || isNear)) start = deletedAt;
+  }
+  return start;
 }

@@ -149,7 +149,6 @@ const links: readonly Sample[] = [
   ["POST /ui/sharing", { name: "anna/$new/", holder: "user:user1", access: "none" }],
   ["POST /ui/space/purge", { folder: "anna/$new/" }],
   ["POST /ui/space/uploads", { folder: "anna/" }],
-  ["POST /ui/sharing/purge", { name: "anna/$new/" }],
 ];
 
 const accounts: readonly Sample[] = [

@@ -36,11 +36,11 @@ Deno.test("a network drive cannot delete the root folder", () =>
     assert.deepEqual(await names(), before);
   }));
 
-Deno.test("a member cannot purge a colleague's deleted file from the sharing page", () =>
+Deno.test("a member cannot purge a colleague's deleted file from the Space page", () =>
   withOffice(async ({ anna, bob }) => {
     await anna(`DELETE /api/files/${file}`);
-    const body = new URLSearchParams({ name: offers.from });
-    assert.match((await bob("POST /ui/sharing/purge", { body })).text, /Cannot purge 1 file/);
+    const body = new URLSearchParams({ folder: offers.from });
+    assert.equal((await bob("POST /ui/space/purge", { body })).status, 403);
     await anna(`POST /api/trash?prefix=${file}`);
     assert.equal(await textOf(anna, file), "a.txt");
   }));
@@ -84,14 +84,14 @@ Deno.test("a bucket that blocks public access cannot be opened by a policy or an
     assert.notEqual((await stranger(`GET /${file}`)).status, 200);
   }));
 
-Deno.test("the sharing page cannot purge files during a hold", () =>
+Deno.test("the Space page cannot purge files during a hold", () =>
   withOffice(async ({ anna, services }) => {
     await put(anna, { "anna/docs/a": "a" });
     const undo = services.undoFor((await anna("GET /api/me")).json);
     await undo.reportWithheld({ id: "a", folder: "anna/docs", files: 120 });
     await anna("DELETE /api/files/anna/docs/a");
-    const body = new URLSearchParams({ name: "anna/docs/" });
-    assert.match((await anna("POST /ui/sharing/purge", { body })).text, /Cannot purge 1 file/);
+    const body = new URLSearchParams({ folder: "anna/docs/" });
+    await anna("POST /ui/space/purge", { body });
     await anna("POST /api/trash?prefix=anna/docs/");
     assert.equal(await textOf(anna, "anna/docs/a"), "a");
   }));

@@ -166,7 +166,7 @@ Deno.test("Undo of many selected files skips a name that another file has taken"
     await put(bob, { "team/offers/7": "his" });
     assert.match((await submit(anna, text, revert)).text, /39 files were moved back\. 1 file was/);
     assert.equal((await names(bob, "files?prefix=team/")).length, 3);
-    assert.deepEqual(await names(bob, "trash"), []);
+    assert.deepEqual(await names(bob, "trash"), ["team/offers/7"], "the file that he deleted");
   }));
 
 /**

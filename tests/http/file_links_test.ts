@@ -184,8 +184,10 @@ Deno.test("a link keeps no trace, but keeps its version when another file takes 
   using clock = new MovedClock();
   await withOffice(async (office) => {
     const { bob } = office;
-    const sizesOf = async (name: string) =>
-      (await bob(`GET /api/files/${name}?view=versions`)).json.items.map(({ size }) => size);
+    const sizesOf = async (name: string) => {
+      const { items, deleted = [] } = (await bob(`GET /api/files/${name}?view=versions`)).json;
+      return [...items, ...deleted].map(({ size }) => size);
+    };
     await put(bob, { "team/offers/d/pay": "secret", "team/offers/d/old": "old" });
     const { id } = await office.link(bob, { names: ["team/offers/d/"] });
     await put(bob, { "team/offers/d/pay": "e" });

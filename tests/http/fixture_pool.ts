@@ -12,6 +12,7 @@ import { createPool } from "../../server/engine/files/pool_service.ts";
 import { accessRules } from "../../server/engine/access/people/directory.ts";
 import { createPoolPorts } from "../unit/server/engine/files/real_pool.ts";
 import type { PoolPorts } from "../../server/engine/files/pool_ports.ts";
+import { compareReaders } from "../../shared/access/people/past_rights.ts";
 
 export interface FixturePool extends Pool {
   readonly ports: ReturnType<typeof createPoolPorts>;
@@ -57,6 +58,8 @@ export function createFixturePool(
     ...createPool({
       ...ports,
       losesReaders: async (from, to) => await access?.losesReaders(from, to) === true,
+      compareReaders: async (move) =>
+        await access?.compareReaders(move) ?? compareReaders([], move),
       gainsOwner: async (from, to) => await access?.gainsOwner(from, to) === true,
     }),
     ports,

@@ -27,6 +27,7 @@ async function trashOf(ask: Ask): Promise<string[]> {
 
 Deno.test("only the owner purges a shared folder, and each purge is logged", () =>
   withShare(async ({ anna, bob, carl, order }) => {
+    await share(anna, "carl", "read");
     await anna("DELETE /api/files/anna/study/a");
     await bob("DELETE /api/files/anna/study/b");
     const { files, foreign } = (await bob("DELETE /api/trash")).json;
@@ -35,7 +36,6 @@ Deno.test("only the owner purges a shared folder, and each purge is logged", () 
     assert.match((await bob("POST /ui/trash/empty", { body })).text, /Kept 2 .*owner keeps a copy/);
     assert.match((await bob("GET /ui/trash")).text, /Only the owner.*2 other files will be kept/s);
 
-    await share(anna, "carl", "read");
     assert.equal((await carl("DELETE /api/trash")).json.foreign, 2);
     assert.equal((await carl("DELETE /api/trash?prefix=anna/study/")).status, 403);
     assert.equal((await anna("DELETE /api/trash")).json.files, 2);

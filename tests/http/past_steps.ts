@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
-import { rename } from "./office.ts";
+import { type Office, rename } from "./office.ts";
 import type { Ask } from "./team.ts";
+import { userRecords } from "../../server/engine/access/people/account_records.ts";
 
 /** A time after all earlier changes, and before all later ones. */
 export async function moment(): Promise<number> {
@@ -48,4 +49,14 @@ export async function share(ask: Ask, folder: string, user: string): Promise<voi
     body: { folder, user, access: "write" },
   });
   assert.ok(status < 300, text);
+}
+
+/** Makes a user's permissions like those of 0.10.0, which have no time and show the whole past. */
+export async function dropPermissionTimes({ ports: { own } }: Office, id: string): Promise<void> {
+  await own.changeIfThere(userRecords, {
+    id,
+    edit: ({ user }) => ({
+      user: { ...user, grants: user.grants.map(({ givenAt: _givenAt, ...grant }) => grant) },
+    }),
+  });
 }

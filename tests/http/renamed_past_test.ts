@@ -4,7 +4,16 @@ import assert from "node:assert/strict";
 import { fileKey } from "../../shared/files/file_record.ts";
 import { keepFolder } from "../../server/engine/files/folder_marks.ts";
 import { type Office, rename, statusFor, withOffice } from "./office.ts";
-import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
+import {
+  dropPermissionTimes,
+  moment,
+  move,
+  names,
+  put,
+  restore,
+  share,
+  textOf,
+} from "./past_steps.ts";
 import { renameRecords } from "../../server/engine/jobs/folders/rename_records.ts";
 
 /** Bob's folder `draft`, shared with Carl, loses a file and is renamed twice. */
@@ -31,13 +40,15 @@ Deno.test("a file that returns to the old name of its folder keeps its versions"
   }));
 
 Deno.test("a file keeps a version that an earlier folder also had under its new name", () =>
-  withOffice(async ({ bob, carl }) => {
+  withOffice(async (office) => {
+    const { bob, carl } = office;
     await put(bob, { "bob/draft/a": "first", "bob/draft/b": "b" });
     await put(bob, { "bob/draft/a": "second" });
     await move(bob, "bob/draft/", "bob/final/");
     await move(bob, "bob/final/a", "bob/elsewhere");
     await move(bob, "bob/elsewhere", "bob/draft/a");
     await share(bob, "bob/draft/", "carl");
+    await dropPermissionTimes(office, "carl");
     const sizes = async (ask, name) =>
       (await ask(`GET /api/files/${name}?view=versions`)).json.items.map(({ size }) => size);
     assert.deepEqual(await sizes(carl, "bob/draft/a"), ["first".length]);
@@ -46,7 +57,8 @@ Deno.test("a file keeps a version that an earlier folder also had under its new 
   }));
 
 Deno.test("a version that a file brought follows its folder, and a later folder cannot read it", () =>
-  withOffice(async ({ bob, carl }) => {
+  withOffice(async (office) => {
+    const { bob, carl } = office;
     await put(bob, { "bob/draft/a": "earlier file", "bob/x": "first" });
     await put(bob, { "bob/x": "second" });
     await bob("DELETE /api/files/bob/draft/a");
@@ -56,8 +68,10 @@ Deno.test("a version that a file brought follows its folder, and a later folder 
     await move(bob, "bob/draft/", "bob/final/");
     await put(bob, { "bob/draft/a": "new" });
     await share(bob, "bob/draft/", "carl");
+    await dropPermissionTimes(office, "carl");
     assert.deepEqual((await carl("GET /api/files/bob/draft/a?view=versions")).json.items, []);
-    assert.equal((await bob("GET /api/files/bob/final/a?view=versions")).json.items.length, 3);
+    const { items, deleted } = (await bob("GET /api/files/bob/final/a?view=versions")).json;
+    assert.deepEqual([items.length, deleted.length], [2, 1]);
   }));
 
 Deno.test("the past and the trash follow a folder through several renames", () =>
@@ -209,7 +223,7 @@ Deno.test("a restore by one author keeps a colleague's rename, and undoes the au
     assert.deepEqual(texts, ["a.txt", "edit", "a", "b"]);
   }));
 
-Deno.test("a new colleague gets a count of purged and moved names, and the owner can purge first", () =>
+Deno.test("a new colleague gets a count of deleted and moved names, and none of them", () =>
   withOffice(async ({ bob, carl, ports }) => {
     const secrets = { "bob/p/secret-1": "1", "bob/p/secret-2": "2", "bob/p/secret-3": "" };
     await put(bob, { ...secrets, "bob/p/secret/4": "4", "bob/p/plan": "old" });
@@ -219,14 +233,11 @@ Deno.test("a new colleague gets a count of purged and moved names, and the owner
     await move(bob, "bob/p/secret/", "bob/private/secret/");
     for (const name of ["secret-2", "secret-3"]) await bob(`DELETE /api/files/bob/p/${name}`);
     await put(bob, { "bob/p/plan": "new" });
-    const dialog = async () => (await bob("GET /ui/sharing?name=bob/p/")).text;
-    assert.match(await dialog(), /including 1 earlier version and 2 deleted files/);
-    await bob("POST /ui/sharing/purge", { body: new URLSearchParams({ name: "bob/p/" }) });
-    assert.match(await dialog(), /no earlier versions or deleted files/);
     await share(bob, "bob/p/", "carl");
     const list = `GET /api/files?prefix=bob/p/&at=${at}`;
     const { json } = await carl(list);
     assert.deepEqual([json.unknown, json.withheld], [["bob/p/plan"], 4]);
+    await bob("POST /ui/space/purge", { body: new URLSearchParams({ folder: "bob/p/" }) });
     assert.ok((await bob(list)).json.unknown.includes("bob/p/secret-2"));
     assert.equal((await carl("GET /api/trash?prefix=bob/p/&limit=1")).json.next, null);
     const query = `prefix=bob/p/&folder=bob/p/&at=${at}`;
@@ -253,7 +264,8 @@ Deno.test("a member who moves a folder home cannot purge what others deleted in 
   }));
 
 Deno.test("a new colleague reads nothing that moves have left under a folder's former names", () =>
-  withOffice(async ({ anna, bob, carl }) => {
+  withOffice(async (office) => {
+    const { anna, bob, carl } = office;
     const files = { "bob/s/d/moved": "moved", "bob/s/d/gone": "gone", "bob/s/d/x": "old" };
     await put(bob, files);
     await share(bob, "bob/s/", "anna");
@@ -262,12 +274,12 @@ Deno.test("a new colleague reads nothing that moves have left under a folder's f
     await bob("DELETE /api/files/bob/s/d/gone");
     await put(bob, { "bob/s/d/x": "new" });
     await move(bob, "bob/s/d/", "bob/d/");
-    await bob("POST /ui/sharing/purge", { body: new URLSearchParams({ name: "bob/d/" }) });
-    assert.match((await bob("GET /ui/sharing?name=bob/d/")).text, /no earlier versions or deleted/);
+    await bob("POST /ui/space/purge", { body: new URLSearchParams({ folder: "bob/d/" }) });
     // Access to a new folder with the old name adds nothing.
     for (const folder of ["bob/d/", "bob/s/d/"]) {
       await put(bob, { [`${folder}later`]: "later" });
       await share(bob, folder, "carl");
+      await dropPermissionTimes(office, "carl");
       const { json } = await carl(`GET /api/files?prefix=bob/d/&at=${at}`);
       assert.deepEqual([json.items, json.unknown, json.withheld], [[], ["bob/d/x"], 2]);
       for (const name of ["moved", "gone", "x"]) {
@@ -278,17 +290,6 @@ Deno.test("a new colleague reads nothing that moves have left under a folder's f
     for (const [name, text] of Object.entries(files)) {
       assert.equal(await textOf(anna, `${name}?at=${at}`), text);
     }
-  }));
-
-Deno.test("the share dialog mentions versions that a bucket retains under a former name", () =>
-  withOffice(async ({ admin, order }) => {
-    await order("PATCH /api/buckets/team", { versioning: "Enabled" });
-    for (const text of ["1", "2"]) await put(admin, { "team/d/a": text });
-    await move(admin, "team/d/", "crew/d/");
-    assert.match(
-      (await admin("GET /ui/sharing?name=crew/d/")).text,
-      /versions that the bucket retains/,
-    );
   }));
 
 Deno.test("the trash restores no file of a renamed folder into a new, shared one", () =>

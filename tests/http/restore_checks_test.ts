@@ -82,7 +82,7 @@ Deno.test("a moved link counts as newer even if its files take the names of the 
     await bob("DELETE /api/files/bob/final/prices");
     await move(bob, "bob/draft/", "bob/final/");
     const [{ replacedAt }] =
-      (await bob("GET /api/files/bob/final/prices?view=versions")).json.items;
+      (await bob("GET /api/files/bob/final/prices?view=versions")).json.deleted;
     const { json } = await bob(`GET /api/trash/obstacles?name=bob/final/prices&at=${replacedAt}`);
     assert.match(json.obstacles.join(), /shows the folder \(bob\/final\/\)/);
   }));

@@ -6,10 +6,12 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { statesMax } from "../../shared/files/timeline.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { rename, withCommandLine, withOffice } from "./office.ts";
-import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
+import { moment, move, names, put, restore, textOf } from "./past_steps.ts";
 
 const versionsOf = async (ask, name) =>
   (await ask(`GET /api/files/${name}?view=versions`)).json.items;
+const trashedSizesOf = async (ask, name) =>
+  (await ask(`GET /api/trash?prefix=${name}`)).json.items.map(({ size }) => size);
 const sizesOf = async (ask, name) => (await versionsOf(ask, name)).map(({ size }) => size);
 const grant = (order, user, folder) =>
   order(`PATCH /api/users/${user}`, { grants: [{ folder, access: "write" }] });
@@ -48,15 +50,14 @@ Deno.test("a share moves to a name whose trash it does not reveal", () =>
   }));
 
 Deno.test("a restore brings back a renamed file's versions, and no others of its new name", () =>
-  withOffice(async ({ bob, carl }) => {
+  withOffice(async ({ bob }) => {
     await put(bob, { "bob/private/b": "secret", "bob/open/a": "own", "bob/open/k": "k" });
     await put(bob, { "bob/private/b": "more secret", "bob/open/a": "a" });
     await bob("DELETE /api/files/bob/private/b");
     const at = await moment();
     await move(bob, "bob/open/a", "bob/private/b");
     await restore(bob, { folder: "bob", at });
-    await share(bob, "bob/open/", "carl");
-    assert.deepEqual(await sizesOf(carl, "bob/open/a"), ["own".length]);
+    assert.deepEqual(await sizesOf(bob, "bob/open/a"), ["own".length]);
   }));
 
 Deno.test("many saves of a new file do not reveal an earlier folder's version", () =>
@@ -70,9 +71,10 @@ Deno.test("many saves of a new file do not reveal an earlier folder's version", 
     for (let save = 0; save < 3 * statesMax; save++) {
       if (save > statesMax && save % 3 === 0) await carl(`DELETE /api/files/${name}`);
       await put(carl, { [name]: save % 2 ? "on" : "off" });
-      assert.equal((await sizesOf(carl, name)).includes("secret".length), false, `save ${save}`);
+      const sizes = [...await sizesOf(carl, name), ...await trashedSizesOf(carl, name)];
+      assert.equal(sizes.includes("secret".length), false, `save ${save}`);
     }
-    assert.ok((await sizesOf(bob, name)).includes("secret".length));
+    assert.ok((await trashedSizesOf(bob, name)).includes("secret".length));
   }));
 
 Deno.test("a restore after two renames brings back no version of the name in between", () =>

@@ -221,7 +221,7 @@ Deno.test("a CID opens only what a member may read by a name", () =>
     await anna("PUT /api/files/anna/plan", { body: "private" });
     await bob("PUT /api/files/team/plan", { body: "new" });
     const { json: past } = await bob("GET /api/files/team/plan?view=versions");
-    assert.deepEqual(past.items.map(({ cid }) => cid), [first.json.cid]);
+    assert.deepEqual([past.items, past.deleted.map(({ cid }) => cid)], [[], [first.json.cid]]);
     // Neither when she takes the old name herself, and that name does not tell the new one.
     for (const name of ["a", "b"]) {
       await anna(`PUT /api/files/team/${name}`, { body: "own" });
@@ -230,7 +230,7 @@ Deno.test("a CID opens only what a member may read by a name", () =>
     }
     await anna("PUT /api/files/team/a", { body: "new" });
     const { json: left } = await bob("GET /api/files/team/a?view=versions");
-    assert.deepEqual(left.items.map(({ size }) => size), ["own".length]);
+    assert.deepEqual([left.items, left.deleted.map(({ size }) => size)], [[], ["own".length]]);
     const own = (await bob("GET /api/files/bob/own?view=info")).json.cid;
     assert.equal((await bob(`PUT /api/files/team/b?from=${own}`)).status, 201);
     assert.doesNotMatch((await bob("GET /api/files/team/b?view=info")).text, unnamed);

@@ -88,6 +88,18 @@ export const fileEntries = {
     }],
     timeline: [{ from: 1_000, content: "nopqrstuvwxy", fileId: "76543210fedcba9876543210" }],
   }),
+  "with a displaced file and an audience": entry({
+    current: plain,
+    expiring: [
+      {
+        ...replaced,
+        headers: {},
+        audience: { holders: ["AbCdEfGhIjKl", "MnOpQrStUvWx"], movedAt: at },
+      },
+      { ...replaced, cid: emptyLeaf, headers: {}, displacedId: "0123456789abcdef01234567" },
+    ],
+    timeline: [{ from: 1_000, content: "", mayBeSave: true }],
+  }),
   "moved with its folder": entry({ current: { ...plain, storedAt: at } }),
   "with a long timeline": entry({
     current: plain,

@@ -394,13 +394,19 @@ export class Files {
       readonly moved?: boolean | string;
       /** An ID by which `trash.restore()` can undo exactly this deletion. */
       readonly operation?: string;
+      /** True if a file that you write there within 30 seconds keeps this one's ID and versions. */
+      readonly mayBeSave?: boolean;
     } = {},
   ): Promise<void> {
-    const { cid, moved, operation, unlessRenamed, ...call } = options;
+    const { cid, moved, operation, mayBeSave, unlessRenamed, ...call } = options;
     const headers = renameHeaders(unlessRenamed);
     if (cid !== undefined) headers["if-match"] = `"${cid}"`;
     const to = typeof moved === "string" ? { to: await this.#hidden(moved, checkOldName) } : {};
-    const fields = { ...moved && { moved: "1", ...to }, ...operation && { operation } };
+    const fields = {
+      ...moved && { moved: "1", ...to },
+      ...operation && { operation },
+      ...mayBeSave && { save: "1" },
+    };
     const query = String(new URLSearchParams(fields));
     const path = await this.#path(name) + (query && `?${query}`);
     await this.#connection.ask("DELETE", path, { ...call, headers });

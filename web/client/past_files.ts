@@ -28,6 +28,7 @@ const pastShape = v.object({
   cid: v.nullable(checkedCid),
   writtenAt,
   items: v.array(version),
+  deleted: v.optional(v.array(version)),
   operations,
   purgedUntil,
   movedOperations,
@@ -77,6 +78,8 @@ export interface PastVersions {
   readonly cid: string | null;
   readonly writtenAt: number | null;
   readonly items: readonly PastVersion[];
+  /** The versions of other files that had this name, and are in the trash. */
+  readonly deleted?: readonly PastVersion[] | undefined;
   /** The CID that each write with an `operation` has stored. */
   readonly operations?: Readonly<Record<string, string>> | undefined;
   /** When the name last had an upload of yours that is now purged. */

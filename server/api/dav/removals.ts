@@ -33,7 +33,7 @@ export async function deleteResource(request: DavRequest, ports: DavPorts): Prom
     return { status: 204, failures };
   }
   const condition = guarded(access, access.condition);
-  await ports.pool.remove(name, { ...lastingCaller(request), condition });
+  await ports.pool.remove(name, { ...lastingCaller(request), condition, mayBeSave: true });
   return { status: 204, failures: [] };
 }
 

@@ -97,7 +97,8 @@ export async function requireVisibleVersion(
   const versions = await pool.versions(name, { stale: true });
   const writtenAt = versions.cid === cid
     ? versions.writtenAt
-    : versions.items.find((version) => version.cid === cid)?.writtenAt;
+    : [...versions.items, ...versions.deleted ?? []].find((version) => version.cid === cid)
+      ?.writtenAt;
   if (writtenAt === undefined || writtenAt === null) {
     // Only a quorum can say that a version does not exist.
     requireCurrent({ name, stale: versions.stale });

@@ -134,14 +134,16 @@ export function routeFiles(app: App, services: Services): void {
   routeAction(app, "DELETE /api/files/*", {
     summary: "Moves a file to the trash; `moved` skips the trash if `to` names an identical file",
     access: "member",
-    query: { moved: isOn, to: text, operation: text },
+    query: { moved: isOn, to: text, operation: text, save: isOn },
     handle: async (context) => {
       const name = nameFromPath(context.req.url, filePathSkip);
       const condition = writeCondition(context.req.raw.headers);
       const moved = context.req.query("moved") === "1";
       const to = context.req.query("to");
       const movedTo = to && allowed(checkOldName(to));
-      const reason = moved && { renamed: { to: movedTo }, isMarker: true };
+      const reason = moved
+        ? { renamed: { to: movedTo }, isMarker: true }
+        : { mayBeSave: context.req.query("save") === "1" };
       const operation = operationIn(context.req.raw);
       await renameCondition(context.req.raw, services)?.(name);
       await pool.remove(name, { ...callerOf(context.req.raw), operation, condition, ...reason });

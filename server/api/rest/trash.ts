@@ -39,7 +39,10 @@ export function routeTrash(app: App, services: Services): void {
     handle: async ({ req }) => {
       const query = { ...trashPage(req.raw), fresh: true };
       const { items, next, stale = false } = await pool.deleted(query);
-      return jsonResponse({ items: items.map(undo.withPurgeState), next: wireCursor(next) }, {
+      const files = items.map(({ sharesName: _sharesName, isSuperseded: _isSuperseded, ...file }) =>
+        file
+      );
+      return jsonResponse({ items: files.map(undo.withPurgeState), next: wireCursor(next) }, {
         headers: staleHeader({ stale }),
       });
     },

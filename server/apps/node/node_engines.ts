@@ -65,6 +65,7 @@ import { readHomeFolders } from "./home_folders.ts";
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 import type { PoolPorts } from "../../engine/files/pool_ports.ts";
 import { type EarlyPurge, earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
+import { privatePastFeature } from "../../../shared/base/version.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: VerifiableStore;
@@ -140,6 +141,10 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     ...linkHooksOf(() => own),
     reportPurge: purgeReporter(options, () => own),
     renames: new KnownRenames({ ...named, own: () => own, now: network.clock.now, retention }),
+    privatePast: {
+      isOn: () => network.features.isOn(privatePastFeature),
+      enable: () => network.features.tryToUse(privatePastFeature),
+    },
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
     leaseContent: repair.leaseContent,

@@ -21,7 +21,7 @@ import { readRecord } from "./file_records.ts";
 import { keepFolder } from "./folder_marks.ts";
 import type { FilePorts } from "./history_changes.ts";
 import { newVersionId } from "./new_versions.ts";
-import { versionsFor } from "./past_files.ts";
+import { versionsToMove } from "./past_files.ts";
 import type { Pool, RemoveOptions } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
 import { attemptRename } from "./atomic_rename.ts";
@@ -59,7 +59,8 @@ export function createFileRemoval(
       };
       const cause = () => {
         const other = skipsTrash ? undefined : options.otherName;
-        return { by, keyId, operation, other, isRoutine, takesVersions: skipsTrash };
+        const { mayBeSave } = options;
+        return { by, keyId, operation, other, isRoutine, mayBeSave, takesVersions: skipsTrash };
       };
       const change = { edit, cause, ...changeOf(options, "delete") };
       const written = await ports.histories.change(name, change);
@@ -122,7 +123,7 @@ export async function predecessorsOf(
   if (movedTo === undefined) return [];
   const target = await readEntry(ports, movedTo);
   // If the folder has been renamed in between, the new file must not inherit its traces.
-  const expiring = await versionsFor(ports, { name: movedTo, entry: target, mayRead: () => false });
+  const expiring = await versionsToMove(ports, { name: movedTo, entry: target });
   return versionsThatLeft(entry, { ...target, expiring }, time);
 }
 

@@ -50,7 +50,7 @@ import {
   type QuotaWrite,
   type Reservation,
 } from "./new_versions.ts";
-import { versionsFor } from "./past_files.ts";
+import { versionsFor, versionsToMove, withAudiences } from "./past_files.ts";
 import type {
   NameOptions,
   PastVersion,
@@ -66,6 +66,7 @@ import { isArrival } from "../../../shared/files/move_leftovers.ts";
 import type { FilePorts } from "./history_changes.ts";
 import { recountAfterPauses, suspendedDuring } from "./paused_writes.ts";
 import { linkOrLease, type NamedContent } from "./renamed_content.ts";
+import { seesFound } from "../../../shared/files/kept_sight.ts";
 
 /** What a write has once its blocks are stored. */
 interface Stored {
@@ -160,7 +161,7 @@ export function createFileWrites(ports: FilePorts, pool: Pick<Pool, "open" | "pe
     async restore(name, version, given = {}) {
       const options = { ...given, name };
       if ("versionId" in version) {
-        const { info } = await pool.open(name, version);
+        const { info } = await pool.open(name, { ...version, mayRead: given.mayRead });
         return await unlessClashing(name, () => copy(info, options));
       }
       // The plan of an undo has checked its names.
@@ -267,8 +268,16 @@ async function earlierVersion(
 ): Promise<Source> {
   const entry = decodeEntry((await ports.histories.renames.read(name)).last);
   const earlier = await versionsFor(ports, { name, entry, mayRead });
-  const known = [...historyOf(entry).filter((item) => item.kind === "file"), ...earlier]
-    .find((version) => version.cid === cid);
+  const history = historyOf(entry);
+  const kept = await ports.histories.withPages((open) =>
+    history.flatMap((version, at) =>
+      version.kind === "file" && version.cid === cid &&
+        seesFound({ version, history, at }, { name, entry, mayRead, open })
+        ? [version]
+        : []
+    )
+  );
+  const known = [...kept, ...earlier].find((version) => version.cid === cid);
   if (known === undefined) {
     const text = `Cannot restore ${name}: its version ${cid} is no longer kept`;
     throw new SkyringError("not_found", text, { data: { name, cid } });
@@ -296,8 +305,9 @@ function restorePast(
   const { cid, fileId } = file;
   const source = { cid, fields: file, like: file, brought, origin: { other: from } };
   if (from === undefined) {
-    const { current, gone } = entryOf(ports, options.name);
-    const kind = fileId === (current ?? gone)?.fileId ? "restored" : "new";
+    const { current, gone, expiring } = entryOf(ports, options.name);
+    const isDisplaced = expiring.some((one) => one.cid === cid && one.displacedId);
+    const kind = isDisplaced || fileId === (current ?? gone)?.fileId ? "restored" : "new";
     return link(ports, { ...source, provenance: { kind } }, options);
   }
   // The undo deletes the new name in a later pass, which puts later edits into its trash.
@@ -322,8 +332,7 @@ async function renamed(
   const { current: file, changedAt } = entry;
   if (file === undefined) throw notFound(from);
   if (!holdsFor(condition, { name: from, entry })) throw conditionFailed(from, rename.source);
-  // What an earlier folder has left under this name stays there.
-  const brought = await versionsFor(ports, { name: from, entry, mayRead: () => false });
+  const brought = await versionsToMove(ports, { name: from, entry });
   const movesWithFolder = movedFolder !== undefined;
   const fields = {
     ...labelsOfContent(file),
@@ -468,7 +477,14 @@ async function decideName(
   options: FinalWrite,
 ): Promise<PushResult> {
   const { name, condition, imported, inherits, by } = options;
-  const { brought = [], rename, restoresLabels, origin } = source ?? {};
+  const { rename, restoresLabels, origin } = source ?? {};
+  const move = { from: origin?.other ?? name, to: name };
+  const brought = await withAudiences(ports, source?.brought ?? [], move);
+  const { current, expiring } = entryOf(ports, name);
+  // The write may displace a deleted file, unless it brings that file back.
+  if (!current && expiring.length > 0 && expiring[0]?.cid !== content.cid) {
+    await ports.privatePast?.enable();
+  }
   const provenance: Provenance = source?.provenance ?? { kind: "new" };
   const recheck = await options.finalCheck?.(name);
   const predecessors = prefetched ?? await predecessorsOf(ports, name);

@@ -46,6 +46,7 @@ import { RenameSettlement, underName } from "./rename_settlement.ts";
 import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
 import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
 import type { PoolPorts } from "./pool_ports.ts";
+import { withDisplacedFiles } from "../../../shared/files/displaced_files.ts";
 
 /** What the parts of a pool share: its node's ports, and one cache of histories. */
 export interface FilePorts extends PoolPorts {
@@ -130,8 +131,10 @@ export class Histories {
       const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
       const context = { ...time, name, cause: why };
       const identified = withFileId(before, kept, { ...context, provenance, lineage, newId });
+      const mayMark = this.#ports.privatePast?.isOn() ?? true;
+      const marked = withDisplacedFiles(before, identified, { name, provenance, mayMark });
       const keepsTime = options.keepsTime === true;
-      const dated = withTimeline(before, identified, { ...context, keepsTime });
+      const dated = withTimeline(before, marked, { ...context, keepsTime });
       const result = withLinkedVersions(dated, { name, lookUp: this.#ports.linkedUntil });
       assertHistory(before, result, provenance);
       return result;

@@ -16,6 +16,8 @@ import { randomBytes } from "../../platform/work/random.ts";
 export interface BucketRules {
   /** The settings for a change of this name; none for names outside of buckets. */
   settingsFor(name: string): Promise<VersioningSettings>;
+  /** How long the bucket of a name keeps its trash at most, in ms; Infinity without a limit. */
+  trashMsOf(name: string): Promise<number>;
   readonly quotas: QuotaRules;
   /** The longest retention, in ms. */
   readonly lockMsMax: number;

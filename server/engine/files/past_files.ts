@@ -10,9 +10,9 @@ import { expireVersions, notFound } from "../../../shared/files/entry_changes.ts
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import type { ExpiringVersion, FileRecord } from "../../../shared/files/file_record.ts";
 import { labelsOfContent } from "../../../shared/files/file_labels.ts";
-import { visibleVersions } from "../../../shared/files/scopes.ts";
+import { movableVersions, visibleVersions } from "../../../shared/files/scopes.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
-import type { DeletedFile, PastVersions, Pool, TrashPage, Viewer } from "./pool.ts";
+import type { DeletedFile, EarlierVersion, PastVersions, Pool, TrashPage, Viewer } from "./pool.ts";
 import { requireCurrent } from "./pool_reads.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import type { Cutoffs } from "../names/index/index_writer.ts";
@@ -20,13 +20,27 @@ import type { FoundRecord } from "../names/index/trash_queries.ts";
 import type { DeletedPage } from "../names/catalog_table.ts";
 import { chunkBytesOf } from "../../../shared/blocks/file_layout.ts";
 import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
-import type { PoolPorts } from "./pool_ports.ts";
+import type { PoolPorts, ReaderMove } from "./pool_ports.ts";
 import type { TrashMoves } from "./trash_moves.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import { uploadFatesOf } from "../../../shared/files/upload_fates.ts";
 import { shortCid } from "../../../shared/files/renames.ts";
+import {
+  contentsOfOthers,
+  displacedFiles,
+  ownVersions,
+} from "../../../shared/files/displaced_files.ts";
+import { isDeletion } from "../../../shared/files/timeline.ts";
+import { displacedRow } from "../names/index/record_facts.ts";
+import { entryOf } from "./file_records.ts";
+
+/** A name's record, and who looks at it. */
+interface ViewedRecord extends Viewer {
+  readonly name: string;
+  readonly entry: FileEntry;
+}
 
 const pageFiles = 500;
 
@@ -45,9 +59,7 @@ export function createPastFiles(
       requireCurrent({ name, stale }, reader);
       const entry = decodeEntry(last);
       const { current: file } = entry;
-      const items = (await versionsFor(ports, { name, entry, mayRead }))
-        .map((one) => ({ ...shown(one), keptUntil: keptUntil(ports, one, value === undefined) }))
-        .filter((version) => version.keptUntil > now());
+      const { items, deleted } = await listVersions(ports, { name, entry, mayRead });
       const kept = entry.expiring.filter((one) =>
         keptUntil(ports, one, value === undefined) > now()
       );
@@ -57,9 +69,10 @@ export function createPastFiles(
       });
       if (value === undefined && items.length === 0) throw notFound(name, { ...fates });
       const writtenAt = file?.writtenAt ?? value?.stamp[0] ?? null;
-      const operations = operationsOf(entry, file ? [file, ...items] : items);
+      const operations = operationsOf(entry, [...file ? [file] : [], ...items, ...deleted]);
       const cid = file?.cid ?? null;
-      return { cid, writtenAt, items, stale, ...operations && { operations }, ...fates };
+      const more = { ...deleted.length > 0 && { deleted }, ...operations && { operations } };
+      return { cid, writtenAt, items, stale, ...more, ...fates };
     },
 
     async deleted(query): Promise<TrashPage> {
@@ -74,20 +87,60 @@ export function createPastFiles(
 
     followRenames: (folder) => trashMoves.follow(folder),
 
-    async giveUp(name, replacedUntil, keeps = [], { overridesHold } = {}) {
+    async giveUp(name, replacedUntil, spared = [], { overridesHold, file } = {}) {
       const heldSince = await ports.holds.check(name);
       let result: "held" | "overridden" | undefined;
       const edit = (entry: FileEntry) => {
-        const due = entry.expiring.filter(({ replacedAt }) => replacedAt <= replacedUntil);
+        const others = file === undefined ? [] : contentsOfOthers(entry, file);
+        const due = entry.expiring
+          .filter(({ cid, replacedAt }) => replacedAt <= replacedUntil && !others.includes(cid));
         const held = due.filter((version) => isHeld(version, heldSince)).length;
         result = held === 0 ? undefined : overridesHold ? "overridden" : "held";
         const isKept = held === due.length && !overridesHold;
-        return isKept ? undefined : expireVersions(entry, replacedUntil, keeps);
+        return isKept ? undefined : expireVersions(entry, replacedUntil, [...spared, ...others]);
       };
       await ports.histories.change(name, { edit, overridesHold });
       return result;
     },
   };
+}
+
+/** The versions of the file that a name has, or had last, and those of other deleted files. */
+async function listVersions(
+  ports: PoolPorts,
+  record: ViewedRecord,
+): Promise<Record<"items" | "deleted", EarlierVersion[]>> {
+  const { name, entry: { current } } = record;
+  const all = await unexpiredVersions(ports, record);
+  const own = ownVersions(all);
+  const items = current || own.length > 0 ? own : displacedFiles(all)[0] ?? [];
+  const list = (versions: readonly EarlierVersion[]) =>
+    Promise.all(versions.map((version) => listed(ports, name, version)));
+  return {
+    items: await list(items),
+    deleted: await list(all.filter((one) => !items.includes(one))),
+  };
+}
+
+async function unexpiredVersions(
+  ports: PoolPorts,
+  record: ViewedRecord,
+): Promise<EarlierVersion[]> {
+  const isDeleted = record.entry.current === undefined;
+  return (await versionsFor(ports, record))
+    .map((version) => ({ ...version, keptUntil: keptUntil(ports, version, isDeleted) }))
+    .filter((version) => version.keptUntil > ports.now());
+}
+
+/** A version as lists show it. Its bucket may end it sooner than the pool would. */
+async function listed(
+  { buckets, holds, now }: PoolPorts,
+  name: string,
+  version: EarlierVersion,
+): Promise<EarlierVersion> {
+  const limitMs = isHeld(version, holds.since(name)) ? Infinity : await buckets.trashMsOf(name);
+  const until = Math.max(now(), version.replacedAt + limitMs);
+  return { ...shown(version), keptUntil: Math.min(version.keptUntil, until) };
 }
 
 /** Maps each operation to the last of these versions that it stored, if there is any. */
@@ -126,11 +179,33 @@ export async function readByContent(
 /** The earlier versions of a name that a caller sees. Without `mayRead`, they see all. */
 export async function versionsFor(
   { renames }: Pick<PoolPorts, "renames">,
-  { name, entry, mayRead }: Viewer & { readonly name: string; readonly entry: FileEntry },
+  { name, entry, mayRead }: ViewedRecord,
 ): Promise<readonly ExpiringVersion[]> {
   if (mayRead === undefined || entry.expiring.length === 0) return entry.expiring;
   const lineage = await renames.lineage();
   return visibleVersions(upgradeEntry(entry, { name, lineage }), { name, mayRead });
+}
+
+/** The earlier versions that a file takes along when it is renamed. */
+export async function versionsToMove(
+  ports: Pick<PoolPorts, "renames">,
+  record: Omit<ViewedRecord, "mayRead">,
+): Promise<readonly ExpiringVersion[]> {
+  // A viewer is needed for the scopes that old records lack.
+  return movableVersions(await versionsFor(ports, { ...record, mayRead: () => true }));
+}
+
+/** Gives versions the audiences with which they keep their readers under a new name. */
+export async function withAudiences(
+  ports: PoolPorts,
+  versions: readonly ExpiringVersion[],
+  move: Omit<ReaderMove, "now">,
+): Promise<readonly ExpiringVersion[]> {
+  if (versions.length === 0 || ports.compareReaders === undefined) return versions;
+  const { audienceOf } = await ports.compareReaders({ ...move, now: ports.now() });
+  const moved = versions.map((version) => ({ ...version, audience: audienceOf(version) }));
+  const isNeeded = moved.some(({ audience }) => audience !== undefined);
+  return isNeeded && await ports.privatePast?.enable() !== false ? moved : versions;
 }
 
 /** A fresh page ends at one of its files, since clients get its cursor, which contains a name. */
@@ -141,10 +216,9 @@ export async function listTrash(
   const items: DeletedFile[] = [];
   for (let scanned = limit;; scanned = pageFiles) {
     const entries = await readTombstones(ports, { prefix, after, limit: scanned });
-    for (const { name, stamp, body } of entries) {
-      after = [stamp, name];
-      const entry = decodeEntry({ body, deleted: true, stamp: [stamp, 0] });
-      const file = await deletedFileOf(ports, { name, entry, mayRead });
+    for (const record of entries) {
+      after = [record.stamp, record.name];
+      const file = await deletedFileOf(ports, { ...record, mayRead });
       if (file !== undefined && items.push(file) === limit) return { items, next: after };
     }
     if (entries.length < scanned || after === undefined) return { items, next: null };
@@ -155,7 +229,8 @@ export async function listTrash(
 
 /**
  * Reads a page of deletion records from the file index. It falls back to the catalog if the index
- * is not ready, because restores and purges need complete pages.
+ * is not ready, because restores and purges need complete pages. Only the index finds displaced
+ * files.
  */
 async function readTombstones(
   ports: PoolPorts,
@@ -169,7 +244,12 @@ async function readTombstones(
   if (indexed !== undefined) return indexed[1];
   const range = { ...page, afterMs: cutoffs.live, hidden: hiddenFrom(page.prefix) };
   return catalog.deleted("file", range)
-    .map(({ key: { name }, value: { stamp: [stamp], body } }) => ({ name, stamp, body }));
+    .map(({ key: { name }, value: { stamp: [stamp], body } }) => ({
+      name,
+      stamp,
+      body,
+      deleted: 1,
+    }));
 }
 
 /** The retention cutoffs: versions replaced or deleted before these times have expired. */
@@ -180,29 +260,47 @@ export function cutoffsOf(
   return { live, trash: Math.max(live, now() - tombstoneAgeMs) };
 }
 
-/** A tombstone as the trash shows it; undefined if its file was moved or purged, or has expired. */
+/** A row of the trash; undefined if its file is hidden, was moved or purged, or has expired. */
 export async function deletedFileOf(
   ports: PoolPorts,
-  { name, entry, mayRead }: Viewer & { readonly name: string; readonly entry: FileEntry },
+  { name, stamp, body, deleted, mayRead }: Viewer & FoundRecord,
 ): Promise<DeletedFile | undefined> {
-  const kept = (await versionsFor(ports, { name, entry, mayRead }))
-    .filter((one) => keptUntil(ports, one, true) > ports.now());
-  const found = deletedVersionOf(entry, kept);
+  const indexed = decodeEntry({ body, deleted: true, stamp: [stamp, 0] });
+  const displacedId = deleted === displacedRow ? indexed.expiring[0]?.displacedId : undefined;
+  const entry = displacedId ? await ports.catalog.whenCached(() => entryOf(ports, name)) : indexed;
+  const all = await unexpiredVersions(ports, { name, entry, mayRead });
+  const [own, others] = [entry.current ? [] : ownVersions(all), displacedFiles(all)];
+  const versions = displacedId ? all.filter((one) => one.displacedId === displacedId) : own;
+  const found = deletedVersionOf(entry, versions);
   if (found === undefined) return undefined;
   const { file, deletedAt } = found;
-  const operation = file.cid === entry.gone?.cid ? entry.timeline?.[0]?.operation : undefined;
+  const states = entry.timeline ?? [];
+  const end = states.findIndex(({ content }) => content === shortCid(file.cid)) - 1;
+  const lastEnd = file.cid === entry.gone?.cid ? states[0] : undefined;
+  const { operation } = (displacedId ? states[end] : lastEnd) ?? {};
+  const isNext = !entry.current && own.length === 0 && others[0]?.includes(file) === true;
+  const hasLater = file.fate === "moved" || states.slice(0, Math.max(0, end)).some(isDeletion);
+  const isSuperseded = displacedId !== undefined && !isNext && (hasLater || !entry.current);
   return {
-    ...shown(file),
+    ...await listed(ports, name, file),
     ...operation && { operation },
+    ...others.length + Math.sign(own.length) > 1 && { sharesName: true },
+    ...isSuperseded && { isSuperseded },
     name,
     deletedAt,
-    keptUntil: keptUntil(ports, file, true),
   };
 }
 
 /** A version without the headers that only the pool reads. */
 function shown(
-  { fate: _fate, scope: _scope, linkedUntil: _linkedUntil, ...version }: ExpiringVersion,
+  {
+    fate: _fate,
+    scope: _scope,
+    linkedUntil: _linkedUntil,
+    audience: _audience,
+    displacedId: _displacedId,
+    ...version
+  }: ExpiringVersion,
 ): ExpiringVersion {
   return version.headers === undefined ? version : { ...version, ...labelsOfContent(version) };
 }

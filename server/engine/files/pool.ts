@@ -26,6 +26,7 @@ import type { CopyCount } from "../blocks/holders.ts";
 import type { FolderSpace } from "../../../shared/files/space_usage.ts";
 import type { SearchWord } from "../../../shared/names/search_words.ts";
 import type { IsOwnUpload, UploadFates } from "../../../shared/files/upload_fates.ts";
+import type { Attachment } from "../../../shared/jobs/folders/attachment.ts";
 
 export interface FileInfo extends FileAttributes, VersionLock {
   readonly name: string;
@@ -110,7 +111,7 @@ export interface ChangeCaller {
   readonly inherited?: readonly string[] | undefined;
   /** True for a user who is no admin. */
   readonly isMember?: boolean | undefined;
-  /** Of a caller who is no admin: it decides what they see of a renamed folder's past. */
+  /** Of a caller who is no admin: it decides which earlier versions they see. */
   readonly mayRead?: MayRead | undefined;
   /** True for the work of a lifecycle rule or an undo, which raises no hold. */
   readonly isRoutine?: boolean | undefined;
@@ -258,6 +259,8 @@ export interface PastVersions extends UploadFates {
   readonly writtenAt: number | null;
   /** The last replaced one first. */
   readonly items: readonly EarlierVersion[];
+  /** The versions of other files that had this name, and are in the trash. */
+  readonly deleted?: readonly EarlierVersion[];
   /** Which of these versions each operation has stored, by its ID. */
   readonly operations?: Readonly<Record<string, Cid>>;
   readonly stale: boolean;
@@ -284,12 +287,18 @@ export interface DeletedFile extends EarlierVersion {
   readonly deletedAt: number;
   /** The ID of the command or job that deleted the file. */
   readonly operation?: string | undefined;
+  /** True if the trash has other files with this name. */
+  readonly sharesName?: boolean;
+  /** True if a restore of its folder must skip it, because a later file of its name comes first. */
+  readonly isSuperseded?: boolean;
 }
 
 /** A request to move a renamed folder's deleted files to its new name. */
 export interface TrashMove extends Pick<FolderMove, "from" | "to"> {
   /** Selects the versions of a record. The default is all that belong to the folder. */
   readonly versionsIn?: (entry: FileEntry, name: string) => readonly ExpiringVersion[];
+  /** Whether a permission in the new folder came with it. By default, all of them did. */
+  readonly isCarried?: ((permission: Omit<Attachment, "text">) => boolean) | undefined;
 }
 
 /** The place after a page of the trash: when its last file was deleted, and its name. */
@@ -364,6 +373,8 @@ export interface RemoveOptions extends ChangeCaller {
    * has left.
    */
   readonly renamed?: { readonly to: string | undefined } | undefined;
+  /** True for a drive or `sync`: a file that they write there within seconds is the same one. */
+  readonly mayBeSave?: boolean | undefined;
   /** Removes a folder marker. It skips the trash if it is empty, and has never had content. */
   readonly isMarker?: boolean | undefined;
   /** Removes one of the pool's own records. It skips the trash. Other pools ignore this. */
@@ -405,7 +416,7 @@ export interface VersionCursor {
   readonly versionId?: string | undefined;
 }
 
-export interface VersionQuery extends Omit<EntryQuery, "after"> {
+export interface VersionQuery extends Omit<EntryQuery, "after">, Viewer {
   readonly after?: VersionCursor | undefined;
   /** Whether `prefix` is the whole name. */
   readonly isExact?: boolean;
@@ -451,6 +462,8 @@ export interface KeptVersions {
 
 /** What a caller may purge (shared/files/purge_rights.ts). By default, all that is not held. */
 export interface PurgeRights {
+  /** Purges only versions of the deleted file that has this content. */
+  readonly file?: Cid | undefined;
   readonly overridesHold?: boolean | undefined;
 }
 
@@ -503,7 +516,7 @@ export interface Pool extends IndexedReads, TrashViews {
    */
   open(
     name: string,
-    options?: ReadOptions & { readonly versionId?: string | undefined },
+    options?: ReadOptions & Viewer & { readonly versionId?: string | undefined },
   ): Promise<OpenFile>;
   /**
    * A file by its root CID, without a name. Its blocks are hashed, unless `bySums` lets the node

@@ -11,10 +11,11 @@ import type { FreshCatalog } from "../names/fresh_page.ts";
 import type { Records } from "../names/records.ts";
 import type { Activity } from "./activity.ts";
 import type { BucketRules } from "./new_versions.ts";
-import type { ChangePorts } from "./pool.ts";
+import type { ChangePorts, TrashMove } from "./pool.ts";
 import type { VersionRetention } from "../../../shared/files/version_retention.ts";
 import type { EarlyPurge } from "../../../shared/upkeep/health/early_purge.ts";
 import type { Content } from "../../../shared/upkeep/replication/contents.ts";
+import type { ReaderChange } from "../../../shared/access/people/past_rights.ts";
 
 /** The engines, rules and settings on which all parts of a pool run. */
 export interface PoolPorts extends PullPorts, ChangePorts {
@@ -44,12 +45,29 @@ export interface PoolPorts extends PullPorts, ChangePorts {
   readonly losesReaders?: ((from: string, to: string) => Promise<boolean>) | undefined;
   /** Whether some member owns the second name, but not the first. Absent without users. */
   readonly gainsOwner?: ((from: string, to: string) => Promise<boolean>) | undefined;
+  /** Compares who would see the versions of one name under another. Absent without users. */
+  readonly compareReaders?: ((move: ReaderMove) => Promise<ReaderChange>) | undefined;
+  /** The feature that versions need for an audience or a displaced ID. If absent, it is on. */
+  readonly privatePast?: {
+    isOn(): boolean;
+    /** Switches it on, unless a node lacks it or too few respond. @returns whether it is on */
+    enable(): Promise<boolean>;
+  };
   /** Looks up when the last share link to a file version expires. Absent if links are unused. */
   readonly linkedUntil?: LinkedUntil;
   /** Records a renamed file's new name in the share links that serve its current version. */
   readonly relocateLinks?: (catalog: Catalog, relocation: Relocation) => Promise<void>;
   /** Records a purge for the health report. It never rejects. */
   readonly reportPurge?: (purge: EarlyPurge) => Promise<void>;
+}
+
+/** The move of a file. `now` is a hybrid time in ms. */
+export interface ReaderMove {
+  readonly from: string;
+  readonly to: string;
+  readonly now: number;
+  /** The rename of its folder, if the folder's permissions have already moved. */
+  readonly folder?: Pick<TrashMove, "from" | "to" | "isCarried"> | undefined;
 }
 
 /** What holds ask of the pool (engine/jobs/undo/holds.ts). Times in ms since the epoch. */
@@ -69,8 +87,6 @@ export interface RenameRules {
   intactLineage(): Lineage;
   /** The folder renames whose trash is still under the old name, oldest first. */
   pending(): Promise<readonly FolderMove[]>;
-  /** Lists a folder's current and former names, and the former names of folders moved into it. */
-  originsOf(folder: string): Promise<string[]>;
   noteTrashMoved(move: FolderMove): Promise<void>;
 }
 

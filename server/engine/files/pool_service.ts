@@ -19,7 +19,7 @@ import { fileOf, infoOf, ownersUsable } from "./file_info.ts";
 import { changeForm, prepare } from "./file_forms.ts";
 import { createFileRemoval } from "./file_removal.ts";
 import { createFileLists } from "./file_lists.ts";
-import type { OpenFile, Pool, StatOptions } from "./pool.ts";
+import type { OpenFile, Pool, StatOptions, Viewer } from "./pool.ts";
 import { requireCurrent } from "./pool_reads.ts";
 import { createIndexedReads } from "./indexed_reads.ts";
 import { createTrashViews } from "./trash_views.ts";
@@ -40,7 +40,7 @@ export function createPool(given: PoolPorts): Pool {
   const ports = { ...given, histories: new Histories(given) };
   const trashMoves = new TrashMoves(ports);
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
-  const read = (name: string, versionId?: string) => readVersion(ports, { name, versionId });
+  const read = (name: string) => readVersion(ports, { name });
 
   const copyCounts = createCopyCounts(ports);
 
@@ -58,7 +58,7 @@ export function createPool(given: PoolPorts): Pool {
 
   const open: Pool["open"] = async (name, options = {}) => {
     const startedAt = performance.now();
-    const { file, value, stale } = await read(name, options.versionId);
+    const { file, value, stale } = await readVersion(ports, { ...options, name });
     requireCurrent({ name, stale }, options);
     const info = infoOf(name, { file, value, stale, copies: ownersUsable(ports, file) });
     const earlier = () => decodeEntry(value).expiring;
@@ -189,7 +189,10 @@ async function withSpaceAdvice(
 /** The present file, or a kept version. @throws {SkyringError} not_found, no_quorum */
 async function readVersion(
   ports: FilePorts,
-  { name, versionId }: { readonly name: string; readonly versionId: string | undefined },
+  { name, versionId, mayRead }: Viewer & {
+    readonly name: string;
+    readonly versionId?: string | undefined;
+  },
 ): Promise<{ file: FileRecord; value: Value; stale: boolean }> {
   const { value, last, stale } = await ports.histories.renames.read(name).catch((error) => {
     // Without a majority, the catalog still knows the kept versions of a deleted file.
@@ -202,7 +205,7 @@ async function readVersion(
     return { ...fileOf(name, value), stale };
   }
   const { version } = await ports.histories.withPages((open) =>
-    requireVersion(decodeEntry(last), { name, versionId, open })
+    requireVersion(decodeEntry(last), { name, versionId, open, mayRead })
   ).catch((error) => {
     // Only a majority can say that a version does not exist.
     if (!stale || !hasCode(error, "not_found") || "marker" in error.data) throw error;

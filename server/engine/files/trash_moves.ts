@@ -21,6 +21,7 @@ import { unmovedTrash, upgradeEntry } from "../../../shared/formats/v0_7/timed_t
 import type { TrashMove } from "./pool.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import type { FilePorts } from "./history_changes.ts";
+import { withAudiences } from "./past_files.ts";
 
 const namesAtOnce = 128;
 
@@ -98,7 +99,7 @@ export class TrashMoves {
   async #moveName(
     name: string,
     { move, source, departing }: {
-      readonly move: FolderMove;
+      readonly move: FolderMove & TrashMove;
       readonly source: FileEntry;
       readonly departing: readonly ExpiringVersion[];
     },
@@ -108,20 +109,32 @@ export class TrashMoves {
     const to = movedName(name, move);
     // An upward move can lead back into the old folder, where a version would move a second time.
     const canMove = !to.startsWith(move.from) && checkOldName(to.replace(/\/$/, "")).ok;
-    const moved = departing.filter(({ fate, scope }) =>
+    const paths = { from: name, to, folder: move };
+    const readers = await this.#ports.compareReaders?.({ ...paths, now: now() });
+    const movable = departing.filter(({ fate, scope }) =>
       canMove && fate !== "moved" && scope === undefined
     );
+    // A restore at the new name would show the file to people who never saw it, without a warning.
+    const lastOfFile = (version: ExpiringVersion) =>
+      movable.find(({ displacedId }) => displacedId === version.displacedId);
+    const moved = movable.filter((version) => !readers?.exposes(lastOfFile(version) ?? version));
     if (moved.length > 0) {
       // The undo of a deletion selects its files by the operation.
       const hasLastFile = moved.some(({ cid }) => cid === source.gone?.cid);
       const operation = hasLastFile ? source.timeline?.[0]?.operation : undefined;
+      const versions = await withAudiences(this.#ports, moved, paths);
+      const mayMark = this.#ports.privatePast?.isOn() ?? true;
       await histories.change(to, {
-        edit: (target) => withMovedVersions(target, { source, versions: moved, move, now: now() }),
+        edit: (target) =>
+          withMovedVersions(target, { source, versions, move, mayMark, now: now() }),
         cause: () => ({ isRoutine: true, operation }),
       });
       // A link must move with its deleted file, so that it works again after a restore.
-      const { fileId } = source.gone ?? {};
-      if (fileId !== undefined && fileId === entryOf(this.#ports, to).gone?.fileId) {
+      const { gone, expiring } = entryOf(this.#ports, to);
+      const arrived = [gone?.fileId, ...expiring.map(({ displacedId }) => displacedId)];
+      const ids = new Set([source.gone?.fileId, ...moved.map(({ displacedId }) => displacedId)]);
+      for (const fileId of ids) {
+        if (fileId === undefined || !arrived.includes(fileId)) continue;
         await this.#ports.relocateLinks?.(this.#ports.catalog, { fileId, name: to, from: name });
       }
     }

@@ -1,19 +1,18 @@
 // Queries the trash: its total size, its contents by folder, and the recent deletions.
 //
 // The file index ignores permissions, so it is used only if the caller may see every deleted file
-// under the requested prefix. That is the usual case. But a folder that reuses the name of a
-// renamed folder can have deleted files that the caller must not see. Such a folder's deleted files
-// are read and checked one by one.
+// under the requested prefix. That is the usual case. But a folder can have files that were deleted
+// before it was shared with the caller, or in an earlier folder of its name. Such a folder's
+// deleted files are read and checked one by one.
 
 import { folderOf } from "../../../shared/base/name.ts";
 import { allPages } from "../../../shared/base/paging.ts";
-import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { seesAllVersions } from "../../../shared/files/scopes.ts";
 import {
   joinTrashRows,
   trashFilter,
   type TrashRow,
-  trashRowName,
+  trashRowKey,
   trashRows,
 } from "../../../shared/files/trash_level.ts";
 import {
@@ -67,7 +66,7 @@ export function createTrashViews(ports: PoolPorts, trashMoves: TrashMoves): Tras
       await ports.assertReadable();
       await trashMoves.tryToFollow(prefix);
       const query = { ...selection, prefix };
-      const indexed = (await visibilityFor(ports, mayRead))(prefix) &&
+      const indexed = (await visibilityFor(ports, { prefixes: [prefix], mayRead }))(prefix) &&
         await ports.catalog.index.tryRead(
           prefix,
           (call) => Promise.all([call("expire", cutoffsOf(ports)), call("readTrashSize", query)]),
@@ -160,10 +159,22 @@ interface OpenIndex {
 
 async function visibilityFor(
   ports: PoolPorts,
-  mayRead: Viewer["mayRead"],
+  { prefixes, mayRead }: Viewer & { readonly prefixes: readonly string[] },
 ): Promise<OpenIndex["seesAll"]> {
-  const viewer = mayRead && { mayRead, lineage: await ports.renames.lineage() };
-  return (prefix: string) => viewer === undefined || seesAllVersions(prefix, viewer);
+  if (mayRead === undefined) return () => true;
+  const [lineage, cutoffs] = [await ports.renames.lineage(), cutoffsOf(ports)];
+  const seesAll = async (prefix: string): Promise<boolean> => {
+    const sees = (since: number) => seesAllVersions(prefix, { lineage, mayRead, since });
+    if (sees(cutoffs.live)) return true;
+    if (!sees(Infinity)) return false;
+    const first = await ports.catalog.index.tryRead(
+      prefix,
+      (call) => Promise.all([call("expire", cutoffs), call("readFirstDeletion", prefix)]),
+    );
+    return first !== undefined && sees(first[1] ?? Infinity);
+  };
+  const verdicts = await Promise.all(prefixes.map(seesAll));
+  return (prefix) => prefixes.some((one, at) => verdicts[at] && prefix.startsWith(one));
 }
 
 async function readIndex<Result>(
@@ -171,7 +182,7 @@ async function readIndex<Result>(
   { prefixes, mayRead }: Viewer & { readonly prefixes: readonly string[] },
   query: (index: OpenIndex) => Promise<Result>,
 ): Promise<Result> {
-  const seesAll = await visibilityFor(ports, mayRead);
+  const seesAll = await visibilityFor(ports, { prefixes, mayRead });
   return await ports.catalog.index.read(prefixes, async (call, isWhole) => {
     await call("expire", cutoffsOf(ports));
     return await query({ ports, call, isWhole, seesAll });
@@ -187,14 +198,16 @@ async function readLevel(
   // and `a/y/` are queried separately, but are shown as the single row `a/`.
   const groups = Map.groupBy(
     sections.flatMap(({ rows }) => rows),
-    ({ name }) => trashRowName(name, query),
+    (row) => trashRowKey(row, query),
   );
   const newest = (parts: readonly Candidate[]) => Math.max(...parts.map((one) => one.deletedAt));
   const page = [...groups].sort(([, one], [, other]) => newest(other) - newest(one))
     .slice(query.from, query.from + query.limit);
-  const rows = await Promise.all(page.map(async ([name, parts]) => {
-    const loaded = await Promise.all(parts.map((part) => part.row ?? loadRow(index, part.name)));
-    return joinTrashRows(name, loaded.flat());
+  const rows = await Promise.all(page.map(async ([, parts]) => {
+    // Files of one name that were deleted in the same millisecond are loaded together.
+    const distinct = parts.filter((part, at) => part.row || part.name !== parts[at - 1]?.name);
+    const loaded = await Promise.all(distinct.map((part) => part.row ?? loadRows(index, part)));
+    return joinTrashRows(loaded.flat(), query);
   }));
   const isCut = sections.some((one) => one.isCut);
   return {
@@ -225,9 +238,11 @@ async function readSection(
     const search = { table: "names", tree: trees.trash, words, limit: resultsMax } as const;
     const names = await searchWords(call, { ...search, prefixes: [prefix] });
     const isCut = names.length === resultsMax;
-    return { rows: await call("readDeletionTimes", names), omitted: 0, isCut };
+    return { rows: await call("readDeletionTimes", [...new Set(names)]), omitted: 0, isCut };
   }
-  if (prefix !== folder && prefix !== home) return whole(await loadRow(index, prefix));
+  if (prefix !== folder && prefix !== home) {
+    return whole(await loadRows(index, { name: prefix, deletedAt: 0 }));
+  }
   const except = prefix === "" ? home : undefined;
   const limit = query.from + query.limit;
   const section = await call("readTrashChildren", { folder: prefix, except, limit });
@@ -236,14 +251,14 @@ async function readSection(
   return { rows: [...section.rows, ...inHome.rows], omitted: section.omitted + inHome.omitted };
 }
 
-async function loadRow(
+async function loadRows(
   { call, ports }: OpenIndex,
-  name: string,
+  { name, deletedAt }: Candidate,
 ): Promise<TrashRow<DeletedFile>[]> {
-  const row = await call("readTrashRow", name);
-  if (row === undefined) return [];
-  const entry = decodeEntry(row.file && { body: row.file.body, deleted: true });
-  return [{ ...row, file: row.file && await deletedFileOf(ports, { name: row.file.name, entry }) }];
+  const rows = await call("readTrashRows", { name, deletedAt });
+  return await Promise.all(
+    rows.map(async (row) => ({ ...row, file: row.file && await deletedFileOf(ports, row.file) })),
+  );
 }
 
 async function* deletedFiles(

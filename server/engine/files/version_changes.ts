@@ -19,6 +19,7 @@ import type { FilePorts, Histories } from "./history_changes.ts";
 import { assertLockAllowed } from "./new_versions.ts";
 import type { KeptVersions, Pool, VersionInfo } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
+import { seesFound } from "../../../shared/files/kept_sight.ts";
 
 /** The changes of single versions. */
 export function createVersionChanges(
@@ -32,7 +33,8 @@ export function createVersionChanges(
       let isForeign = false;
       const edit: EntryEdit = (entry, open) => {
         const found = findVersion(historyOf(entry), { id, open });
-        if (found === undefined) return removed = undefined;
+        const sight = { name, entry, open, mayRead: caller.mayRead };
+        if (found === undefined || !seesFound(found, sight)) return removed = undefined;
         removed = versionInfoOf(name, { version: found.version, isLatest: found.at === 0 });
         if (allows?.({ ...removed, isAlone: found.history.length === 1 }) === false) return;
         isForeign = onlyOf !== undefined && !mayRemoveVersion(onlyOf, found);
@@ -62,7 +64,8 @@ export function createVersionChanges(
       const settings = await ports.buckets.settingsFor(name);
       assertLockAllowed(ports, { name, lock, settings });
       await histories.change(name, {
-        edit: (entry, open) => setLock(entry, { name, versionId, open, lock }),
+        edit: (entry, open) =>
+          setLock(entry, { name, versionId, open, lock, mayRead: caller.mayRead }),
         lock: { bypassesGovernance, liftsHold: lock.legalHold === false },
         ...changeOf(caller, `lock ${JSON.stringify(lock)}`),
       });
@@ -76,7 +79,7 @@ export function createFileHeaders(histories: Histories): Pick<Pool, "setHeaders"
   return {
     async setHeaders(name, editHeaders, { mtime, versionId, condition, ...caller } = {}) {
       const edit: EntryEdit = (entry, open) =>
-        changeVersion(entry, { name, versionId, open }, (file) => {
+        changeVersion(entry, { name, versionId, open, mayRead: caller.mayRead }, (file) => {
           if (!holdsFor(condition, { name, entry })) return undefined;
           const headers = editHeaders(file.headers ?? {});
           return headers && { ...file, headers, mtime: mtime ?? file.mtime };

@@ -9,8 +9,9 @@ import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
 import { afterPrefix } from "../../../shared/names/prefix_bounds.ts";
 import { freshPage } from "../names/fresh_page.ts";
 import { type FilePorts, Histories } from "./history_changes.ts";
-import type { KeptVersions, VersionInfo, VersionList, VersionQuery } from "./pool.ts";
+import type { KeptVersions, VersionInfo, VersionList, VersionQuery, Viewer } from "./pool.ts";
 import { versionInfoOf } from "./version_changes.ts";
+import { seesHistory, seesKept } from "../../../shared/files/kept_sight.ts";
 
 type Item = VersionList["items"][number];
 
@@ -55,7 +56,7 @@ export async function* versionPages(
 
 async function* itemsOf(
   { catalog, histories }: FilePorts,
-  { prefix, delimiter = "", after: cursor, isExact = false }: VersionQuery,
+  { prefix, delimiter = "", after: cursor, isExact = false, mayRead }: VersionQuery,
 ): AsyncGenerator<Item> {
   const commonOf = (name: string) => {
     const at = delimiter === "" ? -1 : name.indexOf(delimiter, prefix.length);
@@ -68,7 +69,9 @@ async function* itemsOf(
   const isInside = cursor?.versionId !== undefined && cursor.name.startsWith(prefix) &&
     commonOf(cursor.name) === undefined;
   const begun = isInside ? catalog.getAny({ kind: "file", name: cursor.name }) : undefined;
-  if (begun !== undefined) yield* versionsOf(begun, { histories, after: cursor?.versionId });
+  if (begun !== undefined) {
+    yield* versionsOf(begun, { histories, mayRead, after: cursor?.versionId });
+  }
   let after = cursor && endOf(cursor.name);
   for (let [isMore, limit] = [true, namesAtOnce]; isMore;) {
     const entries = await catalog.whenCached(() =>
@@ -83,9 +86,12 @@ async function* itemsOf(
       const { name } = entry.key;
       if (isExact && name !== prefix) return;
       if (after === endOf(name)) continue;
-      after = endOf(name);
+      // A hidden file must not reveal its folder.
+      const isHidden = mayRead && !seesHistory({ name, entry: decodeEntry(entry.value), mayRead });
+      after = isHidden ? name : endOf(name);
+      if (isHidden) continue;
       const common = commonOf(name);
-      if (common === undefined) yield* versionsOf(entry, { histories, after: undefined });
+      if (common === undefined) yield* versionsOf(entry, { histories, mayRead, after: undefined });
       else if (!isOwnName(common)) yield { kind: "prefix", prefix: common };
     }
   }
@@ -94,17 +100,22 @@ async function* itemsOf(
 /** The versions of one name after an id. If that one is gone, all of them: none may be missed. */
 async function* versionsOf(
   entry: CatalogEntry,
-  { histories, after }: { readonly histories: Histories; readonly after: string | undefined },
+  { histories, after, mayRead }: Viewer & {
+    readonly histories: Histories;
+    readonly after: string | undefined;
+  },
 ): AsyncGenerator<Item> {
   const { key: { name }, value } = entry;
   if (isOwnName(name)) return;
   // After two pools have met, a version may be both in the record and in a page.
   const seen = new Set<string>();
   let replacedAt: number | undefined;
-  for (const item of historyOf(decodeEntry(value))) {
+  const sight = { name, entry: decodeEntry(value), mayRead };
+  for (const item of historyOf(sight.entry)) {
     for (const version of item.kind === "page" ? await histories.versionsOf(item) : [item]) {
       if (seen.has(idOf(version))) continue;
-      if (after === undefined || seen.has(after)) {
+      const isDue = after === undefined || seen.has(after);
+      if (isDue && seesKept(version, { ...sight, nextAt: replacedAt })) {
         const info = versionInfoOf(name, { version, isLatest: seen.size === 0 });
         yield { kind: "version", version: { ...info, replacedAt } };
       }
@@ -113,6 +124,6 @@ async function* versionsOf(
     }
   }
   if (after !== undefined && !seen.has(after)) {
-    yield* versionsOf(entry, { histories, after: undefined });
+    yield* versionsOf(entry, { histories, mayRead, after: undefined });
   }
 }

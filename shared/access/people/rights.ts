@@ -2,6 +2,7 @@
 // Grants hold for all names that begin with their prefix, and only add up: none takes another away.
 
 import { isOwnName } from "../../names/own_names.ts";
+import type { Permission } from "./past_rights.ts";
 
 /** An admin may do all that the admin token may. A member reaches only some folders. */
 export const roles = ["admin", "member"] as const;
@@ -44,6 +45,8 @@ export interface Caller {
   readonly role: Role;
   /** Those of the user and of their groups, or of the key. */
   readonly grants: readonly Grant[];
+  /** Of a member: decides which earlier versions they see, even if a key narrows `grants`. */
+  readonly permissions?: readonly Permission[] | undefined;
   /** The folders of removed users that this user has inherited, each with its last slash. */
   readonly inherited?: readonly string[] | undefined;
   /** A tab that seeds can read every block of the pool. */

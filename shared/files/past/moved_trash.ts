@@ -10,6 +10,7 @@ import { timelineOf } from "../timeline_changes.ts";
 import { arrivingVersions, endTimeOf } from "../version_fates.ts";
 import { scopeAbove, withScope } from "../scopes.ts";
 import { shortCid } from "../renames.ts";
+import { idOfTrace, ownVersions } from "../displaced_files.ts";
 
 /** The versions in a record that the rename of `folder` must still move, or give a scope. */
 export function departingVersions(
@@ -40,7 +41,9 @@ export function mergedVersions(
 /** Adds trashed versions from a renamed folder to `target`, the record at their new path. */
 export function withMovedVersions(
   target: FileEntry,
-  { source, versions, move, now }: {
+  { source, versions, move, now, mayMark }: {
+    /** Whether a file may be marked as displaced, if another one has its new name. */
+    readonly mayMark: boolean;
     readonly source: FileEntry;
     readonly versions: readonly ExpiringVersion[];
     readonly move: FolderMove;
@@ -51,10 +54,19 @@ export function withMovedVersions(
     versions.every(({ cid }) => source.expiring.some((one) => one.cid === cid)),
     "a version reaches its new name before it leaves the old one",
   );
-  const moved = arrivingVersions(target, versions, { fate: "deleted", at: move.movedAt + 1 });
+  const isTaken = target.current !== undefined || ownVersions(target.expiring).length > 0;
+  const marked = versions.map((version) => {
+    // A repeated step finds the versions that its first attempt has brought.
+    const listed = target.expiring.find(({ cid }) => cid === version.cid);
+    const fileId = listed ? listed.displacedId : isTaken && mayMark && source.gone?.fileId;
+    return { ...version, displacedId: version.displacedId ?? (fileId || undefined) };
+  });
+  const moved = arrivingVersions(target, marked, { fate: "deleted", at: move.movedAt + 1 });
   const expiring = mergeVersions([...moved, ...target.expiring], now)
     .filter(({ cid }) => cid !== target.current?.cid);
-  const isLast = moved.some((one) => one === expiring[0] && one.cid === source.gone?.cid);
+  const isLast = moved.some((one) =>
+    one === ownVersions(expiring)[0] && one.cid === source.gone?.cid
+  );
   return pinDates({ ...target, expiring, gone: isLast ? source.gone : target.gone });
 }
 
@@ -73,7 +85,10 @@ export function withoutMovedVersions(
     const isSame = ({ cid, replacedAt }: ExpiringVersion) =>
       cid === one.cid && replacedAt === one.replacedAt;
     if (moved.some(isSame) && !leavesTrace(one)) return [];
-    return [departing.some(isSame) ? withScope(one, scopeAbove(move.from)) : one];
+    if (!departing.some(isSame)) return [one];
+    const last = moved.find(({ displacedId }) => displacedId && displacedId === one.displacedId);
+    const trace = last ? { ...one, displacedId: idOfTrace(name, last) } : one;
+    return [withScope(trace, scopeAbove(move.from))];
   });
   if (moved.length === 0) return { ...entry, expiring };
   const states = timelineOf(entry);

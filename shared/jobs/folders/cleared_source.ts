@@ -8,7 +8,7 @@ import type { FileRecord } from "../../files/file_record.ts";
 import type { ChangeTime } from "../../files/file_versions.ts";
 import type { OpenPage } from "../../files/kept_list.ts";
 import { isPurgeableByUndo } from "../../files/move_leftovers.ts";
-import { withScope } from "../../files/scopes.ts";
+import { movableVersions, withScope } from "../../files/scopes.ts";
 import type { RenameMark } from "../../files/rename_marks.ts";
 import {
   hasFileOf,
@@ -36,7 +36,7 @@ export function clearSource(
     const current = source.current && asCopy(source.current, { name, mark, target });
     return { entry: { ...source, current }, skipsTrash: false };
   }
-  const own = { ...source, expiring: source.expiring.filter((one) => one.scope === undefined) };
+  const own = { ...source, expiring: movableVersions(source.expiring) };
   const isComplete = hasFileOf(target, source, time.now) &&
     missingVersions(target, own, time).length === 0;
   const needsTrace = mark.leavesTrace || isPiledUp(target, time.now) ||

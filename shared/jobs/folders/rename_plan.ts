@@ -134,7 +134,10 @@ export function changesOfCopies(
 }
 
 /** Identifies an attachment within a folder, whatever that folder is called. */
-export function attachmentHash({ kind, id, folder, access }: Attachment, within: string): string {
+export function attachmentHash(
+  { kind, id, folder, access }: Omit<Attachment, "text">,
+  within: string,
+): string {
   const fields = [kind, id, access, folder.slice(within.length)];
   return toHex(sha256Text(JSON.stringify(fields))).slice(0, 8);
 }

@@ -62,7 +62,8 @@ export function followedEntry(name: string, following: Following): FileEntry {
   // Kept versions never move, so they are visible only to the readers of the name that has them.
   const others = parts.slice(1).filter(({ former }) => mayRead(former)).map(({ entry }) => entry);
   const contents = new Set(timeline.map(({ content }) => content));
-  const brought = parts.slice(1).flatMap((part) => versionsLeftBehind(part, following))
+  const brought = parts.slice(1)
+    .flatMap((part) => versionsLeftBehind({ ...part, current: name }, following))
     .filter(({ cid }) => contents.has(shortCid(cid)));
   return {
     ...own,
@@ -89,11 +90,13 @@ function withUnknownOrigin(entry: FileEntry, { at, recordOf }: Following): FileE
  * left there. No purge of the new name reaches them, so access to the new name must not either.
  */
 function versionsLeftBehind(
-  { former: name, entry }: { readonly former: string; readonly entry: FileEntry },
+  { former: name, current, entry }: Record<"former" | "current", string> & {
+    readonly entry: FileEntry;
+  },
   { at, lineage, pending, mayRead }: Following,
 ): FileEntry["expiring"] {
   const isPending = pending.some(({ from, movedAt }) => movedAt >= at && name.startsWith(from));
-  if (isPending) return entry.expiring;
+  if (isPending) return entry.expiring.filter((version) => mayRead(current, version));
   return mayRead(name)
     ? visibleVersions(upgradeEntry(entry, { name, lineage }), { name, mayRead })
     : [];

@@ -11,7 +11,8 @@ import { shortCid } from "../../files/renames.ts";
 import { emptyCid, hasFile, isDeletion, type NameState, noFile } from "../../files/timeline.ts";
 import { timelineOf } from "../../files/timeline_changes.ts";
 import { isMadeBy } from "./authors.ts";
-import type { Lineage } from "../../files/lineage.ts";
+import type { Lineage, MayRead } from "../../files/lineage.ts";
+import { seesKept } from "../../files/kept_sight.ts";
 
 /** A look into the past. Times in ms since the epoch. */
 export interface Look {
@@ -23,6 +24,7 @@ export interface Look {
   readonly expiredUntil: number;
   /** Names that were deleted until then may have left no record. */
   readonly forgottenUntil: number;
+  readonly mayRead?: MayRead | undefined;
   /** The entry of another name; undefined if the caller may not read it. */
   readonly entryOf: (name: string) => FileEntry | undefined;
   /** The stored entries of a name, and of the names that it had before its folders were renamed. */
@@ -81,7 +83,7 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
     return { kind: "file", file: { ...entry.current, mtime }, from };
   }
   for (const one of laterPlaces({ name, entry }, look)) {
-    const kept = keptIn(one.entry, { ...look, content: state.content });
+    const kept = keptIn(one, { ...look, content: state.content });
     if (kept !== undefined) {
       const { cid, size, blocks, chunkBytes, replicas, need } = kept;
       const content = { cid, size, blocks, chunkBytes, replicas, need, ...labelsOfContent(kept) };
@@ -251,15 +253,18 @@ function beforeRenames(named: Named, look: Omit<Look, "open">): FileEntry {
 }
 
 function keptIn(
-  entry: FileEntry,
-  { content, expiredUntil, open }: Look & { readonly content: string },
+  { name, entry }: Named,
+  { content, expiredUntil, open, mayRead }: Look & { readonly content: string },
 ): FileRecord | ExpiringVersion | undefined {
   const isIt = ({ cid }: Pick<FileRecord, "cid">) => shortCid(cid) === content;
   const version = entry.expiring.find((one) => isIt(one) && retainedFrom(one) > expiredUntil);
   if (version !== undefined) return version;
+  let nextAt: number | undefined;
   for (const item of historyOf(entry)) {
     for (const one of item.kind === "page" ? open(item) : [item]) {
-      if (one.kind === "file" && isIt(one)) return one;
+      const isFound = one.kind === "file" && isIt(one);
+      if (isFound && seesKept(one, { name, entry, mayRead, nextAt })) return one;
+      nextAt = one.writtenAt;
     }
   }
   return undefined;

@@ -54,6 +54,14 @@ export async function checkFiles({ admin, model, survey, names }: Scene): Promis
       admin.stage.judgments.count("kept: a name has its acknowledged contents");
       if (!found.includes(id)) fail("kept", `has lost ${id}`);
     }
+    const trashed = await contentsIn(admin, survey.trash.filter((row) => row.name === name));
+    for (const { content: { id }, displaced, until } of entry?.expiring ?? []) {
+      if (displaced !== "surely" || model.now >= until) continue;
+      admin.stage.judgments.count(
+        "kept: a deleted file stays in the trash when its name is reused",
+      );
+      if (!trashed.includes(id)) fail("kept", `does not have ${id} in the trash`);
+    }
     const isInTrash = survey.trash.some((row) => row.name === name);
     if (entry?.deleted) admin.stage.judgments.count("kept: a deleted file is in the trash");
     if (entry?.deleted && !isInTrash) fail("kept", "is not in the trash");

@@ -23,6 +23,7 @@ import { undoSteps } from "./undo_steps.ts";
 import { versionSteps } from "./version_steps.ts";
 import { Visitor } from "./visitor.ts";
 import { writeSteps } from "./write_steps.ts";
+import { witness } from "./model_sight.ts";
 
 const endings = {
   restart: "the node restarts",
@@ -141,7 +142,11 @@ export const crashSteps: Step[] = [
           const entry = entryOf(model, name);
           Object.assign(entry, { present: undefined, deleted: undefined, expiring: [] });
           Object.assign(entry, { isEmptied: false, hasArrival: true });
-          for (const one of contents) if (one !== undefined) place(entry, one);
+          for (const one of contents.filter((one) => one !== undefined)) {
+            place(entry, one);
+            witness(model, name, one.id, { isSure: false });
+          }
+          entry.wasReused = true;
           // A file that stays under its old name keeps its versions there.
           if (contents.some(Boolean)) entry.departed.clear();
         }

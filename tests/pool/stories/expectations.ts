@@ -11,6 +11,7 @@ import { readPastAs } from "./reads.ts";
 import { type Act, knownFolders, queryOf, Violation } from "./step.ts";
 import { contentsIn, surveyAudit } from "./survey.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
+import { mayGainReaders, maySee, mustSee } from "./model_sight.ts";
 
 /** For each user, the names that had a file, trash or versions while the user could list them. */
 export type SeenNames = Map<string, Set<string>>;
@@ -45,6 +46,7 @@ const expectations: Readonly<Record<string, Expectation>> = {
   "bookmarks follow a rename for those who keep access": bookmarksFollow,
   "the reader of a subfolder can list its past from above": listsPastFromAbove,
   "a reused name exposes nothing of the renamed folder": reuseExposesNothing,
+  "a permission shows nothing that had ended before it": hidesEarlierPast,
   "a restore gives access only to people that its user has confirmed": restoreNamesReaders,
   "a restore names the people whose work it removes": restoreNamesAuthors,
   "users see only names that existed while they had access": findForeignName,
@@ -114,7 +116,9 @@ async function renameKeepsTrash(step: Aftermath, lines: string[]): Promise<strin
     for (const [name, { deleted }] of before.files) {
       const target = to + name.slice(from.length);
       const isOwed = deleted && name.startsWith(from) && may(before, who, "read", name) &&
-        may(model, who, "read", target) && !model.files.get(target)?.present;
+        may(model, who, "read", target) && !model.files.get(target)?.present &&
+        mustSee(before, who, name, deleted.id) &&
+        (!mayGainReaders(before, { from, to }) || mustSee(model, who, name, deleted.id));
       if (isOwed) step.countJudgment();
       if (!isOwed || listed.includes(name) || listed.includes(target)) continue;
       if (!isNamed(step, { id: who.user ?? "", who })) return `${who.title} loses ${name} there`;
@@ -147,7 +151,9 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
       items.filter((row: { name: string }) => row.name === name),
     );
     step.countJudgment();
-    if (pasts.some(({ id, isKept }) => found === undefined ? !isKept : found === id)) continue;
+    const isOwed = ({ id, isKept, currentName }: typeof pasts[number]) =>
+      isKept && mustSee(model, who, currentName, id);
+    if (pasts.some((past) => found === undefined ? !isOwed(past) : found === past.id)) continue;
     return `the list of $T${point.step} for ${who.title} has ${found ?? "nothing"} as ${name}`;
   }
 }
@@ -166,7 +172,7 @@ function rowsOfPastViews(model: Model, { files, renames, purged }: Point) {
       // A folder that was renamed inside this one appears under its old name.
       const name = folder + oldName.slice(index + 1);
       const isKept = isStored && !purged.has(oldName) && currentName.startsWith(folder);
-      return { folder, name, id, isKept, isRenamed: currentName !== oldName };
+      return { folder, name, currentName, id, isKept, isRenamed: currentName !== oldName };
     });
     // A listing has each file once. If a subfolder moved out and was then merged into its former
     // parent, its files appear under their new names, as in rename_story.ts.
@@ -253,6 +259,27 @@ async function reuseExposesNothing(step: Aftermath): Promise<undefined> {
   await readPastAs(new Visitor(stage, { who, url }), { model, name, at });
 }
 
+/** A user looks for a version that ended before they could read its folder. */
+async function hidesEarlierPast(step: Aftermath): Promise<undefined> {
+  const { model, dice, admin: { stage, url } } = step;
+  const tries = model.credentials.filter((one) => listsAsUser(model, one)).flatMap((who) =>
+    [...model.files].filter(([name]) => may(model, who, "read", name)).flatMap(([name, entry]) =>
+      contentsOf(model, entry).filter(({ id }) => !maySee(model, who, id)).map(({ id }) => ({
+        who,
+        name,
+        id,
+      }))
+    )
+  );
+  const key = ({ who, name, id }: typeof tries[number]) => `${who.title} ${name} ${id}`;
+  const { who, name = "", id } = dice.pick("newcomer", tries, { key }) ?? {};
+  if (who === undefined || !dice.chance("newcomer looks", 0.5)) return;
+  const point = model.points.findLast(({ files }) => files.get(name)?.content.id === id);
+  const at = stage.timeOf(point?.step ?? model.step - 1);
+  step.countJudgment();
+  await readPastAs(new Visitor(stage, { who, url }), { model, name, at });
+}
+
 function restoreNamesReaders(step: Aftermath): string | undefined {
   const { before, model, done } = step;
   if (done?.restores === undefined) return;
@@ -281,7 +308,7 @@ function couldRead(
 ): boolean {
   const who = readersIn(before).find((one) => one.id === reader.id)?.who ?? reader.who;
   return [...before.files].some(([name, { present, departed }]) =>
-    // Users can read earlier versions and the trash, and links cannot.
+    // A restore warns only of links and moved access, and not of those who read the name already.
     (who.kind === "link" ? present?.content.id === id : stored?.get(name)?.includes(id)) &&
     may(before, who, "read", departed.get(id) ?? name)
   );

@@ -243,6 +243,7 @@ const remove: Step = {
       const mayFinish = variant && original?.placed.has(content?.id ?? "");
       if (mayFinish) forgetLinks(model, name);
       deleteFile(model, name);
+      entryOf(model, name).mayBeSave = way === "dav" || way === "sync";
       if (mayFinish) Object.assign(entryOf(model, name), { expiring: [], deleted: undefined });
     };
     const situations = {

@@ -13,6 +13,7 @@ import { type Actor, type Step, transferByDav } from "./step.ts";
 import { bySync, orSync } from "./sync_way.ts";
 import type { Visitor } from "./visitor.ts";
 import { removePaused, settlePaused } from "./model_pauses.ts";
+import { mayGainReaders } from "./model_sight.ts";
 
 type Transfer = Pair & { readonly way: Way; readonly replace: boolean };
 
@@ -245,12 +246,13 @@ async function sendCopy(
 export function renameFolder(model: Model, { from, to, way, who }: Pair & Actor): void {
   // The drive replaces a folder. The other ways merge the two.
   if (way === "dav") deleteFiles(model, to);
+  const mayStay = mayGainReaders(model, { from, to });
   moveAttachments(model, { from, to, user: who.user });
   model.lastExposure = model.step;
   for (const { renames } of [model, ...model.points]) renames.push({ from, to });
   for (const [name, { present }] of [...model.files]) {
     if (present || !name.startsWith(from)) continue;
-    moveTrash(model, { from: name, to: to + name.slice(from.length) });
+    moveTrash(model, { from: name, to: to + name.slice(from.length), mayStay });
   }
   for (const name of filesBelow(model, from).keys()) {
     const entry = entryOf(model, name);
@@ -259,6 +261,11 @@ export function renameFolder(model: Model, { from, to, way, who }: Pair & Actor)
     const isOnly = entry.kept.every((one) => one.content.id === id && one.lockedUntil <= model.now);
     // A bucket goes as a whole, and leaves no second copy of a file behind.
     if (isOnly && from === topOf(from)) entry.kept = [];
+  }
+  // The model does not follow displaced files to the folder's new name.
+  for (const [name, entry] of [...model.files].filter(([name]) => name.startsWith(from))) {
+    entry.expiring = entry.expiring.filter(({ displaced }) => !displaced);
+    if (entry.wasReused) entryOf(model, to + name.slice(from.length)).wasReused = true;
   }
   for (const [name, { placed, departed, kept }] of model.files) {
     for (const id of name.startsWith(from) ? placed.keys() : []) {

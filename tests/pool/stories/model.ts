@@ -3,6 +3,8 @@
 //
 // The name of a folder ends with a slash. Times are milliseconds since the story began.
 
+import { maySee, type Sight } from "./model_sight.ts";
+
 export const dayMs = 86_400_000;
 
 export type Access = "read" | "write";
@@ -65,7 +67,17 @@ export interface Entry {
   /** Earlier versions that the bucket keeps. */
   kept: Version[];
   /** Earlier versions and the trash, with the time until which the pool must have them. */
-  expiring: { readonly content: Content; readonly until: number; readonly step: number }[];
+  expiring: {
+    readonly content: Content;
+    readonly until: number;
+    readonly step: number;
+    /** Whether it belongs to a deleted file whose name another file has taken. */
+    readonly displaced?: "surely" | "maybe";
+  }[];
+  /** A file has taken this name while the trash may have had another one. */
+  wasReused?: boolean;
+  /** A drive or `sync` deleted its file, so a write that follows soon may be a save. */
+  mayBeSave?: boolean;
   /** What a restore from the trash brings back. */
   deleted?: Content | undefined;
   /** The user who deleted it; "" for an admin. */
@@ -145,6 +157,7 @@ export interface Holder {
   shares?: Set<string>;
   /** The folders that a user has inherited. Each counts only while its write permission lasts. */
   inherited?: Set<string>;
+  sight?: Sight;
 }
 
 export interface Bucket {
@@ -374,5 +387,5 @@ export function readableContents(model: Model, who: Credential): Set<string> {
     .flatMap(([name, { placed, departed }]) =>
       [...placed.keys()].filter((id) => may(model, who, "read", departed.get(id) ?? name))
     );
-  return new Set(ids.filter((id) => id === (who.file?.content.id ?? id)));
+  return new Set(ids.filter((id) => id === (who.file?.content.id ?? id) && maySee(model, who, id)));
 }

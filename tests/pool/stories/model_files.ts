@@ -12,6 +12,7 @@ import {
   topOf,
 } from "./model.ts";
 import { followRename, followWrite, forgetLinks } from "./model_links.ts";
+import { carrySight, witness } from "./model_sight.ts";
 
 /** Earlier versions and the trash last 30 days. The model claims a day less. */
 export const keepMs = 29 * dayMs;
@@ -63,12 +64,30 @@ function store(model: Model, name: string, content: Content): void {
   if (entry.movedTo !== undefined && parentOf(entry.movedTo) === parentOf(name)) {
     bringPast(model, { from: entry.movedTo, to: name });
   }
+  displace(entry, content);
   retire(model, name);
   const { versioning, lockDays = 0 } = model.buckets.get(topOf(name)) ?? {};
   const lockedUntil = model.now + lockDays * dayMs;
   const { now: writtenAt, step } = model;
   entry.present = { content, hasId: versioning === "Enabled", writtenAt, lockedUntil, step };
   place(entry, content);
+  witness(model, name, content.id);
+}
+
+/** A deleted file stays in the trash when other content takes its name. Source: docs/files.md */
+function displace(entry: Entry, content: Content): void {
+  const isKnown = entry.placed.has(content.id);
+  const isOther = entry.present === undefined && entry.deleted?.id !== content.id;
+  entry.wasReused ||= entry.present === undefined &&
+    entry.placed.keys().some((id) => id !== content.id);
+  const isSure = !isKnown && !entry.mayBeSave && !entry.hasMarker;
+  entry.expiring = entry.expiring.map((version) => {
+    // Earlier content may bring a displaced file back.
+    if (version.displaced) return isKnown ? { ...version, displaced: "maybe" } : version;
+    if (!isOther) return version;
+    const isDeleted = version.content.id === entry.deleted?.id;
+    return { ...version, displaced: isSure && isDeleted ? "surely" : "maybe" };
+  });
 }
 
 /** From now on, everyone who can read a name may see this content. */
@@ -91,7 +110,7 @@ export function moveFile(model: Model, { from, to }: Pair): void {
   writeNewName(model, { from, to });
   source.present.copyOf = undefined;
   retire(model, from);
-  source.expiring = [];
+  source.expiring = source.expiring.filter(({ displaced }) => displaced === "surely");
   source.movedTo = to;
 }
 
@@ -105,14 +124,21 @@ export function writeNewName(model: Model, rename: Pair): void {
   followRename(model, rename);
   store(model, rename.to, source.present.content);
   bringPast(model, rename);
+  carrySight(model, rename);
   target.expiring.push(...ownVersionsOf(source));
   for (const version of [source.present, target.present]) if (version) version.isRenamed = true;
   source.present.copyOf = { name: rename.to, fileId: target.fileId };
 }
 
-/** A name without a file takes its trash along when its folder is renamed. */
-export function moveTrash(model: Model, { from, to }: Pair): void {
+/**
+ * A name without a file takes its trash along when its folder is renamed. With `mayStay`, the trash
+ * may be under either name.
+ */
+export function moveTrash(model: Model, { from, to, mayStay }: Pair & { mayStay?: boolean }): void {
   const [source, target] = [entryOf(model, from), entryOf(model, to)];
+  if (mayStay) Object.assign(source, { expiring: [], deleted: undefined, isEmptied: false });
+  target.wasReused ||= target.placed.size > 0;
+  if (source.deleted) carrySight(model, { from, to });
   const isVersioned = source.hasMarker || model.buckets.get(topOf(to))?.versioning !== undefined;
   // Of two deleted files with one name, the model does not work out which a restore brings back.
   const isSure = !isVersioned && target.placed.size === 0;
@@ -129,7 +155,14 @@ export function moveTrash(model: Model, { from, to }: Pair): void {
 
 /** From now on, a name may show all that another one has had. */
 export function bringPast(model: Model, { from, to }: Pair): void {
-  entryOf(model, to).hasArrival = true;
+  const target = entryOf(model, to);
+  target.hasArrival = true;
+  // The same content may arrive as a version of another file.
+  target.expiring = target.expiring.map((version) =>
+    version.displaced && entryOf(model, from).placed.has(version.content.id)
+      ? { ...version, displaced: "maybe" }
+      : version
+  );
   for (const content of entryOf(model, from).placed.values()) place(entryOf(model, to), content);
 }
 
@@ -151,7 +184,7 @@ export function versionsToMove(model: Model, { from, to }: Pair): Map<string, st
 }
 
 function ownVersionsOf({ expiring, departed }: Entry): Entry["expiring"] {
-  return expiring.filter(({ content }) => !departed.has(content.id));
+  return expiring.filter(({ content, displaced }) => !departed.has(content.id) && !displaced);
 }
 
 /** Adds an earlier version to a name. */
@@ -198,7 +231,7 @@ function retire(model: Model, name: string): void {
     entry.deletedBy =
     entry.movedTo =
       undefined;
-  entry.isEmptied = false;
+  entry.isEmptied = entry.mayBeSave = false;
   entry.hasMarker = model.buckets.get(topOf(name))?.versioning !== undefined;
 }
 

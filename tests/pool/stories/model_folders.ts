@@ -4,6 +4,7 @@
 import { allGrants, type Credential, endCredentials, isLive, type Model } from "./model.ts";
 import { holderOf, parentOf } from "./model.ts";
 import { type Bucket, isInBucket, owns, type Pair, setRight, sharesOf, topOf } from "./model.ts";
+import { revealPast } from "./model_sight.ts";
 
 /** The keys and links that open nothing but this folder, or a folder in it. */
 export function credentialsOn(model: Model, folder: string): Credential[] {
@@ -52,6 +53,8 @@ export function moveAttachments(
       const isShare = shares.includes(old) && hasSameOwner;
       const isInherited = holder.inherited?.delete(old) && access === "write";
       if (present === "write" || yields) continue;
+      // A permission keeps its time, and the rename was confirmed if its new name has a past.
+      revealPast(model, holder, folder);
       setRight(holder, { folder, access, isShare });
       if (isInherited) holder.inherited?.add(folder);
     }

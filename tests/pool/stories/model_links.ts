@@ -67,7 +67,7 @@ export function followWrite(
   const entry = model.files.get(name);
   if (entry === undefined || entry.present || isRestore) return;
   // Writing a name's earlier content counts as a restore in some APIs.
-  if (entry.placed.has(content.id)) return forgetLinks(model, name);
+  if (entry.placed.has(content.id) || entry.mayBeSave) return forgetLinks(model, name);
   doubtFixedLinks(model, name);
   detach(model, name);
 }

@@ -33,6 +33,7 @@ import { undoSteps } from "./undo_steps.ts";
 import { versionSteps } from "./version_steps.ts";
 import { writeSteps } from "./write_steps.ts";
 import { pauseSteps } from "./pause_steps.ts";
+import { updateSight } from "./model_sight.ts";
 
 /** These change no permission and no setting, so the checks after them are shorter. */
 export const stepsOnFiles = [
@@ -217,6 +218,7 @@ export function advance(
     if (quota !== quotas.get(top)) model.usedWhenLimited.set(top, usage(model, top).most);
   }
   widenCandidates(model);
+  updateSight(model);
   const expired = expireFiles(model);
   giveUpVersions(model, { only: act.names.length === 1 ? act.names[0] : undefined });
   addPoint(model, act.who);

@@ -61,12 +61,13 @@ export async function contentsIn(admin: Visitor, rows: readonly Row[]): Promise<
   return ids;
 }
 
-/** The earlier versions of a name, and its file if that is in the trash. */
+/** The earlier versions of a name, and those of its files that are in the trash. */
 export async function earlierOf(
   admin: Visitor,
   name: string,
 ): Promise<(Row & { readonly size: number; readonly replacedAt: number })[]> {
-  return (await admin.get(filePath(name, { view: "versions" })))?.items ?? [];
+  const { items = [], deleted = [] } = await admin.get(filePath(name, { view: "versions" })) ?? {};
+  return [...items, ...deleted];
 }
 
 /**

@@ -21,6 +21,7 @@ import { type Allowed, isRenamedSince, readersIn, resultsOfRestore } from "./mod
 import { allOf, filePath, newContent, pickActor, pickFolder, reachesByS3 } from "./step.ts";
 import { type Actor, queryOf, type Step, transferByDav, untilJobEnds, Violation } from "./step.ts";
 import { Visitor } from "./visitor.ts";
+import { seesWholePast } from "./model_sight.ts";
 
 /** What the program does with the first three files of a folder. */
 interface Damage {
@@ -156,7 +157,12 @@ const restoreRenamed: Step = {
     const isVersioned = model.buckets.get(topOf(to))?.versioning !== undefined;
     if (isVersioned || !isCalm(model, folder) || hasRewrite(renamed, { folder, point })) return;
     const isAllowed = (who: Credential) => may(model, who, "write", folder);
-    const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed });
+    const sees = (who: Credential) => !isAllowed(who) || seesWholePast(model, who, folder);
+    const actor = pickActor(model, dice, {
+      ways: ["api", "dashboard", "cli"],
+      isAllowed,
+      isFit: sees,
+    });
     if (actor === undefined) return;
     const trashNewer = dice.chance("trash newer", 0.5);
     const allowed = resultsOfRestore(renamed, { folder, point, trashNewer });
@@ -202,7 +208,12 @@ const restorePoint: Step = {
       !hasRewrite(model, { folder, point }) && !isRenamedSince(point, folder);
     const folder = pickFolder(model, dice, isFit);
     const isAllowed = (who: Credential) => may(model, who, "write", folder);
-    const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed });
+    const sees = (who: Credential) => !isAllowed(who) || seesWholePast(model, who, folder);
+    const actor = pickActor(model, dice, {
+      ways: ["api", "dashboard", "cli"],
+      isAllowed,
+      isFit: sees,
+    });
     if (actor === undefined || !isFit(folder)) return;
     const allowed = resultsOfRestore(model, { folder, point, trashNewer });
     // Only then does it matter whether the undo takes the version of that time, or the last one.

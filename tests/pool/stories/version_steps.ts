@@ -10,6 +10,7 @@ import { contentIn, earlierOf } from "./survey.ts";
 import { allOf, byQuota, filePath, knownFolders, pickActor, pickName, queryOf } from "./step.ts";
 import { type Outcome, reachesByS3, type Step, Violation } from "./step.ts";
 import type { Answer, Visitor } from "./visitor.ts";
+import { maySee, mustSee, seesWholePast } from "./model_sight.ts";
 
 const undelete: Step = {
   name: "restore from the trash",
@@ -17,18 +18,25 @@ const undelete: Step = {
   plan(model, dice) {
     const trashed = trashOf(model, "").map(([name]) => name);
     // The API takes a name as a prefix, and the command line does not.
-    const singles = trashed.filter((name) => trashOf(model, name).length === 1);
+    const singles = trashed.filter((name) =>
+      trashOf(model, name).length === 1 &&
+      entriesBelow(model, name).every(([other, { wasReused }]) => other === name || !wasReused)
+    );
     // A name that was moved or emptied may have a trace in the trash, or not.
     const isKnown = (folder: string) =>
-      entriesBelow(model, folder).every(([name, { present }]) => present || trashed.includes(name));
+      entriesBelow(model, folder).every(([name, { present, wasReused }]) =>
+        present ? !wasReused : trashed.includes(name)
+      );
     const folders = [...knownFolders(model)]
       .filter((folder) => trashOf(model, folder).length > 0 && isKnown(folder));
     const prefix = pickName(model, dice, { question: "prefix", names: [...singles, ...folders] });
     if (prefix === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", prefix);
-    const isFit = (who: Credential) => isAllOrNothing(model, who, [prefix]);
-    const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed, isFit });
     const files = trashOf(model, prefix);
+    const isFit = (who: Credential) =>
+      isAllOrNothing(model, who, [prefix]) &&
+      (!isAllowed(who) || files.every(([name, { id }]) => mustSee(model, who, name, id)));
+    const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed, isFit });
     const apply = (model: Model) => files.forEach(([name, one]) => restoreFile(model, name, one));
     const fits = byQuota(model, apply);
     // Each file is restored or refused by itself.
@@ -74,7 +82,10 @@ const emptyTrash: Step = {
     const prefix = pickName(model, dice, { question: "prefix", names, weight });
     if (prefix === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", prefix);
-    const isFit = (who: Credential) => isAllOrNothing(model, who, [prefix]);
+    const isFit = (who: Credential) =>
+      isAllOrNothing(model, who, [prefix]) &&
+      (!isAllowed(who) ||
+        trashOf(model, prefix).every(([name, { id }]) => mustSee(model, who, name, id)));
     const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed, isFit });
     if (actor === undefined) return;
     const { who, way } = actor;
@@ -105,12 +116,19 @@ const emptyTrash: Step = {
         return { ok: ok || isPartial };
       },
       apply(model) {
+        for (const [name, entry] of entriesBelow(model, prefix)) {
+          if (!entry.present || !entry.wasReused || fateInPurge(model, who, name) === "kept") {
+            continue;
+          }
+          entry.expiring = entry.expiring.filter(({ displaced }) => !displaced);
+          notePurge(model, name);
+        }
         for (const { name, fate } of fates.filter(({ fate }) => fate !== "kept")) {
           const entry = entryOf(model, name);
           const since = fate === "held" ? heldSince(model, name) ?? 0 : Infinity;
           entry.expiring = entry.expiring.filter(({ step }) => step >= since);
           if (fate !== "held") entry.deleted = undefined;
-          entry.isEmptied ||= fate === "purged";
+          entry.isEmptied ||= fate === "purged" && seesWholePast(model, who, name);
           notePurge(model, name);
         }
       },
@@ -131,25 +149,19 @@ const purgePast: Step = {
     const folder = pickName(model, dice, { question: "folder", names });
     if (folder === undefined) return;
     const isAllowed = (who: Credential) =>
-      may(model, who, "write", folder) && (isAdmin(model, who) || owns(model, who.user, folder));
+      may(model, who, "write", folder) && (isAdmin(model, who) || owns(model, who.user, folder)) &&
+      seesWholePast(model, who, folder);
     const actor = pickActor(model, dice, { ways: ["dashboard"], isAllowed, isFit: isAllowed });
     const entries = entriesBelow(model, folder);
     const isSure = entries.some(([, { deleted }]) => deleted);
-    const isOnSpacePage = dice.chance("page", 0.5);
     return actor && {
       ...actor,
       says: `purges the earlier versions and the trash of ${folder}`,
       names: [folder],
       outcome: "done",
-      situations: {
-        "the past is purged on the Space page": isOnSpacePage,
-        "the past is purged in the share dialog": !isOnSpacePage,
-      },
       logs: isSure ? { action: "trash.purge", subject: folder } : undefined,
       async perform(visitor) {
-        const answer = isOnSpacePage
-          ? await visitor.form("/ui/space/purge", { folder })
-          : await visitor.form("/ui/sharing/purge", { name: folder });
+        const answer = await visitor.form("/ui/space/purge", { folder });
         const { admin } = visitor;
         for (const [name] of answer.ok ? entries : []) {
           if ((await earlierOf(admin, name)).length === 0) continue;
@@ -204,7 +216,8 @@ const restoreVersion: Step = {
       return await visitor.form("/ui/file/restore", { name, cid, replicas: 3, confirm: 1 });
     };
     const mayRead = readableContents(model, who).has(content.id);
-    const outcome = allOf(isAllowed(who), mayRead, byQuota(model, apply));
+    const isShown = mustSee(model, who, name, content.id) || "either";
+    const outcome = allOf(isAllowed(who), mayRead, isShown, byQuota(model, apply));
     const says = `restores ${content.id} as ${name}`;
     return { ...actor, says, names: [name], outcome, perform, apply };
   },
@@ -244,6 +257,8 @@ const deleteVersion: Step = {
       outcome: allOf(
         isAllowed(actor.who),
         lockedUntil <= model.now,
+        mustSee(model, actor.who, name, content.id) ||
+          maySee(model, actor.who, content.id) && "either",
         // A user who is neither an admin nor the folder's owner may delete only their own uploads.
         // The model does not track uploaders, so it accepts both success and refusal.
         isAdmin(model, actor.who) || owns(model, actor.who.user, name) ||
@@ -342,7 +357,8 @@ async function rowOf(
   { admin }: Visitor,
   { path, content }: { readonly path: string; readonly content: Content },
 ): Promise<{ readonly id: string; readonly cid: string }> {
-  for (const row of (await admin.get(path))?.items ?? []) {
+  const { items = [], deleted = [] } = await admin.get(path) ?? {};
+  for (const row of [...items, ...deleted]) {
     if (row.cid && !row.isLatest && await contentIn(admin, row.cid) === content.id) return row;
   }
   throw new Error(`Cannot find ${content.id} in ${path}`);

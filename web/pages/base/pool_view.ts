@@ -121,6 +121,8 @@ export interface VersionRow {
 export interface DeletedRow extends VersionRow {
   readonly name: string;
   readonly deletedAt: number;
+  /** True if the trash has other files with this name. */
+  readonly sharesName?: boolean;
 }
 
 /** One leaf of a file. */

@@ -234,9 +234,15 @@ export function lookOf(text: string | null): FilesLook {
 }
 
 /** The box that selects a row. */
-export function Box({ name }: { readonly name: string }) {
+export function Box({ name, value = name }: { readonly name: string; readonly value?: string }) {
   return (
-    <input type="checkbox" name="pick" value={name} form={pickForm} aria-label={`Select ${name}`} />
+    <input
+      type="checkbox"
+      name="pick"
+      value={value}
+      form={pickForm}
+      aria-label={`Select ${name}`}
+    />
   );
 }
 

@@ -10,7 +10,7 @@ import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
-import { capital, counted, type People } from "../base/words.ts";
+import { capital, type People } from "../base/words.ts";
 import { RevokeLink } from "./share_box.tsx";
 import { sharingHref } from "./share_mark.tsx";
 import { filesHref, Folders, folderTitle } from "./file_list.tsx";
@@ -22,13 +22,6 @@ export interface SharingView extends FormOutcome, Pick<Sharing, "users" | "group
   readonly folder: string;
   /** Why the visitor cannot share it with people; undefined if they can. */
   readonly whyNot: string | undefined;
-  /** What a new colleague would see of the past; undefined if the visitor cannot share. */
-  readonly past?: {
-    readonly versions: number;
-    readonly deleted: number;
-    readonly hasKeptVersions: boolean;
-    readonly isWhole: boolean;
-  } | undefined;
   readonly mayWrite: boolean;
   readonly ways: readonly Way[];
   readonly people: People;
@@ -106,36 +99,10 @@ function NewRight({ view }: { readonly view: SharingView }) {
         </SelectField>
         <button type="submit" class="btn btn-main">Share</button>
       </form>
-      <Past view={view} />
-    </>
-  );
-}
-
-function Past({ view: { folder, past } }: { readonly view: SharingView }) {
-  if (past === undefined) return null;
-  const { versions, deleted, hasKeptVersions, isWhole } = past;
-  const both = `${counted(versions, "earlier version")} and ${counted(deleted, "deleted file")}`;
-  const isEmpty = isWhole && versions + deleted === 0;
-  return (
-    <>
       <p class="caption">
-        {isEmpty
-          ? "They can see everything in the folder. It has no earlier versions or deleted files."
-          : `They can see everything in the folder, including ${
-            isWhole ? "" : "at least "
-          }${both}.`}
-        {hasKeptVersions && " They can also see the versions that the bucket retains."}
+        They see the current files, but nothing that was deleted or replaced before you shared the
+        folder.
       </p>
-      {!isEmpty && (
-        <details>
-          <summary>Delete them first…</summary>
-          <form method="post" action="/ui/sharing/purge" class="tools">
-            <input type="hidden" name="name" value={folder} />
-            <button type="submit" class="btn btn-risk">Delete them permanently</button>
-            <span class="soft">Nobody can restore them afterwards. The current files stay.</span>
-          </form>
-        </details>
-      )}
     </>
   );
 }

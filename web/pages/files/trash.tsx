@@ -2,7 +2,7 @@
 
 import { folderOf } from "../../../shared/base/name.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import type { TrashRow } from "../../../shared/files/trash_level.ts";
+import { pickOf, type TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
 import { purgeHoldWords } from "../../../shared/jobs/undo/hold.ts";
 import { Hidden, SearchField } from "../base/fields.tsx";
@@ -204,11 +204,12 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
   const start = folderOf(view.prefix).length;
   const isInHome = start === 0 && home !== undefined && name.startsWith(home);
   const shown = isInHome ? name.replace(/^[^/]+/, "My files") : name.slice(start);
+  const pick = file?.sharesName ? pickOf(file) : name;
   const deleters = [...row.deletedBy].map((by) => authorText(by, people)).join(", ");
   return (
     <tr data-held={view.isHeld(row) ? "" : undefined}>
       <td class="pick">
-        {view.mayChange && <Box name={name} />}
+        {view.mayChange && <Box name={name} value={pick} />}
       </td>
       <td class="name clip" title={name}>
         <Icon name={name} />
@@ -240,7 +241,7 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
               type="submit"
               class="btn"
               name="pick"
-              value={name}
+              value={pick}
               aria-label={`Restore ${name}`}
             >
               Restore

@@ -1,10 +1,6 @@
 // The page on which a folder is shared, and "Shared with me". The engine checks who may do what.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { counted } from "../../../../shared/base/words.ts";
-import { assertNoFailure } from "../../../../shared/files/tally.ts";
-import { foreignWords } from "../../../../shared/files/purge_rights.ts";
-import { heldWords } from "../../../../shared/jobs/undo/hold.ts";
 import { isRight, opensFolder, topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import {
   accessLevels,
@@ -41,9 +37,6 @@ import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { currentFolder } from "../files/file_pages.ts";
 import { visitorOf } from "../views/file_views.ts";
 
-/** The page must answer before the browser gives up. The job continues after this time. */
-const purgeWaitMs = 10_000;
-
 /** Adds both pages. */
 export function routeSharingPages(app: App, ui: Ui): void {
   const { services } = ui;
@@ -69,12 +62,10 @@ export function routeSharingPages(app: App, ui: Ui): void {
       endedOne:
         "That permission was revoked, but they still have access: through a group, through " +
         "a permission on another folder, or as an admin.",
-      purged: "The earlier versions and deleted files were purged.",
-      purging: "The purge continues in the background. Wait for it to finish before you share.",
     },
-    async render({ frame, outcome, fields, request }) {
+    async render({ frame, outcome, fields }) {
       const folder = await currentFolder(ui, checkedFolder(fields.get("name")));
-      const view = await sharingView(services, folder, request.signal);
+      const view = await sharingView(services, folder);
       return SharingPage({ frame, view: { ...outcome, ...view } });
     },
   });
@@ -99,7 +90,6 @@ export function routeSharingPages(app: App, ui: Ui): void {
       remains ? "endedOne" : access === "none" ? "ended" : "shared"
     }`;
   });
-  form("/ui/sharing/purge", ({ fields }) => purgePast(services, checkedFolder(fields.get("name"))));
   form("/ui/sharing/link", async (asked) => {
     const [link, { signal }] = [fieldOf(asked, "holder"), asked.request];
     await endLink(linkPortsOf(services), { link, signal, ...ownerOf(services) });
@@ -107,27 +97,9 @@ export function routeSharingPages(app: App, ui: Ui): void {
   });
 }
 
-/** @returns the address of the next page @throws {SkyringError} conflict during a hold */
-async function purgePast({ operations, caller }: Services, prefix: string): Promise<string> {
-  const purge = { kind: "purge", prefix, includesVersions: true } as const;
-  const { stayed, held, foreign = 0, isDone } = await operations.run(caller, purge, {
-    waitMs: purgeWaitMs,
-  });
-  assertNoFailure(stayed);
-  if (foreign > 0) {
-    throw new SkyringError(
-      "forbidden",
-      `Cannot purge ${counted(foreign, "file")}: ${foreignWords}`,
-    );
-  }
-  if (held === 0) return `${sharingHref(prefix)}&done=${isDone ? "purged" : "purging"}`;
-  throw new SkyringError("conflict", `Cannot purge ${counted(held, "file")}: ${heldWords}`);
-}
-
 async function sharingView(
   services: Services,
   folder: string,
-  signal: AbortSignal,
 ): Promise<Omit<SharingView, "told" | "refusal">> {
   const { caller } = services;
   if (!sees(caller, folder)) assertMay(caller, "read", folder);
@@ -153,9 +125,6 @@ async function sharingView(
   return {
     folder,
     whyNot,
-    past: whyNot === undefined
-      ? await services.undoFor(caller).pastSize(folder, signal)
-      : undefined,
     mayWrite: may(caller, "write", folder),
     users: users.filter((user) => !owns(user, folder)),
     groups,

@@ -27,6 +27,7 @@ import { askToConfirm, runOrShowJob } from "./jobs.ts";
 import { trashTotals } from "../views/trash_totals.ts";
 import { currentFolder } from "./file_pages.ts";
 import { parseWildcards } from "../../../../shared/names/search_words.ts";
+import { pickedName } from "../../../../shared/files/trash_level.ts";
 
 interface TrashForm {
   readonly isRestore: boolean;
@@ -54,15 +55,16 @@ export function routeTrashPages(app: App, ui: Ui): void {
     if (picks?.length === 0) {
       throw new SkyringError("bad_request", "No file is selected");
     }
-    const scope = picks?.length === 1 ? picks[0] ?? prefix : prefix;
+    const scope = picks?.length === 1 ? pickedName(picks[0] ?? prefix) : prefix;
     const [kind, isConfirmed] = [isRestore ? "restore" : "purge", fields.has("confirm")] as const;
-    const operation = { kind, prefix: scope, picks, isConfirmed };
+    const operation = { kind, prefix: scope, picks, isConfirmed, skipsOlderTrash: isRestore };
     const answer = async (done: Outcome): Promise<Response> => {
       assertNoFailure(done.stayed.filter(({ code }) => code !== "exists"));
       if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
+      const older = isRestore ? await olderWords(services, { picks, taken: done.failed }) : "";
       const told = `${isRestore ? "Restored" : "Deleted"} ${counted(done.files, "file")}, ${
         formatSize(done.bytes)
-      }.${takenWords(done.failed)}${keptWords(done)}${stillPausedWords(done)}`;
+      }.${takenWords(done.failed)}${keptWords(done)}${older}${stillPausedWords(done)}`;
       const here = trashHref({ prefix, q: fields.get("q") ?? "" });
       const view = { ...await trashView(services, new URL(here, request.url).href), told };
       return await page(ui, request, (frame) => TrashPage({ view, frame: { ...frame, here } }));
@@ -116,12 +118,24 @@ function keptWords({ held, foreign = 0 }: Outcome): string {
   return kept(held, heldWords) + kept(foreign, foreignWords);
 }
 
+/** Says how many files of the restored folders are still in the trash, beside those `taken`. */
+async function olderWords(
+  { pool }: Services,
+  { picks = [], taken }: { readonly picks: readonly string[] | undefined; readonly taken: number },
+): Promise<string> {
+  let files = -taken;
+  for (const folder of picks.filter((pick) => pick.endsWith("/"))) {
+    files += (await pool.trashSize(folder)).files;
+  }
+  return files > 0 ? ` The trash keeps ${counted(files, "file")} from earlier deletions.` : "";
+}
+
 function takenWords(taken: number): string {
   if (taken === 0) return "";
   const one = taken === 1;
   return ` ${counted(taken, "file")} ${one ? "stays" : "stay"} in the trash, because ${
     one ? "its name is" : "their names are"
-  } already in use.`;
+  } already in use. Rename the newer ${one ? "file" : "files"} first.`;
 }
 
 /** Restores a version of a file. */
@@ -149,7 +163,9 @@ async function checkVersion(
   { name, cid }: { readonly name: string; readonly cid: string },
 ): Promise<void> {
   const versions = await undefinedIf("not_found", services.pool.versions(name));
-  const version = versions?.items.find((one) => one.cid === cid);
+  const version = [...versions?.items ?? [], ...versions?.deleted ?? []].find((one) =>
+    one.cid === cid
+  );
   if (version === undefined) return;
   assertNoObstacles(name, await new RestoreAccess(services).obstacles(name, version.replacedAt));
 }

@@ -366,16 +366,21 @@ async function versionAsked(client: SkyringClient, operand: string): Promise<Ask
   const at = operand.lastIndexOf("@");
   try {
     const name = checkedName(operand);
-    const [version] = (await client.files.versions(name)).items;
+    const { items: [version], deleted } = await client.files.versions(name);
     if (version !== undefined) return { name, version };
-    throw new CliFailure(exitCodes.notFound, `Cannot restore ${name}: it has no earlier version`);
+    const advice = deleted
+      ? ". To restore the deleted file of that name, rename this one first"
+      : "";
+    const text = `Cannot restore ${name}: it has no earlier version${advice}`;
+    throw new CliFailure(exitCodes.notFound, text);
   } catch (error) {
     const isOther = hasCode(error, "not_found") && at > 0;
     if (!isOther) throw error;
   }
   const name = checkedName(operand.slice(0, at));
   const text = operand.slice(at + 1);
-  const [versions, now] = [await client.files.versions(name), Date.now()];
+  const [past, now] = [await client.files.versions(name), Date.now()];
+  const versions = { ...past, items: [...past.items, ...past.deleted ?? []] };
   const version = versionAt(versions, { text, now }) ??
     await repeatedVersion(client, { name, versions, at: readTime(text, now) });
   if (version !== undefined) return { name, version };

@@ -9,6 +9,7 @@ import {
   type Grant,
   type Maker,
   may,
+  owns,
 } from "../../../../shared/access/people/rights.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import {
@@ -27,6 +28,8 @@ import {
   type StoredUser,
   userRecords,
 } from "./account_records.ts";
+import { compareReaders, type Permission } from "../../../../shared/access/people/past_rights.ts";
+import type { PoolPorts, ReaderMove } from "../../files/pool_ports.ts";
 
 /** A user with the rights of their groups. */
 export interface KnownUser {
@@ -60,14 +63,56 @@ export interface Directory {
 /** Compares who reaches two names, for the pool's moves (files/pool_ports.ts). */
 export function accessRules(
   accounts: { directory(): Promise<Directory> },
-): Record<"losesReaders" | "gainsOwner", (from: string, to: string) => Promise<boolean>> {
+): Pick<PoolPorts, "losesReaders" | "gainsOwner" | "compareReaders"> {
   const someUser = async (test: (caller: Caller) => boolean) =>
     (await accounts.directory()).users.values().some(({ caller }) => test(caller));
   return {
     losesReaders: (from, to) =>
       someUser((user) => may(user, "read", from) && !may(user, "read", to)),
     gainsOwner: (from, to) => someUser((user) => controls(user, to) && !controls(user, from)),
+    async compareReaders({ folder, ...move }) {
+      const directory = await accounts.directory();
+      const members = directory.users.values().flatMap(({ caller }) =>
+        caller.permissions ? [caller.permissions] : []
+      );
+      // A group counts even without members, because people can join it later.
+      const readers = [...members, ...directory.groups.values().map(permissionsOf)];
+      const carried = folder ? carriedPermissions(directory, folder) : [];
+      return compareReaders(
+        readers.map((own) => [
+          ...own,
+          ...carried.filter(({ holder }) => own.some((one) => one.holder === holder)),
+        ]),
+        move,
+      );
+    },
   };
+}
+
+/** The permissions that have moved with a folder, as they were under its old name. */
+function carriedPermissions(
+  { users, groups }: Directory,
+  { from, to, isCarried = () => true }: NonNullable<ReaderMove["folder"]>,
+): Permission[] {
+  const [source, target] = [from.normalize("NFC"), to.normalize("NFC")];
+  const holders = [
+    ...users.values().map(({ name, stored }) => ["user-right", name, stored] as const),
+    ...groups.entries().map(([name, group]) => ["group-right", name, group] as const),
+  ];
+  return holders.flatMap(([kind, id, holder]) => {
+    const grants = holder.grants.filter(({ folder, access }) =>
+      folder.startsWith(target) && isCarried({ kind, id, folder, access })
+    );
+    return permissionsOf({ id: holder.id, grants })
+      .map((one) => ({ ...one, folder: source + one.folder.slice(target.length) }));
+  });
+}
+
+function permissionsOf({ id, grants }: Pick<StoredGroup, "id" | "grants">): Permission[] {
+  // File records name holders, so only a part of the ID is used.
+  const holder = id.slice(-12);
+  return grants.filter(({ pause }) => !pause)
+    .map(({ folder, givenAt = 0 }) => ({ folder, holder, givenAt }));
 }
 
 /**
@@ -179,7 +224,9 @@ export async function readDirectory(own: OwnRecords): Promise<Directory> {
       isInherited && !homes.some((home) => folder.startsWith(home))
     ).map(({ folder }) => folder);
     const heir = inherited.length > 0 && { inherited };
-    const caller: Caller = { kind: "user", name, id, ...rights, ...heir };
+    const permissions = role === "admin" ? undefined : [stored, ...joined].flatMap(permissionsOf)
+      .map((one) => owns({ name, inherited }, one.folder) ? { ...one, givenAt: 0 } : one);
+    const caller: Caller = { kind: "user", name, id, ...rights, ...heir, permissions };
     return [{ name, stored, caller, isUnreadable }];
   });
   return {

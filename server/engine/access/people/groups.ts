@@ -24,6 +24,7 @@ import {
   makeFolders,
   type PeoplePorts,
   requireUser,
+  timeOfGrants,
   withGrants,
 } from "./user_changes.ts";
 
@@ -43,7 +44,8 @@ export async function changeGroup(
   assertAdmin(ports.caller);
   assertAccountName(name);
   const [joining, leaving] = [await idsOf(own, add), await idsOf(own, remove)];
-  const made: StoredGroup = { id: randomId(), grants: withGrants([], grants) };
+  const givenAt = await timeOfGrants(ports, grants);
+  const made: StoredGroup = { id: randomId(), grants: withGrants([], grants, givenAt) };
   let group = made;
   const before = await undefinedIf("not_found", requireGroup(own, name));
   withGrants(before?.grants ?? [], grants); // Rejects invalid permissions before the first write.
@@ -64,7 +66,7 @@ export async function changeGroup(
       id: name,
       edit(record) {
         const known = record?.group;
-        group = known ? { ...known, grants: withGrants(known.grants, grants) } : made;
+        group = known ? { ...known, grants: withGrants(known.grants, grants, givenAt) } : made;
         if (follows) group = { ...group, follows: [...follows] };
         return { group };
       },

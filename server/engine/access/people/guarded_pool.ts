@@ -29,12 +29,14 @@ import type {
   Pool,
   PushResult,
   VersionOrder,
+  Viewer,
 } from "../../files/pool.ts";
 import { isImplied, isPlaceholder } from "../../../../shared/files/file_labels.ts";
 import { conditionHolds } from "../../files/file_info.ts";
 import { guardedLists } from "./guarded_lists.ts";
 import { ReadableContent } from "./readable_content.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
+import { showsVersion } from "../../../../shared/access/people/past_rights.ts";
 
 /** A user's pool, and the content that they may have by its CID. */
 export interface Guarded {
@@ -102,7 +104,10 @@ export function authorOf({ name, keyId }: Pick<Caller, "name" | "keyId">): strin
 
 function signed(pool: Pool, caller: Caller): Pool {
   const author = authorOf(caller);
-  const mayRead = caller.role === "admin" ? undefined : (name: string) => may(caller, "read", name);
+  const mayRead: Viewer["mayRead"] = caller.role === "admin"
+    ? undefined
+    : (name, version) =>
+      version ? showsVersion(caller.permissions, { name, version }) : may(caller, "read", name);
   const sign = <Options extends ChangeCaller>(options: Options): Options => ({
     ...options,
     by: options.isVisitor ? visitorName : author,
@@ -118,6 +123,7 @@ function signed(pool: Pool, caller: Caller): Pool {
     ...pool,
     versions: (name, options) =>
       pool.versions(name, { ...options, mayRead, isOwnUpload: isOwnUploadTo(name) }),
+    open: (name, options) => pool.open(name, { ...options, mayRead }),
     deleted: (query) => pool.deleted({ ...query, mayRead }),
     trashSize: (prefix, options) => pool.trashSize(prefix, { ...options, mayRead }),
     trashLevel: (prefixes, query) => pool.trashLevel(prefixes, { ...query, mayRead }),
@@ -132,7 +138,11 @@ function signed(pool: Pool, caller: Caller): Pool {
     remove: (name, options = {}) => pool.remove(name, sign(options)),
     setReplicas: (name, count, options = {}) => pool.setReplicas(name, count, sign(options)),
     setHeaders: (name, edit, options = {}) => pool.setHeaders(name, edit, sign(options)),
-    kept: { ...pool.kept, remove: (name, order) => pool.kept.remove(name, sign(order)) },
+    kept: {
+      list: (query) => pool.kept.list({ ...query, mayRead }),
+      remove: (name, order) => pool.kept.remove(name, sign(order)),
+      setLock: (name, order) => pool.kept.setLock(name, { ...order, mayRead }),
+    },
   };
 }
 
@@ -170,7 +180,11 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
       return info;
     },
     peek: async (name) => may(caller, "read", name) ? await pool.peek(name) : undefined,
-    versions: async (name, options) => noted(await pool.versions(readable(name), options)),
+    async versions(name, options) {
+      const versions = await pool.versions(readable(name), options);
+      content.note(versions.deleted ?? []);
+      return noted(versions);
+    },
     blocks: async (name, page) => noted(await pool.blocks(readable(name), page)),
     find: async (names, options) =>
       noted(await pool.find(names.filter((one) => may(caller, "read", one)), options)),
@@ -257,9 +271,9 @@ function guardedChanges(
       const isUpload = options?.isDriveLock && may(caller, "create", name);
       return await pool.setHeaders(isUpload ? name : allowed("replace", name), edit, options);
     },
-    async giveUp(name, until, keeps) {
+    async giveUp(name, until, keeps, { file } = {}) {
       if (!mayPurge(caller, allowed("delete", name))) return "foreign";
-      return await pool.giveUp(name, until, keeps);
+      return await pool.giveUp(name, until, keeps, { file });
     },
   };
 }

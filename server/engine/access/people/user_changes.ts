@@ -1,7 +1,7 @@
 // What all changes of accounts share: who may order them, and how a user's record is changed.
 
 import type { UserChange } from "../../../../shared/api/people_answers.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   accountNameFor,
   accountNameRule,
@@ -17,6 +17,7 @@ import { keyUseRecords, type StoredUser, userRecords, withKeysRevoked } from "./
 import type { Accounts } from "./accounts.ts";
 import type { Buckets } from "../../files/buckets/bucket_rules.ts";
 import type { NamedUser } from "./directory.ts";
+import { privatePastFeature } from "../../../../shared/base/version.ts";
 
 /** A node's accounts, and who asks. */
 export interface PeoplePorts {
@@ -118,17 +119,43 @@ export async function editUserAndKeys(
   return stored;
 }
 
-/** Rights after changes. @throws {SkyringError} bad_name, forbidden, too_large */
+/**
+ * Returns the time for the permissions that `changes` give. It is later than every deletion that
+ * any node has confirmed. During an upgrade, only the upgraded nodes apply it.
+ */
+export async function timeOfGrants(
+  { own, pool }: PeoplePorts,
+  changes: readonly GrantChange[] = [],
+): Promise<number | undefined> {
+  if (changes.every(({ access }) => access === "none")) return undefined;
+  await undefinedIf("conflict", own.useFeature(privatePastFeature));
+  await pool.find([]);
+  return own.clock.tick();
+}
+
+/**
+ * Permissions after changes. New ones get the time `givenAt`, and a changed one keeps its own.
+ * @throws {SkyringError} bad_name, forbidden, too_large
+ */
 export function withGrants(
   grants: StoredUser["grants"],
   changes: readonly (GrantChange & { readonly isShared?: boolean })[] = [],
+  givenAt = 0,
 ): StoredUser["grants"] {
   const next = new Map(grants.map((grant) => [grant.folder, grant]));
   for (const { access, isShared, ...change } of changes) {
     const folder = folderOfRight(change.folder);
     if (access === "none") next.delete(folder);
     else if (access !== "write" || !next.get(folder)?.isInherited) {
-      next.set(folder, { folder, access, ...isShared && { isShared } });
+      // A paused permission belongs to a deleted folder.
+      const known = next.get(folder);
+      const time = known && !known.pause ? known.givenAt : givenAt;
+      next.set(folder, {
+        folder,
+        access,
+        ...isShared && { isShared },
+        ...time && { givenAt: time },
+      });
     }
   }
   if (next.size > grantsMax && next.size > grants.length) {

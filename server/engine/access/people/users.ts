@@ -45,6 +45,7 @@ import {
   noUser,
   type PeoplePorts,
   requireUser,
+  timeOfGrants,
   userToShow,
   withGrants,
 } from "./user_changes.ts";
@@ -91,7 +92,7 @@ export async function addAccount(
     madeAt: ports.now(),
     sessionKey: randomId(),
     maySeed,
-    grants: withGrants([], grants),
+    grants: withGrants([], grants, await timeOfGrants(ports, wish.grants)),
     groups: [],
     keys: [],
     sso,
@@ -164,6 +165,7 @@ export async function changeUser(
   }
   const password = await newPassword(change.password);
   await requireUser(ports.own, name);
+  const givenAt = await timeOfGrants(ports, change.grants);
   const deed = { action: "user.change", subject: name, detail: wordsOf(change) };
   const pending = await beginCommand(ports, { key: Object.values(deed), deed });
   const step = editUserAndKeys(ports.own, {
@@ -178,7 +180,7 @@ export async function changeUser(
       ...suspended === false && { suspendedAt: undefined },
       requiresSecondFactor: (change.requiresSecondFactor ?? user.requiresSecondFactor) || undefined,
       maySeed: change.maySeed ?? user.maySeed,
-      grants: withGrants(user.grants, change.grants),
+      grants: withGrants(user.grants, change.grants, givenAt),
     }),
   });
   const stored = await discardIfRejected(ports, { pending, step });

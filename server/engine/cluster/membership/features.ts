@@ -3,7 +3,7 @@
 // release. Afterwards older programs are not admitted (shared/peer/speech.ts), and refuse the data
 // folder (server/platform/disk/feature_marks.ts).
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { operationDeadlineMs } from "../../../../shared/base/limits.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
@@ -65,6 +65,13 @@ export class Features {
     while (!hasFeature(this.#ports.placing(), name) && clock.now() < deadlineAt) {
       await clock.sleep(lookMs, signal);
     }
+  }
+
+  /** As use(), for work that can do without the feature. @returns whether it is on */
+  async tryToUse(name: string): Promise<boolean> {
+    const isWanted = !this.isOn(name) && this.#refusal(name) === undefined;
+    if (isWanted) await undefinedIf(isRefusal, this.use(name, new AbortController().signal));
+    return this.isOn(name);
   }
 
   /** Checks that all members except `ignored` support a feature. @throws {SkyringError} as use() */

@@ -2,7 +2,10 @@
 // pool applies them, so they hold through every API.
 
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
-import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
+import {
+  bucketRecords,
+  type BucketSettings,
+} from "../../../../shared/files/buckets/bucket_settings.ts";
 import {
   assertLockable,
   assertRetainable,
@@ -21,6 +24,7 @@ import { Quotas } from "../quotas/quotas.ts";
 import { currentSettings, knownSettings } from "./settings.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
 
 export interface BucketRulesPorts {
   readonly catalog: Catalog;
@@ -58,8 +62,8 @@ const cachedBucketsMax = 1_000;
 export function createBucketRules(ports: BucketRulesPorts): BucketRules & Buckets {
   const { catalog, freshCatalog, own, lockMsMax } = ports;
   const usage = new BucketUsage(catalog);
-  const cache = new RecentMap<string, readonly [Ballot, VersioningSettings]>(cachedBucketsMax);
-  const known = async (bucket: string): Promise<VersioningSettings> => {
+  const cache = new RecentMap<string, readonly [Ballot, BucketSettings]>(cachedBucketsMax);
+  const known = async (bucket: string): Promise<BucketSettings> => {
     const version =
       (await catalog.whenCached(() => catalog.get(fileKey(bucketRecords.folder + bucket))))?.value
         .version;
@@ -80,6 +84,11 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
       if (quota === undefined) return undefined;
       const { bytes: used } = await usage.of(bucket);
       return { used, left: Math.max(0, quota - used) };
+    },
+    async trashMsOf(name) {
+      const bucket = bucketOf(name);
+      const settings = bucket ? await undefinedIf("corrupt", known(bucket)) : undefined;
+      return (settings?.trashDays ?? Infinity) * dayMs;
     },
     async settingsFor(name) {
       const bucket = bucketOf(name);

@@ -19,6 +19,8 @@ export interface Purged {
   readonly size: number;
   readonly until: number;
   readonly keeps?: readonly Cid[];
+  /** As PurgeRights.file. */
+  readonly file?: Cid;
 }
 
 const namesLoggedMax = 3;
@@ -51,6 +53,7 @@ export async function purgeFiles(
     await changeEach(work, files, async (file) => {
       const result = await pool.giveUp(file.name, file.until, file.keeps, {
         overridesHold: !obeysHolds,
+        file: file.file,
       });
       if (result === "held") return void tally.held++;
       if (result === "foreign") return void (tally.foreign = (tally.foreign ?? 0) + 1);

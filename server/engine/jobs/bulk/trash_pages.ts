@@ -5,7 +5,7 @@ import { assert } from "../../../../shared/base/assert.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { allPages } from "../../../../shared/base/paging.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
-import { trashFilter, type TrashSelection } from "../../../../shared/files/trash_level.ts";
+import { pickOf, trashFilter, type TrashSelection } from "../../../../shared/files/trash_level.ts";
 import { mayPurge } from "../../../../shared/files/purge_rights.ts";
 import { allowedBelow } from "../../../../shared/access/people/rights.ts";
 import { assertNoFailure, newTally } from "../../../../shared/files/tally.ts";
@@ -26,7 +26,7 @@ export interface TrashPageChange extends TrashSelection {
   readonly obeysHolds?: boolean | undefined;
   readonly after?: TrashCursor | undefined;
   /** Whether a file was deleted after the job began. It then stays in the trash. */
-  readonly isLater?: (name: string) => boolean;
+  readonly isLater?: (file: DeletedFile) => boolean;
   /** Whether a file must stay in the trash, because restoring it needs a confirmation. */
   readonly isWithheld?: ((file: DeletedFile) => Promise<boolean>) | undefined;
   /** Runs the restore of a page, and resumes the paused links and permissions of its folders. */
@@ -72,7 +72,7 @@ export async function changeTrashPage(
       return false;
     }
   };
-  const due = items.filter(trashFilter(change)).filter(({ name }) => !isLater?.(name));
+  const due = items.filter(changeFilter(change)).filter((file) => !isLater?.(file));
   if (kind === "purge") {
     assert(purger !== undefined, "a purge has a caller");
     const { caller } = purger;
@@ -80,7 +80,7 @@ export async function changeTrashPage(
     const canDelete = allowedBelow(caller, { action: "delete", prefix }).length > 0;
     if (!canDelete && due[0] !== undefined) assertMay(caller, "delete", due[0].name);
     const files = due.filter((file) => mayPurge(caller, file.name))
-      .map(({ name, size, deletedAt }) => ({ name, size, until: deletedAt }));
+      .map(({ name, size, cid, deletedAt }) => ({ name, size, file: cid, until: deletedAt }));
     await purgeFiles(work, { purger, prefix, files, obeysHolds });
     // Report an incomplete listing only after the purge, so that the listed files are freed.
     requireWhole({ stale });
@@ -97,6 +97,19 @@ export async function changeTrashPage(
   const restorePage = (): Promise<void> => changeEach(work, due, restoreAndCount);
   await (change.withResumedAccess?.(restorePage) ?? restorePage());
   return next;
+}
+
+/**
+ * Returns the test whether a restore or purge applies to a file. Of several files with one name, a
+ * restore takes the last deleted one, unless the request is for another.
+ */
+export function changeFilter(
+  change: TrashSelection & Pick<TrashPageChange, "kind">,
+): (file: DeletedFile) => boolean {
+  const isSelected = trashFilter(change);
+  const isExact = change.kind === "purge" || change.operation !== undefined;
+  return (file) =>
+    isSelected(file) && (isExact || !file.isSuperseded || !!change.picks?.includes(pickOf(file)));
 }
 
 /**

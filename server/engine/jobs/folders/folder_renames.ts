@@ -41,6 +41,7 @@ import { requireWhole } from "../../files/pool_reads.ts";
 import { departingVersions } from "../../../../shared/files/past/moved_trash.ts";
 import { upgradeEntry } from "../../../../shared/formats/v0_7/timed_traces.ts";
 import { markForeignFiles, movePaused } from "./paused_access.ts";
+import type { TrashMove } from "../../files/pool.ts";
 
 /** What the checks of a rename have found, and what its user has confirmed. Names are in NFC. */
 export interface RenameCheck extends Pair, Pick<RenameFacts, "targetHeld"> {
@@ -219,8 +220,11 @@ export class FolderRename {
   async moveTrash(from: string, after: string | undefined): Promise<string | null> {
     const { pool } = this.#work;
     requireWhole(await pool.find([]));
-    return await undefinedIf("metadata_full", pool.moveTrash({ ...this.#pair, from }, after)) ??
-      null;
+    const planned = new Set(this.#check.planned);
+    const isCarried: TrashMove["isCarried"] = (permission) =>
+      planned.has(attachmentHash(permission, this.#pair.to));
+    const moving = pool.moveTrash({ ...this.#pair, from, isCarried }, after);
+    return await undefinedIf("metadata_full", moving) ?? null;
   }
 
   /**

@@ -13,14 +13,12 @@ import {
   Lineage,
   movedName,
 } from "../../../../shared/files/lineage.ts";
-import { FormerNames } from "../../../../shared/files/past/former_names.ts";
 import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
 import { targetContents } from "../../../../shared/jobs/folders/rename_plan.ts";
 import { renameFolder } from "../../../../shared/names/own_names.ts";
 import { type Caller, may } from "../../../../shared/access/people/rights.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import type { Pool } from "../../files/pool.ts";
-import { readSubfolders } from "../../files/recorded_subfolders.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import {
   type OwnRecord,
@@ -162,17 +160,6 @@ export class KnownRenames implements RenameRules {
 
   async pending(): Promise<readonly FolderMove[]> {
     return (await this.#read()).pending;
-  }
-
-  async originsOf(folder: string): Promise<string[]> {
-    const { catalog, own } = this.#ports;
-    const records = await own().index(renameRecords, { tolerate: true });
-    const lineage = lineageOf(records, this.#horizon(), { opaqueFolder: folder }).concerning(
-      folder,
-      0,
-    );
-    const formerNames = new FormerNames(lineage, await readSubfolders(catalog, lineage));
-    return [...new Set(formerNames.below(folder).map(({ former }) => former))];
   }
 
   /** The time before which renames can be ignored, since no version or tombstone is that old. */

@@ -1,7 +1,12 @@
 // Restores or purges the trash below a prefix, or a selection of it.
 
-import { trashFilter, type TrashSelection } from "../../../../shared/files/trash_level.ts";
 import {
+  lastDeletionStart,
+  pickedName,
+  type TrashSelection,
+} from "../../../../shared/files/trash_level.ts";
+import {
+  changeFilter,
   changeTrashPage,
   parseTrashCursor,
   readTrash,
@@ -23,6 +28,7 @@ import { assertNoObstacles, WithheldFiles } from "./restore_access.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { entryOf } from "../../files/file_records.ts";
 import { stillPaused, withResumedAccess } from "./resumed_access.ts";
+import { endTimeOf } from "../../../../shared/files/version_fates.ts";
 
 /** Which part of the trash to restore, or to delete permanently. */
 export interface TrashRequest extends TrashSelection {
@@ -32,6 +38,8 @@ export interface TrashRequest extends TrashSelection {
   readonly includesVersions?: boolean | undefined;
   /** Of a restore: whether to continue although a newer link or public access would show files. */
   readonly isConfirmed?: boolean | undefined;
+  /** Of a restore: a picked folder that was deleted returns as it was, without its older trash. */
+  readonly skipsOlderTrash?: boolean | undefined;
   /** Makes a restore skip and list files that need a confirmation or whose names are in use. */
   readonly listsSkipped?: boolean | undefined;
 }
@@ -50,10 +58,13 @@ interface TrashPlan extends Plan, TrashRequest {
 export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> {
   return {
     verb,
-    async plan({ ports, ports: { pool }, names }, request) {
-      const { kind, prefix, picks, since, operation } = request;
+    async plan({ ports, ports: { pool }, names }, given) {
+      const { kind, prefix, picks, since, operation } = given;
       const { stale = false } = await pool.deleted({ prefix, limit: 1, fresh: true });
       if (kind === "restore") requireWhole({ stale });
+      const request = given.skipsOlderTrash && picks
+        ? { ...given, pickedSince: await deletionStarts(ports, picks) }
+        : given;
       if (kind === "restore" && !request.isConfirmed && !request.listsSkipped) {
         const { obstacles = [] } = await listSelected(ports, request);
         assertNoObstacles("these files", obstacles);
@@ -61,11 +72,11 @@ export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> 
       const total = (picks ?? since ?? operation) === undefined
         ? (await pool.trashSize(prefix)).files
         : (await readTrash(pool, { prefix, limit: countedMax })).files
-          .filter(trashFilter(request)).length;
+          .filter(changeFilter(request)).length;
       return {
         ...request,
         what: picks
-          ? `${kind} ${shownNames(picks)} from the trash`
+          ? `${kind} ${shownNames(picks.map(pickedName))} from the trash`
           : `${kind} the trash${prefix && ` of ${shownNames([prefix])}`}`,
         total,
         begunAt: names.catalog.clock.cutoff(),
@@ -83,6 +94,22 @@ export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> 
   };
 }
 
+/** For each pick that is a deleted folder, when its deletion began; otherwise 0. */
+async function deletionStarts({ pool }: FolderPorts, picks: readonly string[]): Promise<number[]> {
+  const starts: number[] = [];
+  for (const pick of picks) {
+    const isDeleted = pick.endsWith("/") && (await pool.totals(pick)).files === 0;
+    const files: Parameters<typeof lastDeletionStart>[0][number][] = [];
+    for await (const { items } of isDeleted ? trashPages(pool, pick) : []) {
+      for (const { name, size, deletedAt, deletedBy, operation } of items) {
+        files.push({ name, size, deletedAt, deletedBy, operation });
+      }
+    }
+    starts.push(lastDeletionStart(files));
+  }
+  return starts;
+}
+
 function trashPass(work: FolderWork, plan: TrashPlan): Pass {
   return {
     async page(after) {
@@ -93,11 +120,16 @@ function trashPass(work: FolderWork, plan: TrashPlan): Pass {
         ...plan.listsSkipped && { isWithheld: withheld.check, onTaken: (name) => taken.push(name) },
         purger: work.ports,
         withResumedAccess: (restore) => withResumedAccess(work, plan, restore),
-        // The share dialog asks for this purge, and does not mention holds.
+        // The Space page asks for this purge, and does not mention holds.
         obeysHolds: plan.includesVersions,
         after: parseTrashCursor(after),
-        isLater(name) {
+        isLater({ name, cid }) {
           const entry = entryOf(work.names, name);
+          // A displaced file's record also changes with the other files of its name.
+          const displaced = entry.expiring.find((one) => one.cid === cid && one.displacedId);
+          if (displaced) {
+            return isAfterStart(endTimeOf(displaced) ?? 0, { ports: work.ports, plan });
+          }
           // A folder rename can bring in old deleted files while this job runs. The job must
           // skip them, and only their records' write time shows that they are new.
           return isLater(work, entry) || isAfterStart(entry.changedAt, { ports: work.ports, plan });
@@ -114,7 +146,7 @@ async function listSelected(
   ports: FolderPorts,
   request: TrashRequest & Partial<TrashPlan>,
 ): Promise<SkippedFiles> {
-  const [withheld, isSelected] = [new WithheldFiles(ports, request), trashFilter(request)];
+  const [withheld, isSelected] = [new WithheldFiles(ports, request), changeFilter(request)];
   const others: string[] = [];
   for await (const { items } of trashPages(ports.pool, request.prefix)) {
     for (const file of items.filter(isSelected)) {

@@ -31,6 +31,8 @@ import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts"
 import { followedMoves, type RenamesToUndo, renamesToUndo, type View } from "./renamed_folders.ts";
 import { readSubfolders } from "../../files/recorded_subfolders.ts";
 import type { PoolPorts } from "../../files/pool_ports.ts";
+import { type Permission, showsVersion } from "../../../../shared/access/people/past_rights.ts";
+import { seesHistory } from "../../../../shared/files/kept_sight.ts";
 
 export interface PastPorts extends PoolPorts {
   /** The pool without the rights of any caller. */
@@ -43,6 +45,8 @@ export interface Viewpoint {
   readonly at: number;
   /** The prefixes that the caller may read. A file that was moved elsewhere is unknown. */
   readonly readable: readonly string[];
+  /** As Caller.permissions. */
+  readonly permissions?: readonly Permission[] | undefined;
   /** The folders that the caller owns; "" for an admin. */
   readonly owned?: readonly string[] | undefined;
   /** As Look.author. */
@@ -84,7 +88,8 @@ export class PastFolder {
       formerNames.of(current).map((name) => ({ name, entry: recordOf(name) }));
     const now = ports.now();
     const [expiredUntil, forgottenUntil] = [ports.retention.cutoff(now), now - tombstoneAgeMs];
-    this.#look = { folder, at, author, expiredUntil, forgottenUntil, lineage, entryOf, recordsOf };
+    const reads = { lineage, mayRead, entryOf, recordsOf };
+    this.#look = { folder, at, author, expiredUntil, forgottenUntil, ...reads };
   }
 
   /** With `isLiteral`, names mean what they meant at that time, whatever was renamed since. */
@@ -92,7 +97,7 @@ export class PastFolder {
     ports: PastPorts,
     { isLiteral, ...viewpoint }: FolderViewpoint & { readonly isLiteral?: boolean },
   ): Promise<PastFolder> {
-    const { folder, at, readable } = viewpoint;
+    const { folder, at, readable, permissions } = viewpoint;
     const lineage = await ports.renames.lineage();
     const moves = isLiteral ? new Lineage([]) : lineage.concerning(folder, at);
     const subfolders = await readSubfolders(ports.catalog, moves);
@@ -104,8 +109,10 @@ export class PastFolder {
       followed,
       formerNames: new FormerNames(followed, subfolders),
       pending: await ports.renames.pending(),
-      mayRead: (name) =>
-        !isOwnName(name) && readable.some((prefix) => name.normalize("NFC").startsWith(prefix)),
+      mayRead: (name, version) =>
+        version
+          ? showsVersion(permissions, { name, version })
+          : !isOwnName(name) && readable.some((prefix) => name.normalize("NFC").startsWith(prefix)),
       recordOf: (name) => decodeEntry(ports.catalog.getAny(fileKey(name))?.value),
     });
   }
@@ -148,17 +155,17 @@ export class PastFolder {
   }
 
   /**
-   * Whether only the past knows this name, because its file was purged or moved away. That may have
-   * been done before the folder was shared, so only its owner and admins learn such a name.
+   * Whether only the past knows this name, because its file was purged, moved away, or deleted
+   * before the folder was shared with the caller. Only its owner and admins learn such a name.
    */
-  isSecret({ name, entry: { current, expiring, objectVersions } }: Named): boolean {
-    const { formerNames, recordOf } = this.#following;
+  isSecret({ name, entry }: Named): boolean {
+    const { formerNames, recordOf, mayRead } = this.#following;
     // Moving a folder home does not make a member the owner of what happened in it before.
     const isForeign = (one: string) =>
       !this.#owned.some((folder) => one.startsWith(folder)) &&
       (one === name || recordOf(one).changedAt > 0);
-    return current === undefined && objectVersions.length === 0 &&
-      expiring.every(({ replacedAt }) => replacedAt <= this.#look.expiredUntil) &&
+    return !seesHistory({ name, entry, mayRead }) &&
+      entry.expiring.every(({ replacedAt }) => replacedAt <= this.#look.expiredUntil) &&
       formerNames.of(name).some(isForeign);
   }
 

@@ -34,7 +34,8 @@ export function viewpointOf({ caller, at }: Looking, folder: string): FolderView
   const topFolders = [folder.slice(0, folder.indexOf("/") + 1)];
   const readable = allowedBelow(caller, { action: "read", prefix: "", topFolders });
   const homes = caller.name === undefined ? [] : [`${caller.name}/`, ...caller.inherited ?? []];
-  return { folder, at, readable, owned: caller.role === "admin" ? [""] : homes };
+  const owned = caller.role === "admin" ? [""] : homes;
+  return { folder, at, readable, owned, permissions: caller.permissions };
 }
 
 /**

@@ -41,7 +41,6 @@ import { ChangeMarks, type MarkedPeriod } from "./change_marks.ts";
 import type { WithheldReport } from "./holds.ts";
 import { listPast, openPast, type PastPage, viewpointOf } from "./past_pool.ts";
 import { type PastLevel, pastLevel, type RowRange } from "./past_level.ts";
-import { countPast, type PastSize } from "./past_size.ts";
 import { runRecovery } from "./recovery_job.ts";
 import { planRecovery, type RecoveryQuery } from "./recovery_plan.ts";
 import { runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
@@ -122,8 +121,6 @@ export interface Undo {
     signal: AbortSignal,
     backTo?: number,
   ): Promise<MarkedPeriod & { readonly from: number }>;
-  /** How much of its past a share of the folder would show. */
-  pastSize(folder: string, signal: AbortSignal): Promise<PastSize>;
   plan(asked: FolderAt, signal: AbortSignal): Promise<UndoPlan>;
   /** Also throws the plan's refusal, and `conflict` with `data.obstacles` unless confirmed. */
   start(asked: RestoreRequest): Promise<JobSnapshot>;
@@ -188,11 +185,6 @@ export function createUndo(options: UndoOptions): UndoFor {
       const from = Math.max(options.retention.cutoff(now()), now() - tombstoneAgeMs);
       const prefixes = listable(caller, folder);
       return { from, ...await marks.find({ caller, prefixes, from, backTo, signal }) };
-    },
-
-    async pastSize(folder, signal) {
-      assertMay(caller, "list", folder);
-      return await countPast(options, { folder, signal });
     },
 
     plan: async (asked, signal) => (await planFor(options, caller, { ...asked, signal })).plan,
@@ -308,6 +300,7 @@ async function checkRestore(
   return {
     ...viewpoint,
     readable: [...viewpoint.readable],
+    permissions: viewpoint.permissions && [...viewpoint.permissions],
     owned: [...viewpoint.owned ?? []],
     trashesNewer,
     renames: [...folders ?? []],

@@ -44,6 +44,9 @@ const orderShape = v.object({
   folder: v.string(),
   at: v.number(),
   readable: v.array(v.string()),
+  permissions: v.optional(
+    v.array(v.object({ folder: v.string(), holder: v.string(), givenAt: v.number() })),
+  ),
   owned: v.optional(v.array(v.string())),
   trashesNewer: v.boolean(),
   /** The renames of the plan, and whether its obstacles were confirmed. */

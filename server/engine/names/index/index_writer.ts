@@ -2,7 +2,7 @@
 // one. Applying a record twice changes nothing, so a rebuild can overlap with live changes.
 
 import { folderOf } from "../../../../shared/base/name.ts";
-import type { FileEntry } from "../../../../shared/files/file_entry.ts";
+import { encodeEntry, type FileEntry, noEntry } from "../../../../shared/files/file_entry.ts";
 import { countedIn, quotaPrefixOf } from "../../../../shared/files/quota.ts";
 import { unknownFile } from "../../../../shared/files/timeline.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
@@ -10,7 +10,7 @@ import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 import { changesOf } from "../../../../shared/jobs/undo/mass_change.ts";
 import { FolderTotals, type OpenFolder } from "./folder_totals.ts";
 import { type IndexTables, searchTextOf, trees } from "./index_tables.ts";
-import { factsOf, type IndexedRecord, type RecordFacts } from "./record_facts.ts";
+import { displacedRow, factsOf, type IndexedRecord, type RecordFacts } from "./record_facts.ts";
 import { Rollups } from "./rollups.ts";
 
 /**
@@ -31,6 +31,7 @@ interface StoredRecord extends IndexedRecord {
 }
 
 const selectRecord = "SELECT id, name, mark, stamp, deleted, last_expired, body FROM names";
+const selectByName = `${selectRecord} WHERE name = ? AND mark <> ''`;
 const insertRecord = `INSERT INTO names VALUES (${Array(18).fill("?").join()})`;
 const expiredAtOnce = 1_000;
 const backfilledAtOnce = 500;
@@ -54,7 +55,7 @@ export class IndexWriter {
     let applied = 0;
     for (const change of changes) {
       const [name, record] = typeof change === "string" ? [change] : [change.name, change];
-      const stored = this.#tables.get<StoredRecord>(`${selectRecord} WHERE name = ?`, name);
+      const stored = this.#tables.get<StoredRecord>(selectByName, name);
       if (stored?.mark === record?.mark) continue;
       this.#replace(name, { stored, record });
       applied++;
@@ -110,7 +111,7 @@ export class IndexWriter {
     }
     if (record && after) {
       id = this.#insert(id, record, after);
-      this.#count({ id, name, stamp: record.stamp }, after, 1);
+      this.#count({ ...record, id }, after, 1);
     }
     for (const hash of before?.contentHashes ?? []) {
       if (after?.contentHashes.has(hash)) continue;
@@ -120,9 +121,27 @@ export class IndexWriter {
       if (before?.contentHashes.has(hash)) continue;
       tables.run("INSERT INTO contents VALUES (?, ?)", hash, id);
     }
+    if (before?.displaced.length || after?.displaced.length) {
+      this.#replaceDisplaced(name, after?.displaced ?? []);
+    }
     if ((before?.item === undefined) === (after?.item === undefined)) return;
     const sql = "INSERT INTO names_text (names_text, rowid, text) VALUES (?, ?, ?)";
     tables.run(sql, after?.item ? null : "delete", id, searchTextOf(name));
+  }
+
+  #replaceDisplaced(name: string, files: RecordFacts["displaced"]): void {
+    const sql = `${selectRecord} WHERE name = ? AND mark = ''`;
+    for (const stored of this.#tables.all<StoredRecord>(sql, name)) {
+      this.#replace(name, { stored, record: undefined });
+    }
+    for (const expiring of files) {
+      const [{ body }, stamp] = [
+        encodeEntry({ ...noEntry, expiring }),
+        expiring[0]?.replacedAt ?? 0,
+      ];
+      const record = { name, mark: "", stamp, deleted: displacedRow, body };
+      this.#replace(name, { stored: undefined, record });
+    }
   }
 
   #insert(id: number | null, record: IndexedRecord, facts: RecordFacts): number {
@@ -141,20 +160,21 @@ export class IndexWriter {
     ];
     const hasPurgedVersion = entry.timeline?.some(({ content }) => content === unknownFile);
     const isRevised = deleted === 1 || hasPurgedVersion || changesOf({ name, entry }, 0).length > 0;
-    const flags = [isOwnName(name) ? null : +isRevised, +(entry.objectVersions.length > 0)];
+    const isRecord = deleted !== displacedRow && !isOwnName(name);
+    const flags = [isRecord ? +isRevised : null, +(entry.objectVersions.length > 0)];
     const history = [...flags, lastExpired, nextExpiring, body];
     return this.#tables.run(insertRecord, id, name, mark, stamp, deleted, ...place, ...history);
   }
 
   #count(
-    { id, name, stamp }: Pick<StoredRecord, "id" | "name" | "stamp">,
+    { id, name, stamp, deleted }: Pick<StoredRecord, "id" | "name" | "stamp" | "deleted">,
     facts: RecordFacts,
     sign: 1 | -1,
   ): void {
     const { entry, item } = facts;
     this.rollups.count({ id, name }, facts, sign);
     const prefix = quotaPrefixOf(name);
-    if (prefix !== undefined) this.#countUsage(prefix, entry, sign);
+    if (prefix !== undefined && deleted !== displacedRow) this.#countUsage(prefix, entry, sign);
     if (item === undefined) return;
     const folder = this.#folders.open(item.tree, folderOf(name));
     this.#folders.count(folder, item, sign);

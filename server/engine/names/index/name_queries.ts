@@ -2,7 +2,7 @@
 
 import { folderOf } from "../../../../shared/base/name.ts";
 import { hiddenFrom, isUnlistedName } from "../../../../shared/names/own_names.ts";
-import { type IndexTables, prefixRange, type Tree } from "./index_tables.ts";
+import { type IndexTables, prefixRange, type Tree, trees } from "./index_tables.ts";
 import { contentHash, type IndexedRecord } from "./record_facts.ts";
 import {
   fixedLengthPiecesOf,
@@ -93,6 +93,11 @@ function scanNames(
     names.push(...filterMatches(read, query));
     rows -= read.count;
     if (rows > 0) continue;
+    // The next batch begins after this name, but a displaced file may be in a further row of it.
+    if (table === "names" && tree === trees.trash && !names.includes(read.last)) {
+      const rest = `SELECT json_group_array(name) AS names FROM names WHERE name = ? AND tree = ?`;
+      names.push(...filterMatches(tables.get(rest, read.last, tree), query));
+    }
     const [hidden, afterHidden] = prefixRange(hiddenFrom(prefix));
     return { names, next: read.last.startsWith(hidden) ? afterHidden : read.last };
   }

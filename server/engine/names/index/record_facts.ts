@@ -5,7 +5,7 @@ import { folderOf } from "../../../../shared/base/name.ts";
 import { linksMaxOf } from "../../../../shared/blocks/file_layout.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { arrivalOf, wasMovedAway } from "../../../../shared/files/file_moves.ts";
-import { contentAuthorOf } from "../../../../shared/files/file_record.ts";
+import { contentAuthorOf, type ExpiringVersion } from "../../../../shared/files/file_record.ts";
 import { deletedVersionOf } from "../../../../shared/files/file_versions.ts";
 import { retainedFrom } from "../../../../shared/files/linked_versions.ts";
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
@@ -14,6 +14,7 @@ import { isFinderFile } from "../../../../shared/files/file_kind.ts";
 import { kinds, type Tree, trees } from "./index_tables.ts";
 import { markedFilesKey } from "../../../../shared/files/rename_marks.ts";
 import { type StoredBytes, storedBytesOf } from "../../../../shared/files/space_usage.ts";
+import { displacedFiles, ownVersions } from "../../../../shared/files/displaced_files.ts";
 
 /** A file record as the index stores it. */
 export interface IndexedRecord {
@@ -21,6 +22,7 @@ export interface IndexedRecord {
   /** Identifies the record's version, for comparisons with the catalog. */
   readonly mark: string;
   readonly stamp: number;
+  /** 0 for a current file, 1 for a tombstone, or `displacedRow`. */
   readonly deleted: number;
   readonly body: Uint8Array;
 }
@@ -54,7 +56,15 @@ export interface RecordFacts {
   readonly nextExpiring: number | null;
   readonly contentHashes: ReadonlySet<number>;
   readonly storedBytes: readonly StoredBytes[];
+  /** The unexpired versions of each deleted file that has lost its name to another one. */
+  readonly displaced: readonly (readonly ExpiringVersion[])[];
 }
+
+/**
+ * The `deleted` value of the extra row with which the trash lists a displaced file. It has no mark,
+ * and its body has only that file's versions. The row of the name's record counts their bytes.
+ */
+export const displacedRow = 2;
 
 /** The index key for all files with intermediate blocks between their root and data blocks. */
 export const deepFilesKey = "deep";
@@ -82,7 +92,12 @@ export function contentHash(key: string): number {
  */
 export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
   const { name, stamp, deleted, body } = record;
-  const entry = decodeEntry({ body, deleted: deleted === 1, stamp: [stamp, 0] });
+  const entry = decodeEntry({ body, deleted: deleted > 0, stamp: [stamp, 0] });
+  if (deleted === displacedRow) {
+    const item = trashItemOf(name, { entry, versions: entry.expiring });
+    const times = { lastExpired: null, nextExpiring: null };
+    return { entry, item, ...times, contentHashes: new Set(), storedBytes: [], displaced: [] };
+  }
   const { current, expiring, objectVersions } = entry;
   const keys: string[] = expiring.map(({ cid }) => cid);
   // Do not index the CID of empty internal records, or looking up an empty file would return all of
@@ -101,6 +116,7 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
     nextExpiring: times.find((time) => time > cutoff) ?? null,
     contentHashes: new Set(keys.map(contentHash)),
     storedBytes: storedBytesOf(name, { entry, cutoff }),
+    displaced: displacedFiles(expiring.filter((version) => retainedFrom(version) > cutoff)),
   };
 }
 
@@ -122,7 +138,7 @@ function treeItemOf(
   { entry, cutoff }: { readonly entry: FileEntry; readonly cutoff: number },
 ): TreeItem | undefined {
   const isMarker = name.endsWith("/");
-  const kept = entry.expiring.filter((version) => retainedFrom(version) > cutoff);
+  const kept = ownVersions(entry.expiring).filter((version) => retainedFrom(version) > cutoff);
   if (entry.current !== undefined) {
     const { size, mtime: changed = stamp, writtenAt = stamp, storedAt, by } = entry.current;
     const arrival = storedAt === undefined && arrivalOf(name, entry);
@@ -132,14 +148,22 @@ function treeItemOf(
     const stored = isMarker ? null : storedAt ?? writtenAt;
     return { tree: trees.live, kind, size, changed, stored, author, versions: kept.length };
   }
-  const found = deleted === 1 ? deletedVersionOf(entry, kept) : undefined;
+  return deleted === 1 ? trashItemOf(name, { entry, versions: kept }) : undefined;
+}
+
+function trashItemOf(
+  name: string,
+  { entry, versions }: { readonly entry: FileEntry; readonly versions: readonly ExpiringVersion[] },
+): TreeItem | undefined {
+  const [found, isMarker] = [deletedVersionOf(entry, versions), name.endsWith("/")];
+  const isTrace = found?.file.displacedId ? found.file.fate === "moved" : wasMovedAway(entry);
   return found && {
     tree: trees.trash,
     kind: isMarker ? kinds.marker : kinds.file,
     size: found.file.size,
     changed: found.deletedAt,
-    stored: isMarker || wasMovedAway(entry) ? null : found.deletedAt,
+    stored: isMarker || isTrace ? null : found.deletedAt,
     author: found.file.deletedBy ?? "",
-    versions: kept.length - 1,
+    versions: versions.length - 1,
   };
 }

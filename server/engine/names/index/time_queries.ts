@@ -30,7 +30,7 @@ function readChangedNames(
   const isChanged = `revised IN (${skipsNew ? "1" : "0, 1"}) AND stamp >= ?1`;
   const inRange = "name >= max(?2, ?4) AND name < ?3 AND name <> ?4";
   const source = hasRows(tables, `names_stamp WHERE ${isChanged}`, [since, rows])
-    ? `names_path WHERE ${inRange}`
+    ? `names_path WHERE ${inRange} AND mark <> ''`
     : `names_stamp WHERE ${isChanged} AND ${inRange}`;
   const row = tables.get<{ names: string; count: number; last: string }>(
     `SELECT json_group_array(name ORDER BY name) FILTER (WHERE ${isChanged}) AS names,

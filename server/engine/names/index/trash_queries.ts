@@ -7,7 +7,7 @@ import { type IndexTables, kinds, prefixRange, type StoredFolder, trees } from "
 import type { IndexedRecord } from "./record_facts.ts";
 
 /** The record of a name, without the fields that only the index needs. */
-export type FoundRecord = Pick<IndexedRecord, "name" | "stamp" | "body">;
+export type FoundRecord = Pick<IndexedRecord, "name" | "stamp" | "deleted" | "body">;
 
 type DatedName = Pick<TrashRow<never>, "name" | "deletedAt">;
 
@@ -25,8 +25,8 @@ export const trashQueries = {
   readTrashSize,
   readTrashChildren,
   readDeletionTimes,
-  readTrashRow,
-  readPastSize,
+  readTrashRows,
+  readFirstDeletion,
 };
 
 /** The tombstones in the trash below a prefix, newest first. */
@@ -47,7 +47,7 @@ function readTombstones(tables: IndexTables, { prefix, after, limit }: {
       [tables.folder(trees.trash, folderOf(prefix))?.id ?? -1, ...prefixRange(prefix)],
     ]
     : ["stamp", byName, visibleRange(prefix)];
-  const sql = `SELECT name, ${time} AS stamp, body FROM ${rows}
+  const sql = `SELECT name, ${time} AS stamp, deleted, body FROM ${rows}
     AND ${time} <= ? AND (${time} < ? OR name < ?) ORDER BY ${time} DESC, name DESC LIMIT ?`;
   return tables.all(sql, ...params, stamp, stamp, name, limit);
 }
@@ -91,43 +91,35 @@ function readDeletionTimes(tables: IndexTables, names: readonly string[]): Dated
 }
 
 /**
- * Summarizes a deleted file or folder for the trash listing. If a folder contains exactly one
- * deleted file, the result includes that file's record.
+ * Summarizes a folder, or each file of a name that was deleted at a time, for the trash listing. If
+ * a folder contains exactly one deleted file, the result includes that file's record.
  */
-function readTrashRow(tables: IndexTables, name: string): TrashRow<FoundRecord> | undefined {
-  if (!name.endsWith("/")) return fileRow(tables, name);
+function readTrashRows(tables: IndexTables, dated: DatedName): TrashRow<FoundRecord>[] {
+  const { name } = dated;
+  if (!name.endsWith("/")) return fileRows(tables, dated);
   const folder = tables.folder(trees.trash, name);
-  if (folder === undefined) return undefined;
+  if (folder === undefined) return [];
   const { id, files, size: bytes, changed: deletedAt } = folder;
   const sql = "SELECT author FROM deleters WHERE folder = ? AND author <> ''";
   const deletedBy = new Set(tables.all<{ author: string }>(sql, id).map(({ author }) => author));
   const isSingle = folder.names === 1 && files === 1;
   const [file] = isSingle ? readTombstones(tables, { prefix: name, limit: 1 }) : [];
-  return { name, files, bytes, deletedAt, deletedBy, file };
+  return [{ name, files, bytes, deletedAt, deletedBy, file }];
 }
 
-function fileRow(tables: IndexTables, name: string): TrashRow<FoundRecord> | undefined {
-  const row = tables.get<FoundRecord & Pick<StoredFolder, "size" | "changed" | "author">>(
-    `SELECT name, stamp, body, size, changed, author FROM names
-       WHERE name = ? AND tree = ${trees.trash}`,
+function fileRows(tables: IndexTables, { name, deletedAt }: DatedName): TrashRow<FoundRecord>[] {
+  return tables.all<FoundRecord & Pick<StoredFolder, "size" | "author">>(
+    `SELECT name, stamp, deleted, body, size, author FROM names
+       WHERE name = ? AND tree = ${trees.trash} AND changed = ?`,
     name,
-  );
-  if (row === undefined) return undefined;
-  const { size: bytes, changed: deletedAt, author, ...file } = row;
-  return { name, files: 1, bytes, deletedAt, deletedBy: new Set(author ? [author] : []), file };
+    deletedAt,
+  ).map(({ size: bytes, author, ...file }) => (
+    { name, files: 1, bytes, deletedAt, deletedBy: new Set(author ? [author] : []), file }
+  ));
 }
 
-/** Counts a folder's earlier versions and deleted files, and looks for S3 object versions. */
-function readPastSize(
-  tables: IndexTables,
-  folder: string,
-): { readonly versions: number; readonly deleted: number; readonly hasKeptVersions: boolean } {
-  const [live, trash] = [tables.folder(trees.live, folder), tables.folder(trees.trash, folder)];
-  const sql = `SELECT 1 FROM names INDEXED BY names_versioned
-    WHERE versioned = 1 AND name >= ? AND name < ? LIMIT 1`;
-  return {
-    versions: (live?.versions ?? 0) + (trash?.versions ?? 0),
-    deleted: trash?.names ?? 0,
-    hasKeptVersions: tables.get(sql, ...prefixRange(folder)) !== undefined,
-  };
+/** When the oldest file in the trash below a prefix was deleted; null if there is none. */
+function readFirstDeletion(tables: IndexTables, prefix: string): number | null {
+  const sql = `SELECT min(changed) AS at FROM ${byName}`;
+  return tables.get<{ at: number | null }>(sql, ...visibleRange(prefix))?.at ?? null;
 }

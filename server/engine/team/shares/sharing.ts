@@ -47,6 +47,7 @@ import {
   makeFolders,
   type PeoplePorts,
   requireUser,
+  timeOfGrants,
   withGrants,
 } from "../../access/people/user_changes.ts";
 
@@ -144,13 +145,14 @@ export async function changeRight(
     });
   }
   const others = await otherNamesOf(ports, folder);
+  const givenAt = await timeOfGrants(ports, [{ folder, access }]);
   const edit = (known: Grants): Grants => {
     // A paused permission belongs to a deleted folder, so a share of the new folder replaces it.
     assertAllowed(known.find((one) => one.folder === folder && (!one.pause || access === "none")));
     const next = withGrants(known, [
       ...copiesOf(known, { caller, folder, others, access }).map((copy) => ({ ...copy, access })),
       { folder, access, isShared: owns(caller, folder) },
-    ]);
+    ], givenAt);
     if (next.length <= known.length || !owns(caller, folder) || hasRoom(next)) return next;
     throw refusal(
       "too_large",

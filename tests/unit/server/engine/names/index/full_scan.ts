@@ -49,10 +49,6 @@ export async function assertMatchesScan(node: IndexedNode): Promise<void> {
   const [files, parts] = [usageOf(below("a/")), usageOf(below(".skyring/uploads/a/"))];
   const usage = { ...files, bytes: files.bytes + parts.bytes, partBytes: parts.bytes };
   assert.deepEqual(await node.usage.of("a"), usage);
-  const past = await node.catalog.index.read(["a/"], (call) => call("readPastSize", "a/"));
-  const kept = below("a/").flatMap(({ expiring }) => expiring).filter((v) => v.replacedAt > cutoff);
-  assert.equal(past.versions + past.deleted, kept.length);
-  assert.equal(past.hasKeptVersions, below("a/").some((one) => one.objectVersions.length > 0));
 }
 
 function usageOf(records: readonly Named[]) {

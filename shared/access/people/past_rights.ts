@@ -1,0 +1,71 @@
+// Which earlier versions and deleted files a member's permissions show: those that were current in
+// the permission's folder at or after the time when it was given.
+//
+// The time is enough until a file moves. A move that would change who sees a version therefore
+// records its audience: the users and groups whose permissions showed it under its old name.
+
+import type { Audience, Ending } from "../../files/file_record.ts";
+
+/** A permission of a user, or of one of their groups. */
+export interface Permission {
+  /** With its last slash, in NFC. "" is the whole pool. */
+  readonly folder: string;
+  /** Identifies the user or group. */
+  readonly holder: string;
+  /** A hybrid time in ms. It is 0 for an owner, and for permissions of 0.10.0 and earlier. */
+  readonly givenAt: number;
+}
+
+/** What a move to another name means for the earlier versions of a file. */
+export interface ReaderChange {
+  /** Whether only its audience would hide a version from some reader of the new name. */
+  exposes(version: Ending): boolean;
+  /** The audience with which a version keeps its readers; undefined if it needs none. */
+  audienceOf(version: Ending): Audience | undefined;
+}
+
+/** Bounds the size of a record. Further holders lose sight of a moved file's earlier versions. */
+const holdersMax = 200;
+
+/** Whether the permissions of one user show a version of `name`. Without any, nothing is hidden. */
+export function showsVersion(
+  permissions: readonly Permission[] | undefined,
+  { name, version: { replacedAt, audience } }: { readonly name: string; readonly version: Ending },
+): boolean {
+  if (permissions === undefined) return true;
+  const until = audience?.movedAt ?? replacedAt;
+  return covering(permissions, name).some(({ givenAt }) => givenAt <= until) &&
+    (audience === undefined || permissions.some(({ holder }) => audience.holders.includes(holder)));
+}
+
+/** Compares the readers of two names. `readers` has the permissions of each member and group. */
+export function compareReaders(
+  readers: readonly (readonly Permission[])[],
+  { from, to, now }: { readonly from: string; readonly to: string; readonly now: number },
+): ReaderChange {
+  const sees = (name: string, version: Ending) => (permissions: readonly Permission[]) =>
+    showsVersion(permissions, { name, version });
+  const holdersAt = (time: number): string[] => {
+    const given = covering(readers.flat(), from).filter(({ givenAt }) => givenAt <= time);
+    return [...new Set(given.map(({ holder }) => holder))].slice(0, holdersMax);
+  };
+  // Readers who lose the file count too, so that they see its past again if it is moved back.
+  const audienceOf = (version: Ending): Audience | undefined => {
+    const [before, after] = [sees(from, version), sees(to, version)];
+    if (readers.every((one) => before(one) === after(one))) return version.audience;
+    return { holders: version.audience?.holders ?? holdersAt(version.replacedAt), movedAt: now };
+  };
+  return {
+    audienceOf,
+    exposes(version) {
+      const { replacedAt } = version;
+      const byAudience = sees(to, { replacedAt, audience: audienceOf(version) });
+      return readers.filter(sees(to, { replacedAt })).some((one) => !byAudience(one));
+    },
+  };
+}
+
+function covering(permissions: readonly Permission[], name: string): Permission[] {
+  const composed = name.normalize("NFC");
+  return permissions.filter(({ folder }) => composed.startsWith(folder));
+}

@@ -1,0 +1,170 @@
+// A permission shows nothing that had ended before it was given, through any interface.
+
+import assert from "node:assert/strict";
+import { type Office, withCommandLine, withOffice } from "./office.ts";
+import {
+  dropPermissionTimes,
+  moment,
+  move,
+  names,
+  put,
+  restore,
+  share,
+  textOf,
+} from "./past_steps.ts";
+import * as sdk from "../packages/aws_s3.ts";
+import type { Ask } from "./team.ts";
+
+const [deleted, redacted] = ["anna/trip/private.txt", "anna/trip/report.txt"];
+
+/** Anna deletes one file and redacts another. @returns a time before that, and the old CIDs */
+async function withPast({ anna }: Office): Promise<{ at: number; old: Map<string, string> }> {
+  const old = new Map<string, string>();
+  for (const name of [deleted, redacted]) {
+    old.set(name, (await anna(`PUT /api/files/${name}`, { body: `secret of ${name}` })).json.cid);
+  }
+  const at = await moment();
+  await put(anna, { [redacted]: "redacted" });
+  await anna(`DELETE /api/files/${deleted}`);
+  return { at, old };
+}
+
+async function versionCount(ask: Ask, name: string): Promise<number> {
+  return (await ask(`GET /api/files/${name}?view=versions`)).json.items.length;
+}
+
+Deno.test("a share shows nothing that was deleted or replaced before it", () =>
+  withOffice(async (office) => {
+    const { anna, carl } = office;
+    const { at, old } = await withPast(office);
+    await share(anna, "anna/trip/", "carl");
+    for (const [name, cid] of old) {
+      const paths = [`api/files/${name}?version=${cid}`, `api/files/${name}?at=${at}`];
+      for (const path of paths) assert.match((await anna(`GET /${path}`)).text, /^secret/);
+      for (const path of [...paths, `ipfs/${cid}`, `api/files/${name}?view=info&version=${cid}`]) {
+        assert.equal((await carl(`GET /${path}`)).status, 404, path);
+      }
+      assert.equal((await carl(`PUT /api/files/${name}?from=${cid}`)).status, 404);
+      const body = new URLSearchParams({ name, cid, replicas: "1", confirm: "1" });
+      assert.equal((await carl("POST /ui/file/restore", { body })).status, 404);
+    }
+    const folder = "anna/trip/";
+    for (
+      const path of [
+        `api/trash?prefix=${folder}`,
+        `api/files?prefix=${folder}&at=${at}`,
+        `api/undo?folder=${folder}&at=${at}`,
+        `ui/past?prefix=${folder}&at=${at}`,
+        `ui/trash?prefix=${folder}`,
+        "ui/trash?q=priv",
+        "ui/recent",
+      ]
+    ) {
+      const { status, text } = await carl(`GET /${path}`);
+      assert.equal(status, 200, path);
+      assert.doesNotMatch(text, /private\.txt/, path);
+    }
+    await restore(carl, { folder, at });
+    await carl(`POST /api/trash?prefix=${folder}`);
+    await withCommandLine({ ...office, person: carl }, async ({ run }) => {
+      assert.doesNotMatch((await run("trash")).said, /private/);
+      await assert.rejects(run("restore", redacted), /has no earlier version/);
+    });
+    assert.deepEqual(await names(anna, `files?prefix=${folder}`), [redacted]);
+    assert.equal(await textOf(anna, redacted), "redacted");
+
+    // What ends afterwards is shown, even after a change of access and a rename.
+    await put(anna, { [redacted]: "final" });
+    await anna("PUT /api/rights", { body: { folder, user: "carl", access: "read" } });
+    await move(anna, folder, "anna/journey/");
+    assert.equal(await versionCount(carl, "anna/journey/report.txt"), 1);
+    assert.equal(await versionCount(anna, "anna/journey/report.txt"), 2);
+    assert.deepEqual(await names(carl, "trash"), []);
+    assert.deepEqual(await names(anna, "trash"), ["anna/journey/private.txt"]);
+
+    // A new share starts over.
+    const revocation = { folder: "anna/journey/", user: "carl", access: "none" };
+    await anna("PUT /api/rights", { body: revocation });
+    await share(anna, "anna/journey/", "carl");
+    assert.equal(await versionCount(carl, "anna/journey/report.txt"), 0);
+  }));
+
+Deno.test("a group's permission counts from its own time, and one of 0.10.0 shows all", () =>
+  withOffice(async (office) => {
+    const { bob, carl, order } = office;
+    await order("DELETE /api/files/team/offers/a.txt");
+    await order("PATCH /api/groups/office", { add: ["carl"] });
+    assert.deepEqual(await names(carl, "trash"), ["team/offers/a.txt"]);
+    await withPast(office);
+    const grants = [{ folder: "anna/trip", access: "read" }];
+    await order("PATCH /api/groups/office", { grants });
+    await order("PATCH /api/users/bob", { grants });
+    for (const ask of [bob, carl]) {
+      assert.deepEqual(await names(ask, "trash"), ["team/offers/a.txt"]);
+    }
+    await dropPermissionTimes(office, "bob");
+    assert.deepEqual(await names(bob, "trash"), [deleted, "team/offers/a.txt"]);
+  }));
+
+Deno.test("a move brings no readable past, and whoever saw it before still does", () =>
+  withOffice(async (office) => {
+    const { anna, carl, bob } = office;
+    await put(anna, { "anna/open/readme": "hello", "anna/trip/plan": "first" });
+    await share(anna, "anna/open/", "carl");
+    await share(anna, "anna/trip/", "bob");
+    const { at } = await withPast(office);
+    await put(anna, { "anna/trip/plan": "second" });
+    await move(anna, "anna/trip/plan", "anna/open/plan");
+    await move(anna, "anna/trip/", "anna/open/trip/");
+    const counts = (name: string) =>
+      Promise.all([anna, carl].map((one) => versionCount(one, name)));
+    assert.deepEqual(await counts("anna/open/plan"), [1, 0]);
+    assert.deepEqual(await counts("anna/open/trip/report.txt"), [1, 0]);
+    assert.equal(await versionCount(bob, "anna/open/trip/report.txt"), 1);
+    assert.equal((await carl(`GET /api/files/anna/open/trip/report.txt?at=${at}`)).status, 404);
+    assert.deepEqual(await names(carl, "trash"), []);
+    assert.ok((await names(anna, "trash")).includes(deleted), "the trash stays behind");
+
+    // Taking a file home reveals nothing either.
+    await move(carl, "anna/open/plan", "carl/plan");
+    assert.equal(await versionCount(carl, "carl/plan"), 0);
+    // A permission that is newer than a version does not hide it from its own author.
+    await put(bob, { "bob/notes": "first" });
+    await put(bob, { "bob/notes": "second" });
+    await share(anna, "anna/open/", "bob");
+    await move(bob, "bob/notes", "anna/open/notes");
+    assert.equal(await versionCount(bob, "anna/open/notes"), 1);
+    assert.deepEqual(await counts("anna/open/notes"), [0, 0]);
+  }));
+
+Deno.test("a share of a versioned bucket hides its earlier versions from S3", () =>
+  withOffice(async (office) => {
+    const { anna, carl, order } = office;
+    await order("PATCH /api/buckets/anna", { versioning: "Enabled" });
+    const { at } = await withPast(office);
+    const before = (await order("GET /api/versions?prefix=anna/trip/")).items
+      .filter(({ name, isLatest }) => name === deleted || !isLatest);
+    assert.equal(before.length, 3);
+    await share(anna, "anna/trip/", "carl");
+    await put(carl, { [deleted]: "unrelated" });
+    const s3 = office.clientOf(carl.key);
+    const listing = JSON.stringify(
+      await s3.send(new sdk.ListObjectVersionsCommand({ Bucket: "anna", Prefix: "trip/" })),
+    );
+    assert.match(listing, /report\.txt/);
+    for (const { name, id, cid } of before) {
+      assert.ok(!listing.includes(id));
+      const version = { Bucket: "anna", Key: name.slice("anna/".length), VersionId: id };
+      await assert.rejects(s3.send(new sdk.GetObjectCommand(version)), { name: "NoSuchVersion" });
+      const copy = { Bucket: "carl", Key: "copy", CopySource: `${name}?versionId=${id}` };
+      await assert.rejects(s3.send(new sdk.CopyObjectCommand(copy)), { name: "NoSuchVersion" });
+      await s3.send(new sdk.DeleteObjectCommand(version));
+      assert.equal((await carl(`POST /api/versions?name=${name}&id=${id}`)).status, 404);
+      assert.equal((await carl(`GET /api/files/${name}?at=${at}`)).status, 404);
+      if (cid === null) continue;
+      const body = new URLSearchParams({ name, cid, replicas: "1", confirm: "1" });
+      assert.equal((await carl("POST /ui/file/restore", { body })).status, 404);
+    }
+    const after = JSON.stringify(await order("GET /api/versions?prefix=anna/trip/"));
+    assert.ok(before.every(({ id }) => after.includes(id)), "hidden versions cannot be deleted");
+  }));

@@ -1,0 +1,108 @@
+// Which earlier versions and deleted files a user's permissions show: those that were current where
+// the user, or one of their groups, could read them. Source: docs/people.md
+//
+// The model has no clock for permissions. It notes what each holder has witnessed instead.
+
+import { type Credential, type Holder, type Model, owns, type Pair } from "./model.ts";
+
+/** What a user or group has witnessed. */
+export interface Sight {
+  /** The IDs of all contents that their permissions may show. */
+  readonly possible: Set<string>;
+  /** The contents that they must see, by name. */
+  readonly sure: Map<string, Set<string>>;
+  /** Their folders after the last step. */
+  folders: string[];
+}
+
+/** Records that a name has, or may have, a current content. */
+export function witness(model: Model, name: string, id: string, { isSure = true } = {}): void {
+  for (const holder of allHolders(model).filter((one) => covers(one, name))) {
+    const { possible, sure } = sightOf(holder);
+    possible.add(id);
+    if (isSure) sure.set(name, (sure.get(name) ?? new Set<string>()).add(id));
+  }
+}
+
+/** Whoever saw the past of a file keeps it under the new name, if they can read that. */
+export function carrySight(model: Model, { from, to }: Pair): void {
+  for (const { sure } of allHolders(model).map(sightOf)) {
+    sure.set(to, new Set([...sure.get(to) ?? [], ...sure.get(from) ?? []]));
+  }
+}
+
+/** Lets a holder see whatever a folder has had. */
+export function revealPast({ files }: Model, holder: Holder, folder: string): void {
+  for (const [name, { placed }] of files) {
+    if (name.startsWith(folder)) placed.forEach(({ id }) => sightOf(holder).possible.add(id));
+  }
+}
+
+/** Applies the permissions that a step has given or ended. */
+export function updateSight(model: Model): void {
+  for (const [name, holder] of [...model.users, ...model.groups]) {
+    const sight = sightOf(holder);
+    const ended = sight.folders.filter((folder) => !holder.grants.has(folder));
+    for (const file of sight.sure.keys()) {
+      if (!covers(holder, file) || ended.some((one) => file.startsWith(one))) {
+        sight.sure.delete(file);
+      }
+    }
+    sight.folders = [...holder.grants.keys()];
+    // An owner sees the whole past, but what a move brings keeps its own readers.
+    for (const folder of sight.folders.filter((one) => owns(model, name, one))) {
+      const key = `owns ${folder}`;
+      if (!sight.possible.has(key)) revealPast(model, holder, folder);
+      sight.possible.add(key);
+    }
+  }
+  for (const [name, { present }] of model.files) {
+    if (present) witness(model, name, present.content.id);
+  }
+}
+
+/** Whether a credential may be shown a content of a name that it can read. */
+export function maySee(model: Model, who: Credential, id: string): boolean {
+  if (who.user === undefined || who.kind === "link") return true;
+  return holdersOf(model, who.user).some(({ sight }) => sight?.possible.has(id));
+}
+
+/** Whether it must be shown that content. */
+export function mustSee(model: Model, who: Credential, name: string, id: string): boolean {
+  if (who.user === undefined) return true;
+  return holdersOf(model, who.user).some(({ sight }) => sight?.sure.get(name)?.has(id));
+}
+
+/** Whether it must be shown all that the names with a prefix have had. */
+export function seesWholePast(model: Model, who: Credential, prefix: string): boolean {
+  return [...model.files].every(([name, { placed }]) =>
+    !name.startsWith(prefix) || placed.keys().every((id) => mustSee(model, who, name, id))
+  );
+}
+
+/** Whether a folder's new place has readers of its own. Its trash may then stay behind. */
+export function mayGainReaders(model: Model, { from, to }: Pair): boolean {
+  return allHolders(model).some(({ grants }) =>
+    grants.keys().some((folder) =>
+      !from.startsWith(folder) && !folder.startsWith(from) &&
+      (to.startsWith(folder) || folder.startsWith(to))
+    )
+  );
+}
+
+function sightOf(holder: Holder): Sight {
+  return holder.sight ??= { possible: new Set(), sure: new Map(), folders: [] };
+}
+
+function covers({ grants }: Holder, name: string): boolean {
+  return grants.keys().some((folder) => name.startsWith(folder));
+}
+
+function allHolders({ users, groups }: Model): Holder[] {
+  return [...users.values(), ...groups.values()];
+}
+
+function holdersOf({ users, groups }: Model, user: string): Holder[] {
+  const joined = groups.values().filter(({ members }) => members.has(user));
+  return [users.get(user) ?? [], ...joined].flat();
+}
