@@ -49,8 +49,9 @@ function formsIn(html: string, action: string): URLSearchParams[] {
       for (const [, name, value] of form.matchAll(/name="(value)"[^>]* value="([^"]*)"/g)) {
         fields.set(name, value);
       }
-      const [, unit] = /<option value="(\w+)" selected/.exec(form) ?? [];
-      if (unit !== undefined) fields.set("unit", unit);
+      const [, name, choice] = /<select [^>]*name="(\w+)".*?value="(\w+)" selected/s.exec(form) ??
+        [];
+      if (name !== undefined) fields.set(name, choice);
       return fields;
     });
 }
@@ -66,7 +67,7 @@ async function untouchedForms(pool: LocalPool): Promise<void> {
   assert.deepEqual(shown(await formsAt("/ui/settings", storage)), defaults);
   assert.deepEqual(
     shown(await formsAt(own, own)).sort(),
-    [...defaults.with(1, ""), "1 days", "", "info"].sort(),
+    [...defaults.with(1, ""), "1 days", "", "false", "info"].sort(),
   );
 
   await admin("PUT /api/repair/limit", { body: { bytesPerSecond: 1_234_567 } });

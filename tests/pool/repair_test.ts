@@ -92,7 +92,8 @@ simulatedTest("a pool of five heals the death of two, and of a disk", async () =
   ]);
   await within(reactionMs, untilCopies(a, 3));
   assert.ok(await restored(a) > before, "repair fetched the missing copies");
-  for (const node of [a, b, c]) await assertReads(node, stored);
+  // Those names have no quorum until their voters return or are forgotten.
+  for (const node of [a, b, c]) await assertReads(node, stored, "?stale=1");
 
   const all = await held(a); // each of three nodes has every block, until others join
   const fetchedBefore = await Promise.all([a, b, c].map(restored));
