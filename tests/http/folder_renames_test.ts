@@ -360,7 +360,7 @@ Deno.test("what a deleted or replaced folder leaves open stops a rename in every
     assert.equal(await statusFor(anna, "team/offers/a.txt"), 200);
     const post = (path: string, fields: Record<string, string>) =>
       admin(`POST /ui/${path}`, { body: new URLSearchParams(fields) });
-    await order(`DELETE /api/folders?name=${offers.from}`);
+    await order(`DELETE /api/folders?name=${offers.from}&keep-access=1`);
     assert.equal(
       (await post("files/move", { pick: "team/pay/", into: "team", as: "offers" })).status,
       409,

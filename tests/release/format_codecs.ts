@@ -31,7 +31,7 @@ import * as repair from "../../shared/upkeep/replication/repair_message.ts";
 import { decodeSetRequest, encodeSetRequest } from "../../shared/files/sets/set_message.ts";
 import { decodeSetRecord, encodeSetRecord } from "../../shared/files/sets/set_record.ts";
 import { accessFields } from "../../shared/files/buckets/public_access.ts";
-import { pausedFoldersField, pauseShape } from "../../shared/jobs/folders/pause_records.ts";
+import { pausedFoldersField, pauseShape } from "../../shared/access/people/pause_records.ts";
 import { samples } from "./format_samples.ts";
 
 /** `read` also gets the sample, for what a real reader knows from elsewhere, such as a count. */

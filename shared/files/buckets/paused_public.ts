@@ -1,7 +1,7 @@
 // Pauses and resumes a bucket's public access to one folder. The paused statements leave the policy,
 // so nothing that reads the policy needs to know of pauses, and no edit of it can revive them.
 
-import type { PauseEdit } from "../../jobs/folders/pause_records.ts";
+import type { PauseEdit } from "../../access/people/pause_records.ts";
 import { joinPolicies, splitPolicy } from "./policy.ts";
 import { type AccessSettings, publicVerbsByFolder } from "./public_access.ts";
 

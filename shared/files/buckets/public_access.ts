@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { SkyringError } from "../../base/errors.ts";
-import { pausedFolderShape } from "../../jobs/folders/pause_records.ts";
+import { pausedFolderShape } from "../../access/people/pause_records.ts";
 import {
   folderOfPattern,
   type Grant,

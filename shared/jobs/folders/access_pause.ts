@@ -12,7 +12,7 @@ import {
   parentOf,
   topOf,
 } from "./attachment.ts";
-import type { Pause } from "./pause_records.ts";
+import type { Pause } from "../../access/people/pause_records.ts";
 
 /** A link, a permission, a key's grants in one folder, or public access, which is paused. */
 export interface PausedAttachment extends Attachment {

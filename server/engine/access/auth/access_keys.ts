@@ -15,7 +15,7 @@ import { formerKeysOf, openingKeys } from "./former_keys.ts";
 import {
   type PausedFolder,
   pausedFoldersField,
-} from "../../../../shared/jobs/folders/pause_records.ts";
+} from "../../../../shared/access/people/pause_records.ts";
 import {
   activeGrants,
   asGrant,

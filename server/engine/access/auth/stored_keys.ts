@@ -10,7 +10,7 @@ import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { makerShape } from "./credentials.ts";
 import { keyGrantShape } from "../../../../shared/access/people/key_grants.ts";
-import { pausedFoldersField } from "../../../../shared/jobs/folders/pause_records.ts";
+import { pausedFoldersField } from "../../../../shared/access/people/pause_records.ts";
 import { type AccessKey, rememberedSecret } from "./derived_keys.ts";
 
 const shape = v.object({

@@ -14,7 +14,7 @@ import type { FindContents } from "./kept_contents.ts";
 import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { expiryOfId } from "./link_grant.ts";
 import type { FolderSplit } from "../../../../shared/jobs/folders/folder_split.ts";
-import { pauseShape } from "../../../../shared/jobs/folders/pause_records.ts";
+import { pauseShape } from "../../../../shared/access/people/pause_records.ts";
 import { readablePart, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 
 /** A record names at most this many of the picked files and folders. */

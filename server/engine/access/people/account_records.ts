@@ -18,7 +18,7 @@ import {
   idleMinutesRange,
   loginPolicyShape,
 } from "../../../../shared/access/people/login_policy.ts";
-import { pausedFoldersField, pauseShape } from "../../../../shared/jobs/folders/pause_records.ts";
+import { pausedFoldersField, pauseShape } from "../../../../shared/access/people/pause_records.ts";
 import {
   readablePart,
   storedField,

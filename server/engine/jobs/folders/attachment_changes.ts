@@ -42,7 +42,7 @@ import { actionsOf, type Caller, owns } from "../../../../shared/access/people/r
 import { PolicyStore } from "../../upkeep/policies/policy_store.ts";
 import { type FolderPorts, keyPortsFor, pausedAttachments } from "./attachments.ts";
 import { isActive } from "../../../../shared/jobs/folders/access_pause.ts";
-import type { PausedFolder } from "../../../../shared/jobs/folders/pause_records.ts";
+import type { PausedFolder } from "../../../../shared/access/people/pause_records.ts";
 
 const auditedMax = 20;
 const linksAtOnce = 16;

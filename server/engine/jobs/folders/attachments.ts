@@ -31,7 +31,7 @@ import { callerOfKey, type Directory } from "../../access/people/directory.ts";
 import type { PeoplePorts } from "../../access/people/user_changes.ts";
 import { FolderLinks } from "./folder_links.ts";
 import type { PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
-import type { Pause, PausedFolder } from "../../../../shared/jobs/folders/pause_records.ts";
+import type { Pause, PausedFolder } from "../../../../shared/access/people/pause_records.ts";
 
 /** A node's records, and who asks. `pool` applies the caller's rights. */
 export type FolderPorts = PeoplePorts & Pick<KeyPorts, "rootKey">;

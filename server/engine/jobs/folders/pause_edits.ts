@@ -9,7 +9,7 @@ import {
   type PausedFolder,
   type PauseEdit,
   withPausedFolder,
-} from "../../../../shared/jobs/folders/pause_records.ts";
+} from "../../../../shared/access/people/pause_records.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { madeKeys } from "../../access/auth/access_keys.ts";
 import { chosenKeys } from "../../access/auth/stored_keys.ts";

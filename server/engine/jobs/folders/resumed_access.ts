@@ -11,7 +11,7 @@ import {
   isRestoredSince,
   type PausedAttachment,
 } from "../../../../shared/jobs/folders/access_pause.ts";
-import type { Pause } from "../../../../shared/jobs/folders/pause_records.ts";
+import type { Pause } from "../../../../shared/access/people/pause_records.ts";
 import { isKnownTo } from "../../../../shared/jobs/folders/attachment.ts";
 import { entryOf } from "../../files/file_records.ts";
 import { filePages, requireWhole } from "../../files/pool_reads.ts";
