@@ -22,7 +22,7 @@ export function withSuccessors(ids: readonly string[], timelines: Timelines): st
   return [...found];
 }
 
-/** Only the file's last state at a name counts, so the backup of a finished save is no successor. */
+/** Only the file's last state at a name counts, so an editor's backup is no successor. */
 function idAfterLeaving(
   id: string,
   { from, timelines }: { readonly from: string; readonly timelines: Timelines },

@@ -64,7 +64,7 @@ export interface FolderInfo {
 export interface DeleteFolderOptions extends CallOptions {
   /** Also removes the permissions, keys, links and settings that are attached to the folder. */
   readonly detach?: boolean | undefined;
-  /** Keeps the folder's links, permissions, keys and public access working, in order to refill it. */
+  /** Keeps the folder's links, permissions, keys and public access working, for a refill. */
   readonly keepAccess?: boolean | undefined;
   /** Asks for the default, which is to pause that access until the folder is restored. */
   readonly pause?: boolean | undefined;

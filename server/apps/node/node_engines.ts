@@ -110,7 +110,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const { ports, watched, ...tabParts } = makeBlocks(options, () => repair);
   const repair = await makeRepair(options, { named, ports, watched, ...tabParts, activity });
   const joinsUntil = performance.now() + joinMsMax;
-  const useFeature = (name: string, signal: AbortSignal) => network.features.use(name, signal);
+  const { useFeature, isFeatureKnown, privatePast } = featurePorts(network);
   const policies = knownPolicies({ catalog: named.catalog, useFeature });
   const service = {
     ...ports,
@@ -141,10 +141,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     ...linkHooksOf(() => own),
     reportPurge: purgeReporter(options, () => own),
     renames: new KnownRenames({ ...named, own: () => own, now: network.clock.now, retention }),
-    privatePast: {
-      isOn: () => network.features.isOn(privatePastFeature),
-      enable: () => network.features.tryToUse(privatePastFeature),
-    },
+    privatePast,
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
     leaseContent: repair.leaseContent,
@@ -153,11 +150,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     timings: options.timings,
   };
   const wholePool = createPool({ ...files, isOwn: true });
-  const own: OwnRecords = new OwnRecords(wholePool, {
-    ...named,
-    useFeature,
-    isFeatureKnown: (name) => network.features.isKnown(name),
-  });
+  const own: OwnRecords = new OwnRecords(wholePool, { ...named, useFeature, isFeatureKnown });
   const accounts: Accounts = makeAccounts(options, { ...named, own });
   const pool = createPool({ ...files, ...accessRules(accounts) });
   const channel = network.host.channel("sets", setChannelLimits);
@@ -231,6 +224,17 @@ function makePresence(
     (netmap.roster()?.members ?? []).map(({ id }) => id)
       .filter((id) => id !== self && !isGone(netmap.stateOf(id)));
   return new Presence({ catalog, peers, channel: host.channel("presence", presenceChannelLimits) });
+}
+
+function featurePorts({ features }: EngineParts["network"]) {
+  return {
+    useFeature: (name: string, signal: AbortSignal) => features.use(name, signal),
+    isFeatureKnown: (name: string) => features.isKnown(name),
+    privatePast: {
+      isOn: () => features.isOn(privatePastFeature),
+      enable: () => features.tryToUse(privatePastFeature),
+    },
+  };
 }
 
 function makeLinks(files: PoolPorts, wholePool: NodeEngines["wholePool"]): LinkEngine {

@@ -1,5 +1,5 @@
-// Pauses and resumes a bucket's public access to one folder. The paused statements leave the policy,
-// so nothing that reads the policy needs to know of pauses, and no edit of it can revive them.
+// Pauses and resumes a bucket's public access to one folder. The paused statements leave the
+// policy, so nothing that reads the policy needs to know of pauses, and no edit can revive them.
 
 import type { PauseEdit } from "../../access/people/pause_records.ts";
 import { joinPolicies, splitPolicy } from "./policy.ts";

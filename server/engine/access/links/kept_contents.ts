@@ -1,5 +1,5 @@
 // Decides which of a link's fixed versions it serves: those that the pool keeps, and whose file has
-// not been deleted. Blocks tell nothing about that, since they outlive their files by a day or more.
+// not been deleted. Blocks tell nothing about that, since they outlive their files.
 //
 // Mostly the link knows the name. After a rename, and for links of 0.1.0, the file index finds
 // it. That first needs the latest changes of all nodes, so the result is remembered.
@@ -147,7 +147,7 @@ async function isAt(
   return await keeps(ports, { name, cid: sought.cid, entry: { ...entry, expiring } });
 }
 
-/** The earlier versions of a name's current file, without those of files that were deleted there. */
+/** The earlier versions of a name's current file, without those of its deleted namesakes. */
 function ownVersions(entry: FileEntry): ExpiringVersion[] {
   // A restored file keeps versions that ended with its deletion, which was after its first state.
   const fileId = entry.current?.fileId;

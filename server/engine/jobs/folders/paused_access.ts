@@ -163,8 +163,8 @@ export async function shareAsBefore(ports: FolderPorts, folder: string): Promise
   const { membersShare } = await accounts.directory();
   const isAllowed = (item: Attachment): boolean => mayShareAgain(caller, { item, membersShare });
   const items = await requirePaused(ports, { folder, verb: "resume", isAllowed });
-  // Links and public access never showed the files that were deleted during the pause. With a new start time,
-  // restoring those files needs a confirmation.
+  // Links and public access never showed the files that were deleted during the pause. With a new
+  // start time, restoring those files needs a confirmation.
   const movedAt = own.clock.tick();
   for (const { id } of items.filter(({ kind }) => kind === "link")) {
     await own.changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, movedAt }) });
