@@ -13,6 +13,7 @@ import { backupVerb } from "../cli/verbs/backup_verb.ts";
 import { commonFlags, flagsOf, parseCliArguments } from "../../command/cli_arguments.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import { keyPathOf } from "../../transfer/s3/store_login.ts";
+import { hasState } from "../../sync/state_file.ts";
 import { checkSyncArguments, syncControlFlags, syncVerb } from "../cli/verbs/sync_verb.ts";
 import {
   type Config,
@@ -58,7 +59,15 @@ type Part = Pick<
 
 const settings: readonly Setting<unknown>[] = Object.values(settingTable);
 /** Flags that agree to a loss. Somebody must look each time. */
-const onceOnlyFlags = [...syncControlFlags, "renew", "new-pool", "force", "once", "after-undo"];
+const onceOnlyFlags = [
+  ...syncControlFlags,
+  "renew",
+  "new-pool",
+  "force",
+  "once",
+  "after-undo",
+  "unexclude",
+];
 /** Files with the certificates that Deno trusts. */
 const trustVariables = ["NODE_EXTRA_CA_CERTS", "DENO_CERT", "SSL_CERT_FILE"];
 const folderVariables = ["DENO_DIR", "SSL_CERT_DIR"];
@@ -213,8 +222,8 @@ function planSync(words: readonly string[], sources: PlanSources): Part {
     folder,
     folders: [folder],
     command,
-    // With --all, test the login with `jobs`, which any user can run without a folder name.
-    probe: flags.has("all")
+    // With --all or a remembered pool folder, test the login with `jobs`, which needs no folder.
+    probe: flags.has("all") || name === undefined && hasState(folder)
       ? ["jobs", ...nodeFlagOf(flags)]
       : probeOf(flags, `${(name ?? basename(folder)).replace(/\/+$/, "")}/`),
     secrets,
