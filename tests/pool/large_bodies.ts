@@ -49,7 +49,10 @@ function sendStart(base: string, line: string, headers: Record<string, string>):
     response.on("data", (chunk) => text += chunk).on("close", () => resolve(text));
   });
   sent.write(starts[headers["content-type"]].padEnd(readBytesMax, "%22"));
+  // The parser of multipart forms reads ahead, and finishes that read before it refuses.
+  const trickle = setInterval(() => sent.write("a"), 200);
   return promise.finally(() => {
+    clearInterval(trickle);
     clearTimeout(timer);
     sent.destroy();
   });

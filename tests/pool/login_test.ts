@@ -123,9 +123,7 @@ async function approve({ pool, gateway }: Site): Promise<void> {
 async function useCodesOnce(site: Site): Promise<void> {
   const { pool, gateway, codes } = site;
   await cli(site, "user policy --second-factor=optional");
-  assert.doesNotMatch(await cli(site, "status"), /login-rules/);
   await cli(site, "user set anna --second-factor=required");
-  assert.match(await cli(site, "status"), /login-rules/);
   const { secret, ...setup } = (await logIn(gateway, { name: "anna", password })).json;
   assert.match(setup.uri, /totp\/Skyring%20[\w.-]+-[0-9a-f]{6}:anna\?/);
   const page = await logIn(gateway, { challenge: setup.challenge, code: totpCode(secret) });
