@@ -1,5 +1,5 @@
-// Reads the patterns of a `.skyringignore`. A line with a common slip excludes both what it says and
-// what its writer meant. If that cannot be determined, the line is *unusable*: any file in its
+// Reads the patterns of a `.skyringignore`. A line with a common slip excludes both what it says
+// and what its writer meant. If that cannot be determined, the line is *unusable*: any file in its
 // folder may be the one to keep private, so no new file is uploaded from there.
 
 import { printable } from "../../../shared/base/visible.ts";

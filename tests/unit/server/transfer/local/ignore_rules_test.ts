@@ -1,4 +1,4 @@
-// Patterns for `push -r` and `pull -r`. A pattern without a slip means what `git check-ignore` says.
+// Patterns for `push -r` and `pull -r`. A correct pattern means what `git check-ignore` says.
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";

@@ -10,25 +10,28 @@ import { lockFolder } from "../../../../../../server/platform/disk/folder_lock.t
 import { writeSecret } from "../../../../../../server/platform/disk/secret_file.ts";
 import { tempFolder } from "../../../../../temp_folder.ts";
 
+/** Makes a folder look like that of a running node. */
+async function holdIn(dataRoot: string, folder: string, http: string | null) {
+  const lock = await lockFolder(join(dataRoot, folder));
+  await lock.publish({
+    pid: Deno.pid,
+    bootId: "b",
+    name: "n",
+    group: "g",
+    id: "",
+    http,
+    p2p: [],
+    line: null,
+    startedAt: 0,
+  });
+  await writeSecret(join(dataRoot, folder), "token", `token of ${folder}`);
+  return lock;
+}
+
 Deno.test("chooseNode() prefers what was asked for, then a gateway, then a node, with its token", async () => {
   await using temp = await tempFolder();
   const dataRoot = temp.path;
-  const hold = async (folder: string, http: string | null) => {
-    const lock = await lockFolder(join(dataRoot, folder));
-    await lock.publish({
-      pid: Deno.pid,
-      bootId: "b",
-      name: "n",
-      group: "g",
-      id: "",
-      http,
-      p2p: [],
-      line: null,
-      startedAt: 0,
-    });
-    await writeSecret(join(dataRoot, folder), "token", `token of ${folder}`);
-    return lock;
-  };
+  const hold = (folder: string, http: string | null) => holdIn(dataRoot, folder, http);
   const choose = (node?: string, environment?: Record<string, string>, login?: Login) =>
     chooseNode({
       node,
