@@ -148,6 +148,7 @@ Deno.test("the client sends batches, and single files when a batch fails", () =>
       const options = { hostname: "127.0.0.1", port: 0, onListen: () => undefined };
       await using proxy = Deno.serve(options, async (request) => {
         const { method, url, headers } = request;
+        if (url.endsWith("/health")) return await fetch(`${endpoint}/health`);
         const body = await request.bytes();
         methods.push(method);
         if (method === "PUT") keys.sent.push(headers.get("idempotency-key"));

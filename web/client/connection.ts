@@ -218,8 +218,7 @@ interface Failure {
 /** The failure of a change that this node is too old for. */
 async function refusalBefore(request: Request, node: Candidate): Promise<Failure | undefined> {
   if (isRead(request)) return undefined;
-  const { needs, body, signal } = request;
-  const error = await checkBeforeChange(node.monitor, { needs, isUpload: !!body, signal });
+  const error = await checkBeforeChange(node.monitor, request);
   return error && { error, waitMs: undefined };
 }
 

@@ -33,13 +33,12 @@ export function noteRelease(monitor: NodeMonitor, { headers }: Response): string
 }
 
 /** The error for an address that is too old for a change, or undefined. @throws never */
-export async function checkBeforeChange(monitor: NodeMonitor, { needs, isUpload, signal }: {
-  readonly needs: ReleaseNeed | undefined;
-  readonly isUpload: boolean;
-  readonly signal: AbortSignal | undefined;
+export async function checkBeforeChange(monitor: NodeMonitor, { needs, signal }: {
+  readonly needs?: ReleaseNeed | undefined;
+  readonly signal?: AbortSignal | undefined;
 }): Promise<SkyringError | undefined> {
-  // Every release can store content, and a page comes from the nodes that it calls.
-  const isSafe = !needs && (isUpload || globalThis.location?.origin === monitor.base);
+  // A page comes from the nodes that it calls.
+  const isSafe = !needs && globalThis.location?.origin === monitor.base;
   // A node that was too old may have been upgraded since.
   const mustAsk = monitor.release === undefined ? !isSafe : tooOld(monitor.release, needs);
   if (mustAsk) await askRelease(monitor, signal);

@@ -28,7 +28,9 @@ Deno.test("a node older than the previous release gets no change until it is upg
   for (const method of ["DELETE", "POST", "GET"]) {
     await assert.rejects(client.json(method, "/api/x"), { code: "node_too_old", message });
   }
-  await assert.rejects(client.files.put("a", "text"), { code: "node_too_old" });
+  for (const uploader of [client, new SkyringClient(node.url)]) {
+    await assert.rejects(uploader.files.put("a", "text"), { code: "node_too_old" });
+  }
   assert.deepEqual(node.requests.filter((line) => !line.startsWith("GET")), []);
 
   node.version = oldestPeerVersion;
