@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { NodePool } from "../e2e/node_pool.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
-import { lastRelease, programOf } from "../release/releases.ts";
+import { currentCli, lastRelease, programOf } from "../release/releases.ts";
 
 Deno.test("old and new nodes open and end the links of each other", async () => {
   const earlier = await programOf(lastRelease);
@@ -49,6 +49,13 @@ Deno.test("old and new nodes open and end the links of each other", async () => 
       assert.equal(await read(other, url), 401);
       const headers = { authorization: `Basic ${btoa(":sesame")}` };
       assert.equal(await (await fetch(other.url + url, { headers })).text(), "content of a");
+    }
+    for (const { url } of [old, fresh]) {
+      const printed = await currentCli({ url, folder: pool.folder })("share", "d/b", "--json");
+      assert.equal(
+        JSON.parse(printed).cid,
+        (await send(old, "GET /api/files/d/b?view=versions")).cid,
+      );
     }
     await send(fresh, "DELETE /api/files/d/a");
     await send(fresh, "DELETE /api/trash");

@@ -88,7 +88,9 @@ async function share(command: Command): Promise<void> {
   if (crowd && flags.has("upload")) throw misuse("Cannot use --crowd together with --upload");
   const password = newPassword(command, "Password for the link");
   const json = { names, ...live, password, crowd, expires: Date.now() + ms };
-  const answer = await client.json("POST", "/api/links", { json }).catch(async (error) => {
+  // A node of 0.10.0 reports the CID only under the route's other name, which takes no options.
+  const path = live === undefined && password === undefined && !crowd ? "shares" : "links";
+  const answer = await client.json("POST", `/api/${path}`, { json }).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
   const link = sharedLinkIn(answer, command);
