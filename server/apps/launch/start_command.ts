@@ -11,7 +11,7 @@ import {
   type NodeSetting,
   settingCharactersMax,
 } from "../../../shared/upkeep/admin/control_message.ts";
-import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
+import type { CallOutput, StartCommand } from "../../../shared/upkeep/admin/node_calls.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { homeFolder, pathPlaces } from "../../platform/program/program.ts";
 import { readPath } from "../../platform/program/typed_values.ts";
@@ -23,8 +23,6 @@ import { supervisedVariable } from "./supervisor.ts";
 export const startVariable = "SKYRING_START";
 /** The flags of `service install` that identify an installed service, separated by commas. */
 export const serviceVariable = "SKYRING_SERVICE_FLAGS";
-
-type StartCommand = CallOutput<"disk.command">;
 
 /** What is needed to repeat a start. */
 export interface Start extends Pick<StartCommand, "variables"> {

@@ -15,7 +15,7 @@ import { CliFailure, exitCodes, misuse } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
 
 const fileBytesMax = 64 * 2 ** 20;
-/** Errors that are about one key. A node of an older release makes a key with grants a conflict. */
+/** Errors that are about one key. */
 const keyRefusals = ["bad_setting", "bad_request", "bad_name", "exists", "conflict"] as const;
 const includedRights =
   "note: in Skyring, a permission on files includes their versions, tags and locks, " +

@@ -17,6 +17,8 @@ const startCommand = v.object({
   /** Environment variables that the admin must set first, since their values are not shown. */
   variables: v.array(text),
 });
+/** The command that restarts the nodes of a machine. */
+export type StartCommand = v.InferOutput<typeof startCommand>;
 const httpsMode = v.nullable(v.picklist(["https", "https-lan", "tls-cert"]));
 const switches = v.object({ network: flag, httpsLan: flag });
 /** A node's network settings, and what the switches in the call's input would do to them. */
@@ -77,8 +79,8 @@ export const nodeCalls = {
       allowed: text,
       /** The value saved in the dashboard; empty if there is none. */
       saved: text,
-      /** The value after the next start, even if it is the default. 0.9.0 does not send it. */
-      configured: v.optional(text),
+      /** The value after the next start, even if it is the default. */
+      configured: text,
       /** The setting's effective value and its source. Both are null if the default applies. */
       value: v.nullable(text),
       origin: v.nullable(text),
@@ -102,8 +104,8 @@ export const nodeCalls = {
   "disk.command": {
     isRead: true,
     input: v.object({ folder: v.pipe(text, v.maxLength(1_024)), bytes: v.optional(number) }),
-    /** 0.9.0 ignores `bytes`, and omits `setsSize`. */
-    output: v.object({ ...startCommand.entries, setsSize: v.optional(flag) }),
+    /** Without `setsSize`, the dashboard of 0.10.0 says that the command sets no size. */
+    output: v.object({ ...startCommand.entries, setsSize: flag }),
   },
   /** The command that restarts the nodes of this machine with other flags for HTTPS. */
   "https.command": {

@@ -2,7 +2,7 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
+import type { StartCommand } from "../../../shared/upkeep/admin/node_calls.ts";
 import type { ColocationWarning } from "../../../shared/upkeep/admin/colocation_warning.ts";
 import { SelectField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
@@ -11,7 +11,7 @@ import { ColocationNotice } from "./disk_notices.tsx";
 import { RestartCommand, restartSteps } from "./restart_command.tsx";
 
 /** How to add a disk of `bytes` to the machine of the node `name`. */
-export interface DiskPlan extends CallOutput<"disk.command"> {
+export interface DiskPlan extends StartCommand {
   readonly name: string;
   readonly bytes: number;
   readonly warning: ColocationWarning | undefined;

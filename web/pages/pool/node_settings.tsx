@@ -135,7 +135,7 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
           </div>
           {!isFixed && (
             <>
-              <SettingField flag={flag} value={configured ?? saved} />
+              <SettingField flag={flag} value={configured} />
               <span class="acts">
                 <SaveButton flag={flag} />
                 {saved !== "" && <ResetButton flag={flag} />}

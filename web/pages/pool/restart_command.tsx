@@ -1,10 +1,8 @@
 // The command that restarts a machine's nodes with changed flags, and how to apply it.
 
-import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
+import type { StartCommand } from "../../../shared/upkeep/admin/node_calls.ts";
 import { Command } from "../base/picture.tsx";
 import { listed } from "../base/words.ts";
-
-type StartCommand = CallOutput<"disk.command">;
 
 /** The sentence that introduces the command, by how the node was started. */
 export const restartSteps: Readonly<Record<StartCommand["kind"], string>> = {

@@ -32,7 +32,7 @@ const commonCommands = [
 ];
 const usageLines = "Usage: deno task node [FLAGS]\n       deno task cli COMMAND [FLAGS] ...";
 
-/** The verbs by their present names, without those of earlier releases. */
+/** The verbs by their main names. */
 export function withoutAliases<T extends VerbUsage>(
   verbs: Readonly<Record<string, T>>,
 ): (readonly [string, T])[] {

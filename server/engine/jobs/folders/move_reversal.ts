@@ -251,7 +251,7 @@ async function returnFile(
   const arrival = states.slice(0, end === -1 ? undefined : end).find((state) =>
     state.operation === plan.operation ||
     // Also accept any rename from the file's old name since the move began. Matching by operation
-    // ID is not enough: a resumed move can have a different ID, and older nodes record none.
+    // ID is not enough: a resumed move can have a different ID, and old records have none.
     item.state !== "other" && !state.isCopy && state.from >= plan.since &&
       state.other === renamed(file.name, reversed(item))
   );
