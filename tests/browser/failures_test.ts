@@ -152,6 +152,15 @@ async function saveAfterLogout({ page, context }, url: string, hasScripts: boole
   assert.equal((await teamAt(url).admin(`GET /api/files/${name}`)).text, text);
 }
 
+function editAfterLogouts(url: string): Promise<void> {
+  return withBrowser(async (browser) => {
+    for (const javaScript of [true, false]) {
+      const view = { width: javaScript ? 390 : 1_280, javaScript };
+      await withPage(browser, view, (watched) => saveAfterLogout(watched, url, javaScript));
+    }
+  });
+}
+
 Deno.test({
   ...needing(["chromium"], "every button and form shows a failure"),
   ...inProcess,
@@ -194,13 +203,7 @@ Deno.test({
         })
       ));
 
-    await test.step("if the login ends while a text is edited", () =>
-      withBrowser(async (browser) => {
-        for (const javaScript of [true, false]) {
-          const view = { width: javaScript ? 390 : 1_280, javaScript };
-          await withPage(browser, view, (watched) => saveAfterLogout(watched, url, javaScript));
-        }
-      }));
+    await test.step("if the login ends while a text is edited", () => editAfterLogouts(url));
 
     await test.step("if the browser sends it, and the node refuses", async () => {
       const anna = await logIn(url, "anna");
