@@ -231,9 +231,7 @@ interface SharedCase {
   /** The files afterwards, below anna/. */
   readonly files: readonly string[];
   /** The folder that is shared afterwards, below anna/. */
-  readonly shared: string;
-  /** APIs that revoke or pause the share instead, as docs/folders.md says. */
-  readonly unsharedBy?: readonly string[];
+  readonly shared?: string;
 }
 
 const unchanged = { files: ["trip/a", "trip/in/b"], shared: "trip/" };
@@ -255,13 +253,11 @@ const sharedCases: readonly SharedCase[] = [
     shared: "trip/",
   },
   {
-    name: "a share outlives its deleted folder, except on a drive or in the dashboard",
+    name: "a share does not outlive its deleted folder",
     access: "read",
     by: "anna",
     step: ["delete", "anna/trip/"],
     files: [],
-    shared: "trip/",
-    unsharedBy: ["the dashboard's list", "WebDAV"],
   },
   {
     name: "a colleague who may write renames a subfolder",
@@ -324,7 +320,7 @@ function checkSharedCase(one: SharedCase, way: string, withApi: WithApi<Sender>)
       });
       const files = (await office.names()).filter((file) => /^(anna|carl)\/.*[^/]$/.test(file));
       assert.deepEqual(files, one.files.map((file) => `anna/${file}`), way);
-      const shares = one.unsharedBy?.includes(way) ? [] : [`anna/${one.shared}`];
+      const shares = one.shared === undefined ? [] : [`anna/${one.shared}`];
       const { grants } = await order("GET /api/users/carl");
       const active = grants.filter(({ isPaused }) => !isPaused);
       assert.deepEqual(active.map(({ folder }) => folder), ["carl/", ...shares], way);

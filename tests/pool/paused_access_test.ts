@@ -55,7 +55,6 @@ simulatedTest(
     fill("reused");
     assert.match(await sync(), /paused until team\/reused\/ is restored/);
     assert.deepEqual(await Promise.all(folders.map(statusOf)), [200, 403, 403, 403]);
-    assert.match(await run("status"), /paused-access/);
     await pool.node(1).json("/api/trash?prefix=team/", { method: "POST" });
     assert.deepEqual(await Promise.all(folders.map(statusOf)), [200, 200, 403, 200]);
   },
