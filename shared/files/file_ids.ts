@@ -63,7 +63,7 @@ const draftSuffix = /^(\.te?mp([.-]?\d+)?|___jb_tmp___)$/i;
 const draftInfix = /\.tmp\.[0-9a-f]{8}(?=(\.[^./]*)?$)/;
 /** An editor that deletes a document has already uploaded the draft, so the rename follows soon. */
 const deletedMsMax = 60_000;
-/** A drive creates the new file at once, and `sync` uploads it a few seconds after it is written. */
+/** A drive creates the new file at once, and `sync` uploads it within a few seconds. */
 const rewrittenMsMax = 30_000;
 
 /**

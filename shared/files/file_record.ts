@@ -12,6 +12,7 @@ import { isCid } from "../blocks/cid.ts";
 import type { RecordKey } from "../cluster/consensus/value.ts";
 import { type FileAttributes, knownAttributes, modeMax } from "./file_attributes.ts";
 import { timeMax } from "../base/times.ts";
+import type { Audience } from "../access/people/past_rights.ts";
 
 /** What a version of a file consists of. Sizes in bytes. */
 export interface FileContent extends FileAttributes {
@@ -41,16 +42,6 @@ export const fates = ["replaced", "deleted", "moved"] as const;
 
 /** Whether an earlier version's file was overwritten, deleted or moved. */
 export type Fate = typeof fates[number];
-
-/** The users and groups who saw a version before its file was moved (past_rights.ts). */
-export interface Audience {
-  readonly holders: readonly string[];
-  /** Permissions that were given after this time, in ms since the epoch, do not show it. */
-  readonly movedAt: number;
-}
-
-/** What decides which permissions show a version. */
-export type Ending = Pick<ExpiringVersion, "replacedAt" | "audience">;
 
 /** A replaced or deleted version, kept for a limited time. Times in ms since the epoch. */
 export interface ExpiringVersion extends FileContent, FileLabels {

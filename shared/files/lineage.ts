@@ -7,7 +7,7 @@
 
 import { assert } from "../base/assert.ts";
 import { RecentMap } from "../base/recent_map.ts";
-import type { Ending } from "./file_record.ts";
+import type { Ending } from "../access/people/past_rights.ts";
 
 /** The rename of a folder. Both names end with a slash. */
 export interface FolderMove {

@@ -100,7 +100,7 @@ export function trashRows<File extends Deleted>(
 export interface TrashSelection {
   /** Only these files, and the files in these folders. Each is a name, or a result of pickOf(). */
   readonly picks?: readonly string[] | undefined;
-  /** For each pick, a time in ms since the epoch. Its files that were deleted earlier are left out. */
+  /** For each pick, a time in ms. Its files that were deleted earlier are left out. */
   readonly pickedSince?: readonly number[] | undefined;
   /** Only files that were deleted at this time or later, in ms since the epoch. */
   readonly since?: number | undefined;

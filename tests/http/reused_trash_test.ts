@@ -1,4 +1,4 @@
-// A deleted file stays in the trash when its name is reused, and a restore takes what was asked for.
+// A deleted file stays in the trash when its name is reused, and a restore takes what was picked.
 
 import assert from "node:assert/strict";
 import { withCommandLine, withOffice } from "./office.ts";

@@ -11,8 +11,8 @@ Deno.test("a folder replaces its parent, with its shares, links, trash and past"
   withOffice(async (office) => {
     const { bob, carl, stranger } = office;
     await put(bob, { "bob/p/p/a": "a", "bob/p/p/old": "o", "bob/p/p/sub/b": "b" });
-    await bob("DELETE /api/files/bob/p/p/old");
     await share(bob, pair.from, "carl");
+    await bob("DELETE /api/files/bob/p/p/old");
     const { url } = await office.link(bob, { kind: "folder", names: ["bob/p/p/sub/"] });
     const at = await moment();
     await withCommandLine(

@@ -50,7 +50,7 @@ import {
   type QuotaWrite,
   type Reservation,
 } from "./new_versions.ts";
-import { versionsFor, versionsToMove, withAudiences } from "./past_files.ts";
+import { versionsFor, versionsToMove } from "./past_files.ts";
 import type {
   NameOptions,
   PastVersion,
@@ -67,6 +67,7 @@ import type { FilePorts } from "./history_changes.ts";
 import { recountAfterPauses, suspendedDuring } from "./paused_writes.ts";
 import { linkOrLease, type NamedContent } from "./renamed_content.ts";
 import { seesFound } from "../../../shared/files/kept_sight.ts";
+import { withAudiences } from "./audiences.ts";
 
 /** What a write has once its blocks are stored. */
 interface Stored {

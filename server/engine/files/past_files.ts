@@ -20,7 +20,7 @@ import type { FoundRecord } from "../names/index/trash_queries.ts";
 import type { DeletedPage } from "../names/catalog_table.ts";
 import { chunkBytesOf } from "../../../shared/blocks/file_layout.ts";
 import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
-import type { PoolPorts, ReaderMove } from "./pool_ports.ts";
+import type { PoolPorts } from "./pool_ports.ts";
 import type { TrashMoves } from "./trash_moves.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { Value } from "../../../shared/cluster/consensus/value.ts";
@@ -193,19 +193,6 @@ export async function versionsToMove(
 ): Promise<readonly ExpiringVersion[]> {
   // A viewer is needed for the scopes that old records lack.
   return movableVersions(await versionsFor(ports, { ...record, mayRead: () => true }));
-}
-
-/** Gives versions the audiences with which they keep their readers under a new name. */
-export async function withAudiences(
-  ports: PoolPorts,
-  versions: readonly ExpiringVersion[],
-  move: Omit<ReaderMove, "now">,
-): Promise<readonly ExpiringVersion[]> {
-  if (versions.length === 0 || ports.compareReaders === undefined) return versions;
-  const { audienceOf } = await ports.compareReaders({ ...move, now: ports.now() });
-  const moved = versions.map((version) => ({ ...version, audience: audienceOf(version) }));
-  const isNeeded = moved.some(({ audience }) => audience !== undefined);
-  return isNeeded && await ports.privatePast?.enable() !== false ? moved : versions;
 }
 
 /** A fresh page ends at one of its files, since clients get its cursor, which contains a name. */

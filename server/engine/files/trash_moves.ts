@@ -21,7 +21,7 @@ import { unmovedTrash, upgradeEntry } from "../../../shared/formats/v0_7/timed_t
 import type { TrashMove } from "./pool.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import type { FilePorts } from "./history_changes.ts";
-import { withAudiences } from "./past_files.ts";
+import { withAudiences } from "./audiences.ts";
 
 const namesAtOnce = 128;
 

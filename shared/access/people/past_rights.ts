@@ -4,7 +4,19 @@
 // The time is enough until a file moves. A move that would change who sees a version therefore
 // records its audience: the users and groups whose permissions showed it under its old name.
 
-import type { Audience, Ending } from "../../files/file_record.ts";
+/** The users and groups who saw a version before its file was moved. */
+export interface Audience {
+  readonly holders: readonly string[];
+  /** Permissions that were given after this time, in ms since the epoch, do not show it. */
+  readonly movedAt: number;
+}
+
+/** What decides which permissions show a version. */
+export interface Ending {
+  /** When it was replaced or deleted, in ms since the epoch. */
+  readonly replacedAt: number;
+  readonly audience?: Audience | undefined;
+}
 
 /** A permission of a user, or of one of their groups. */
 export interface Permission {

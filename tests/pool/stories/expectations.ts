@@ -4,14 +4,14 @@
 import type { Scene } from "./checks.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, inherits, isLive, may, type Model, parentOf, token } from "./model.ts";
-import { type Point, readableContents, topOf } from "./model.ts";
+import { type Point, topOf } from "./model.ts";
 import { contentsOf, filesBelow } from "./model_files.ts";
 import { follow, type Reader, readersIn } from "./model_past.ts";
 import { readPastAs } from "./reads.ts";
 import { type Act, knownFolders, queryOf, Violation } from "./step.ts";
 import { contentsIn, surveyAudit } from "./survey.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
-import { mayGainReaders, maySee, mustSee } from "./model_sight.ts";
+import { mayGainReaders, maySee, mustSee, readableContents } from "./model_sight.ts";
 
 /** For each user, the names that had a file, trash or versions while the user could list them. */
 export type SeenNames = Map<string, Set<string>>;

@@ -8,7 +8,6 @@ import {
   may,
   type Model,
   owns,
-  readableContents,
   topOf,
 } from "./model.ts";
 import { deleteFile, entryOf, moveFile, putFile, usage, writeNewName } from "./model_files.ts";
@@ -24,6 +23,7 @@ import {
 } from "./step.ts";
 import { bySync, orSync } from "./sync_way.ts";
 import type { Visitor } from "./visitor.ts";
+import { readableContents } from "./model_sight.ts";
 
 const copy: Step = {
   name: "copy",

@@ -3,8 +3,6 @@
 //
 // The name of a folder ends with a slash. Times are milliseconds since the story began.
 
-import { maySee, type Sight } from "./model_sight.ts";
-
 export const dayMs = 86_400_000;
 
 export type Access = "read" | "write";
@@ -149,6 +147,16 @@ export interface Pair {
 
 /** Rights by folder. */
 export type Grants = Map<string, Access>;
+
+/** What a user or group has witnessed (model_sight.ts). */
+export interface Sight {
+  /** The IDs of all contents that their permissions may show. */
+  readonly possible: Set<string>;
+  /** The contents that they must see, by name. */
+  readonly sure: Map<string, Set<string>>;
+  /** Their folders after the last step. */
+  folders: string[];
+}
 
 /** A user or a group. */
 export interface Holder {
@@ -379,13 +387,4 @@ export function may(model: Model, who: Credential, access: Access, name: string)
   const groups = [...model.groups.values()].filter(({ members }) => members.has(user));
   return [model.users.get(user), ...groups].flatMap((holder) => [...holder?.grants ?? []])
     .some(([folder, given]) => name.startsWith(folder) && (access === "read" || given === "write"));
-}
-
-/** The ids of the contents that were put in a place which a credential may read now. */
-export function readableContents(model: Model, who: Credential): Set<string> {
-  const ids = [...model.files].filter(([name]) => may(model, who, "read", name))
-    .flatMap(([name, { placed, departed }]) =>
-      [...placed.keys()].filter((id) => may(model, who, "read", departed.get(id) ?? name))
-    );
-  return new Set(ids.filter((id) => id === (who.file?.content.id ?? id) && maySee(model, who, id)));
 }

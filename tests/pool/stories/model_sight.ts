@@ -3,17 +3,15 @@
 //
 // The model has no clock for permissions. It notes what each holder has witnessed instead.
 
-import { type Credential, type Holder, type Model, owns, type Pair } from "./model.ts";
-
-/** What a user or group has witnessed. */
-export interface Sight {
-  /** The IDs of all contents that their permissions may show. */
-  readonly possible: Set<string>;
-  /** The contents that they must see, by name. */
-  readonly sure: Map<string, Set<string>>;
-  /** Their folders after the last step. */
-  folders: string[];
-}
+import {
+  type Credential,
+  type Holder,
+  may,
+  type Model,
+  owns,
+  type Pair,
+  type Sight,
+} from "./model.ts";
 
 /** Records that a name has, or may have, a current content. */
 export function witness(model: Model, name: string, id: string, { isSure = true } = {}): void {
@@ -52,8 +50,13 @@ export function updateSight(model: Model): void {
     // An owner sees the whole past, but what a move brings keeps its own readers.
     for (const folder of sight.folders.filter((one) => owns(model, name, one))) {
       const key = `owns ${folder}`;
-      if (!sight.possible.has(key)) revealPast(model, holder, folder);
+      if (sight.possible.has(key)) continue;
       sight.possible.add(key);
+      revealPast(model, holder, folder);
+      for (const [file, { placed, hasArrival, departed }] of model.files) {
+        if (!file.startsWith(folder) || hasArrival || departed.size > 0) continue;
+        sight.sure.set(file, new Set(placed.keys()));
+      }
     }
   }
   for (const [name, { present }] of model.files) {
@@ -67,7 +70,16 @@ export function maySee(model: Model, who: Credential, id: string): boolean {
   return holdersOf(model, who.user).some(({ sight }) => sight?.possible.has(id));
 }
 
-/** Whether it must be shown that content. */
+/** The ids of the contents that were put in a place which a credential may read now. */
+export function readableContents(model: Model, who: Credential): Set<string> {
+  const ids = [...model.files].filter(([name]) => may(model, who, "read", name))
+    .flatMap(([name, { placed, departed }]) =>
+      [...placed.keys()].filter((id) => may(model, who, "read", departed.get(id) ?? name))
+    );
+  return new Set(ids.filter((id) => id === (who.file?.content.id ?? id) && maySee(model, who, id)));
+}
+
+/** Whether a credential must be shown a content of a name that it can read. */
 export function mustSee(model: Model, who: Credential, name: string, id: string): boolean {
   if (who.user === undefined) return true;
   return holdersOf(model, who.user).some(({ sight }) => sight?.sure.get(name)?.has(id));

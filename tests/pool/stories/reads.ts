@@ -2,13 +2,14 @@
 
 import { until } from "../../e2e/until.ts";
 import type { Dice } from "./dice.ts";
-import { isInBucket, isLive, isPublic, may, type Model, readableContents } from "./model.ts";
+import { isInBucket, isLive, isPublic, may, type Model } from "./model.ts";
 import { parentOf } from "./model.ts";
 import { isOnlyInTrash } from "./model_links.ts";
 import { readInCrowd } from "./crowd_visits.ts";
 import { cidOf, filePath, queryOf, Violation, waysOf } from "./step.ts";
 import { contentIn, earlierOf } from "./survey.ts";
 import { type Answer, textOf, type Visitor } from "./visitor.ts";
+import { readableContents } from "./model_sight.ts";
 
 interface Route {
   readonly name: string;

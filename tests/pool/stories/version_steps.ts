@@ -1,7 +1,7 @@
 // Steps with the past of files: the trash, earlier versions, and those that a bucket keeps.
 
 import { type Content, type Credential, type Entry, may, type Model } from "./model.ts";
-import { audienceOf, inherits, isAdmin, owns, readableContents, topOf } from "./model.ts";
+import { audienceOf, inherits, isAdmin, owns, topOf } from "./model.ts";
 import { contentsOf, entryOf, expire, putFile, restoreFile } from "./model_files.ts";
 import { linkSituations } from "./model_links.ts";
 import { heldSince, isHeld, mayBeHeld, notePurge } from "./model_past.ts";
@@ -10,7 +10,7 @@ import { contentIn, earlierOf } from "./survey.ts";
 import { allOf, byQuota, filePath, knownFolders, pickActor, pickName, queryOf } from "./step.ts";
 import { type Outcome, reachesByS3, type Step, Violation } from "./step.ts";
 import type { Answer, Visitor } from "./visitor.ts";
-import { maySee, mustSee, seesWholePast } from "./model_sight.ts";
+import { maySee, mustSee, readableContents, seesWholePast } from "./model_sight.ts";
 
 const undelete: Step = {
   name: "restore from the trash",

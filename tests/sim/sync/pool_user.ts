@@ -44,7 +44,8 @@ export class PoolUser {
     const deleted = await Array.fromAsync(files.trash.list());
     const found = [];
     for (const { name } of [...live, ...deleted].filter(({ name }) => !isFolder(name))) {
-      for (const { cid } of (await files.versions(name)).items) found.push({ name, cid });
+      const { items, deleted = [] } = await files.versions(name);
+      for (const { cid } of [...items, ...deleted]) found.push({ name, cid });
     }
     return found;
   }

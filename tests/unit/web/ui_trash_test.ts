@@ -50,11 +50,12 @@ Deno.test("the trash restores a folder or is emptied by one form", async () => {
   }
   await put(fixture, "a/2.txt", "taken since");
   const restored = await (await post(fixture, "/ui/trash/restore", { prefix: "a/" })).text();
-  assert.match(restored, /Restored 1 file, 7 B\./);
+  assert.match(restored, /Restored 1 file, 7 B\. 1 file stays in the trash, because its name/);
   assert.equal(await (await fixture.ask("/api/files/a/1.txt")).text(), "a/1.txt");
   const emptied = await (await post(fixture, "/ui/trash/empty", { prefix: "" })).text();
-  assert.match(emptied, /Deleted 1 file, 5 B\./);
+  assert.match(emptied, /Deleted 2 files, 12 B\./);
   assert.match(emptied, /The trash is empty/);
+  assert.equal(await (await fixture.ask("/api/files/a/2.txt")).text(), "taken since");
 });
 
 Deno.test("the file's page lists what was replaced, and brings it back", async () => {

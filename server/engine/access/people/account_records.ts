@@ -34,7 +34,7 @@ const grants = v.array(v.looseObject({
   isShared: v.optional(v.boolean()),
   /** Its holder has inherited the folder. A node of 0.5.0 takes it for a plain permission. */
   isInherited: v.optional(v.boolean()),
-  /** A hybrid time in ms. The permission shows no version that had ended before (past_rights.ts). */
+  /** A hybrid time in ms. The permission hides versions that ended earlier (past_rights.ts). */
   givenAt: v.optional(v.number()),
   /** Set while the permission grants nothing, because its folder was deleted. */
   pause: v.optional(pauseShape),

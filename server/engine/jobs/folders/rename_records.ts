@@ -97,7 +97,7 @@ export interface RenameEvent {
 }
 
 /** Prefixes of secondary index keys. The leading slash keeps them apart from folder names. */
-const [targetKey, pendingKey, recentKey, arrivalKey] = ["/to/", "/pending", "/recent/", "/into/"];
+const [targetKey, pendingKey, recentKey] = ["/to/", "/pending", "/recent/"];
 /** Indexes a rename record by its latest time, under each ancestor of its old and new names. */
 const latestKey = "/latest/";
 
@@ -222,14 +222,10 @@ function recentKeyOf(author: string | undefined): string {
   return author === undefined ? recentKey : `/by/${author}\0`;
 }
 
-/** A search below `opaqueFolder` finds only the renames into it, and skips those within it. */
 function lineageOf(
   records: RecordIndex<RenameRecord>,
   since: number,
-  { opaqueFolder, omitsUnreadable = false }: {
-    readonly opaqueFolder?: string;
-    readonly omitsUnreadable?: boolean;
-  } = {},
+  { omitsUnreadable = false }: { readonly omitsUnreadable?: boolean } = {},
 ): Lineage {
   const loaded = new Map<string, readonly FolderMove[]>();
   const movesOf = (found: Iterable<OwnRecord<RenameRecord>>) =>
@@ -259,9 +255,7 @@ function lineageOf(
     to: (folder) =>
       inTimeOrder(movesOf(records.at(targetKey + folder)).filter(({ to }) => to === folder)),
     below(prefix, newerThan = 0) {
-      const found = prefix === opaqueFolder
-        ? records.at(arrivalKey + prefix)
-        : recordsBelow(records, { prefix, since: newerThan });
+      const found = recordsBelow(records, { prefix, since: newerThan });
       return movesOf(found).filter(({ from, to }) =>
         from.startsWith(prefix) || to.startsWith(prefix)
       );
@@ -303,10 +297,9 @@ function keysOf(record: RenameRecord): string[] {
     ...ancestors.map((folder) => latestKey + timeKey(folder, latest)),
     ...moves.map(({ to }) => targetKey + to),
     ...moves.flatMap(({ to, movedAt, by = "" }) =>
-      ["", ...foldersOf(to)].flatMap((folder) => [
-        ...[undefined, by].map((author) => recentKeyOf(author) + timeKey(folder, movedAt)),
-        ...record.from.startsWith(folder) ? [] : [arrivalKey + folder],
-      ])
+      ["", ...foldersOf(to)].flatMap((folder) =>
+        [undefined, by].map((author) => recentKeyOf(author) + timeKey(folder, movedAt))
+      )
     ),
     ...isPending ? [pendingKey] : [],
   ];
