@@ -123,8 +123,11 @@ Deno.test("new folders of a home form one pool, unless one has another token", a
     await run("upload", "file", `--node=${join(home, "b")}`);
     await stopAll();
 
-    assert.equal((await startNode("--data=new").status).code, 2);
-    await seen(`--data=${join(home, "new")}\n  To start a separate pool, add: --group NAME`);
+    const { code, err } = await runSkyring(["node", "--port=0", "--p2p-port=0", "--data=new"], {
+      home,
+    });
+    assert.equal(code, 2, err);
+    assert.match(err, /as a disk, run: .* --data=\S+\/new\n.*separate pool, add: --group NAME/s);
   } finally {
     await stopAll();
     await Deno.remove(home, { recursive: true });

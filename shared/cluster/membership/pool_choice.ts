@@ -38,23 +38,30 @@ export function choosePool<Folder extends NearbyFolder>(
   own: PoolCredentials,
   nearby: readonly Folder[],
 ): PoolChoice<Folder> {
-  const running = nearby.filter(({ p2p }) => p2p.length > 0);
-  const matching = running.filter((other) => maySharePool(own, other));
-  const [first, ...others] = matching.toSorted((one, other) => distance(one) - distance(other));
+  const sorted = nearby.toSorted((one, other) => distance(one) - distance(other));
+  const running = sorted.filter(({ p2p }) => p2p.length > 0);
+  const [first, ...others] = running.filter((other) => maySharePool(own, other));
   if (first !== undefined) {
-    const isSame = (other: Folder): boolean =>
-      overlap(first.secrets, other.secrets) || overlap(first.tokens, other.tokens);
-    const rival = others.find((other) => distance(other) === distance(first) && !isSame(other));
+    const rival = others.find((other) =>
+      distance(other) === distance(first) && areApart(first, other)
+    );
     return rival === undefined
-      ? { kind: "join", folders: [first, ...others.filter(isSame)] }
+      ? { kind: "join", folders: [first, ...others.filter((other) => !areApart(first, other))] }
       : { kind: "ambiguous", folders: [first, rival] };
   }
   // Without a running pool to differ from, a new token is more likely a mistake than a wish.
-  const stopped = nearby.filter((other) =>
+  const [used, ...rest] = sorted.filter((other) =>
     other.hasPool && !other.isOfCluster && (running.length === 0 || maySharePool(own, other))
   );
-  if (stopped.length > 0) return { kind: "stopped", folders: stopped };
-  return { kind: running.length > 0 ? "separate" : "first", folders: running };
+  return used === undefined
+    ? { kind: running.length > 0 ? "separate" : "first", folders: running }
+    : { kind: "stopped", folders: [used, ...rest.filter((other) => !areApart(used, other))] };
+}
+
+/** Members may differ in their secrets, during a rotation, or in their tokens, but not in both. */
+function areApart(one: PoolCredentials, other: PoolCredentials): boolean {
+  const areKnown = one.tokens.length > 0 && other.tokens.length > 0;
+  return areKnown && !overlap(one.secrets, other.secrets) && !overlap(one.tokens, other.tokens);
 }
 
 /** `deno task node` in a further terminal means the pool of the other terminals. */

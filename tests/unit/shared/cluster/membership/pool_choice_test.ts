@@ -41,6 +41,11 @@ const cases: Record<string, [Partial<PoolCredentials>, NearbyFolder[], string]> 
     running("a", "A"),
   ], "join a"],
   "a stopped pool": [{ tokens: ["other"] }, [running("a", "A", stopped)], "stopped a"],
+  "two stopped pools": [{}, [
+    running("a", "A", stopped),
+    running("b", "B", stopped),
+    running("c", "A", stopped),
+  ], "stopped a c"],
   "its stopped pool beside a running one": [
     { tokens: ["token A"] },
     [running("a", "A", stopped), running("b", "B")],
