@@ -25,3 +25,10 @@ Deno.test("Add a machine starts a Windows node at boot, and opens its ports", as
   assert.match(await submit("system=windows"), windows);
   assert.match(await submit("system=linux"), /http\S+tgz[^]*sudo skyring service install --host/);
 });
+
+Deno.test("Add a machine offers --stale-reads for a pool's second machine", async () => {
+  const form = await (await createFixture().ask("/ui/node/add")).text();
+  assert.match(form, /<input type="checkbox" name="stale-reads"/);
+  assert.match(await submit("system=linux&stale-reads=on"), /service install --stale-reads --host/);
+  assert.doesNotMatch(await submit("system=linux"), /--stale-reads/);
+});
