@@ -30,9 +30,9 @@ const access = v.picklist(accessLevels);
 const grants = v.array(v.looseObject({
   folder: v.string(),
   access,
-  /** The owner of the folder gave it, and no admin. An older node takes it for an admin's. */
+  /** The owner of the folder gave it, and no admin. */
   isShared: v.optional(v.boolean()),
-  /** Its holder has inherited the folder. A node of 0.5.0 takes it for a plain permission. */
+  /** Its holder has inherited the folder. */
   isInherited: v.optional(v.boolean()),
   /** A hybrid time in ms. The permission hides versions that ended earlier (past_rights.ts). */
   givenAt: v.optional(v.number()),
@@ -92,7 +92,7 @@ const user = v.looseObject({
   invitation: v.optional(
     v.object({ hash: v.string(), expiresAt: v.number() }),
   ),
-  /** Who made the invitation with this hash. An older node would drop it from `invitation`. */
+  /** Who made the invitation with this hash. The format keeps it outside `invitation`. */
   inviter: v.optional(v.object({ hash: v.string(), maker: v.optional(makerShape) })),
   /** When they last ceased to be an admin. A later promotion revives nothing that they had made. */
   demotedAt: v.optional(v.number()),
@@ -137,7 +137,7 @@ const loginFields = [
 const group = v.looseObject({
   id: v.string(),
   grants,
-  /** The provider groups whose members join it. Default, and at a node of 0.5.0: its own name. */
+  /** The provider groups whose members join it. Default: its own name. */
   follows: v.optional(v.array(v.string())),
 });
 
