@@ -167,6 +167,23 @@ Deno.test("secretsIn() tells an invitation from an address", () => {
   ]);
 });
 
+Deno.test("install refuses a new disk alone beside a stopped pool", () =>
+  inFolder(async (folder) => {
+    await Deno.writeTextFile(join(folder, "systemctl"), "#!/bin/sh\necho failed", { mode: 0o755 });
+    const [used, disk] = [join(folder, "home/data/kitchen"), join(folder, "disk")];
+    await Deno.mkdir(used, { recursive: true });
+    await Deno.writeTextFile(join(used, "skyring.db"), "used");
+    const script = `import { runService } from ${JSON.stringify(commandUrl)};
+      await runService(["install", "--user", "--data", Deno.args[0]]);`;
+    const { stderr } = await new Deno.Command(Deno.execPath(), {
+      args: ["eval", "--no-check", script, "--", disk],
+      env: { PATH: folder, XDG_CONFIG_HOME: folder, SKYRING_HOME: join(folder, "home") },
+    }).output();
+    const said = new TextDecoder().decode(stderr);
+    assert.ok(said.includes(`service install --data=${used} --data=${disk}`), said);
+    await assert.rejects(Deno.stat(join(folder, "systemd")), Deno.errors.NotFound);
+  }));
+
 Deno.test("install reads secrets from standard input, and keeps them if asked", () =>
   inFolder(async (folder) => {
     await Deno.writeTextFile(join(folder, "systemctl"), "#!/bin/sh\necho failed", { mode: 0o755 });
