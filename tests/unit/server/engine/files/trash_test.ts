@@ -1,10 +1,12 @@
-// A full pool says what the trash holds, since emptying it makes room.
+// The trash of a full pool, and of one whose nodes are being upgraded.
 
 import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { pieces } from "../blocks/test_pool.ts";
 import { withPoolPorts } from "./real_pool.ts";
+import { fileKey } from "../../../../../shared/files/file_record.ts";
+import { featuresOfRecord } from "../../../../../shared/files/record_features.ts";
 
 Deno.test("push() names the size of the trash when a file finds no space", () =>
   withPoolPorts(Date.now, async (ports) => {
@@ -27,4 +29,24 @@ Deno.test("push() names the size of the trash when a file finds no space", () =>
     for (const size of [2_000, 1]) await pool.push(pieces(new Uint8Array(size)), { name: "c" });
     await assert.rejects(refused("full"), /frees; earlier versions use 2.00 kB, which you can/);
     await assert.rejects(refused("busy"), { message: "No space", code: "busy", data });
+  }));
+
+Deno.test("a deleted file is marked as displaced only once every node has the feature", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    let [isOn, isKnown] = [false, false];
+    const privatePast = { isOn: () => isOn, enable: () => Promise.resolve(isOn = isKnown) };
+    const pool = createPool({ ...ports, privatePast });
+    const reuse = async (name: string) => {
+      await pool.push(pieces(new Uint8Array(1)), { name });
+      await pool.remove(name);
+      await pool.push(pieces(new Uint8Array(2)), { name });
+      const { key, value } = ports.catalog.get(fileKey(name));
+      return [featuresOfRecord(key, value), (await pool.versions(name)).items.length];
+    };
+    assert.deepEqual(await reuse("during the upgrade"), [[], 1]);
+    isKnown = true;
+    assert.deepEqual(await reuse("afterwards"), [["private-past"], 0]);
+    assert.deepEqual((await pool.deleted({ limit: 9 })).items.map(({ name }) => name), [
+      "afterwards",
+    ]);
   }));
