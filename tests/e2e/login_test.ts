@@ -75,6 +75,8 @@ Deno.test("login stores what works, later verbs fail over, and logout forgets", 
     await expect(0, /hello\.txt/, ["ls"]);
     await expect(0, new RegExp(`other nodes of the pool: ${node.url}`), ["login"]);
     assert.equal((Deno.statSync(learnedPath(home)).mode ?? 0) & 0o777, 0o600);
+    // The request after the one that learns the addresses also pins the typed one.
+    await expect(0, /hello\.txt/, ["ls"]);
     await second.stop();
     await expect(0, /^Hello$/, ["pull", "hello.txt", "-"]);
     await expect(1, /no node of this pool responds/, ["ls", "--node", second.url]);
