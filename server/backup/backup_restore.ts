@@ -161,28 +161,32 @@ function tell(run: Run, at: number): ExitCode {
 }
 
 async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
-  let sealedCount = 0;
+  let lockedCount = 0;
   for await (const line of saved.own()) {
     let name = "the pool's internal records";
     try {
       const json = { ...JSON.parse(line), keys: saved.keys };
       name = String(json.name);
       const answer = await run.client.json("POST", "/api/records", { json, isRepeatable: true });
-      const { outcome, subject } = readShape(restoredRecordAnswer, answer);
+      const { outcome, subject, needsSecret } = readShape(restoredRecordAnswer, answer);
+      if (needsSecret) {
+        lockedCount++;
+        continue;
+      }
       if (outcome === "added") run.counts.own++;
       if (outcome === "present") run.present++;
       else if (subject !== null) run.subjects[outcome].push(subject);
     } catch (error) {
       if (error instanceof SyntaxError) run.counts.fail(name, "a line is damaged");
       else if (!isOfOneRecord(error)) throw error;
-      else if (saved.keys === undefined && isSealedAway(name, error)) sealedCount++;
+      else if (saved.keys === undefined && isSealedAway(name, error)) lockedCount++;
       else run.counts.fail(name, error.message);
     }
   }
-  if (sealedCount === 0) return;
+  if (lockedCount === 0) return;
   run.counts.fail(
     "users, permissions, access keys and links",
-    `${counted(sealedCount, "record")} cannot be decrypted without the secret of the pool that ` +
+    `${counted(lockedCount, "record")} cannot be used without the secret of the pool that ` +
       "was backed up. Start this pool's nodes with the same --group as that pool, and with " +
       "--secret-file and the file named secret from one of its data folders. Then restore again",
   );

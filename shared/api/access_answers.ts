@@ -60,6 +60,10 @@ export const restoredRecordAnswer = answer(
       ),
     ),
     subject: v.pipe(v.nullable(text), v.description("A description of the key, user or setting")),
+    needsSecret: v.optional(v.pipe(
+      v.boolean(),
+      v.description("The link or access key works only with the secret of the pool that was saved"),
+    )),
   }),
 );
 

@@ -93,6 +93,23 @@ simulatedTest(
   },
 );
 
+simulatedTest("a restore says that links and derived keys need the pool's secret", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { send, run } = operate(pool);
+  await send("PUT /api/files/team/plan", "the plan");
+  await send("POST /api/access", { bucket: "team", rights: "read" });
+  const expires = Date.now() + 3_600_000;
+  await send("POST /api/links", { kind: "files", names: ["team/plan"], expires });
+  await run("backup saved");
+  await run("backup --restore saved");
+
+  await using next = await LocalPool.start({ nodes: 1, flags: ["--secret=the-second-secret"] });
+  for (const attempt of ["first", "repeated"]) {
+    const text = await operate(next, pool.folder).run("backup --restore saved", 4);
+    assert.match(text, /links: 2 records cannot be used without the secret/, attempt);
+  }
+});
+
 simulatedTest("single sign-on knows its users again in a pool with another secret", async () => {
   await using pool = await LocalPool.start({ nodes: 1, flags: ["--secret=the-first-secret"] });
   await using next = await LocalPool.start({ nodes: 1, flags: ["--secret=the-second-secret"] });

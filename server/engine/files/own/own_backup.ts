@@ -26,6 +26,7 @@ import {
   isOwnRecord,
   isSecretName,
   jobFolder,
+  linkFolder,
   ownFolders,
   revocationFolder,
   settingsFolder,
@@ -63,7 +64,7 @@ const plainShape = v.object({
 
 /** A record in a backup. */
 export const savedRecordShape = v.union([
-  plainShape,
+  v.object({ ...plainShape.entries, keyCheck: v.optional(v.string()) }),
   v.object({ name: v.literal(ownFolders.secret), sealed: v.string() }),
 ]);
 
@@ -134,6 +135,12 @@ export function openRecord(saved: SavedRecord, ports: Pick<BackupPorts, "poolKey
   throw new SkyringError("bad_name", `Cannot restore ${name}: it is not a backup record`);
 }
 
+/** Whether a saved link or access key was derived from none of these keys, and so cannot work. */
+export function needsOtherKey(saved: SavedRecord, poolKeys: readonly Uint8Array[]): boolean {
+  if ("sealed" in saved || saved.keyCheck === undefined) return false;
+  return !poolKeys.some((key) => keyCheckOf(key) === saved.keyCheck);
+}
+
 /**
  * Adds a record, unless the pool has it or has deleted it.
  * @throws {SkyringError} conflict beside a node that is too old for it
@@ -180,8 +187,17 @@ async function savedRecordOf(info: FileInfo, ports: BackupPorts): Promise<SavedR
   const pieces = await Array.fromAsync(file?.read({ start: 0, end: size }) ?? []);
   const content = Buffer.concat(pieces).toString("base64");
   const record = { name, madeAt: dateOf(info), headers, content };
-  if (!isSecretName(name)) return record;
-  return { name: ownFolders.secret, sealed: sealed(JSON.stringify(record), ports) };
+  if (isSecretName(name)) {
+    return { name: ownFolders.secret, sealed: sealed(JSON.stringify(record), ports) };
+  }
+  const [poolKey] = ports.poolKeys();
+  const isDerived = name.startsWith(linkFolder) || name.startsWith(ownFolders.access);
+  return isDerived && poolKey ? { ...record, keyCheck: keyCheckOf(poolKey) } : record;
+}
+
+/** Identifies a pool key without revealing it. */
+function keyCheckOf(poolKey: Uint8Array): string {
+  return createHmac("sha256", poolKey).update("skyring key check").digest("hex").slice(0, 16);
 }
 
 function cipherOf(poolKey: Uint8Array) {

@@ -18,6 +18,7 @@ import { openSecret, sealSecret } from "../../access/auth/stored_keys.ts";
 import { restoredSecretRecords, restoredSecrets } from "../../access/auth/restored_secrets.ts";
 import {
   addRecord,
+  needsOtherKey,
   type OpenedRecord,
   openRecord,
   savedRecordShape,
@@ -50,7 +51,12 @@ export async function restoreRecord(
   const ours = [...present, ...ports.retiredKeys?.() ?? []];
   const opened = openRecord(saved, { poolKeys: () => [...ours, ...former] });
   const isOtherPool = keys !== undefined && !ours.some((key) => former[0]?.equals(key));
-  if (!isOtherPool) return await addRecord(ports, opened);
+  if (!isOtherPool) {
+    const restored = await addRecord(ports, opened);
+    const needsSecret = restored.outcome !== "deleted" &&
+      needsOtherKey(saved, [...ours, ...former]);
+    return needsSecret ? { ...restored, needsSecret } : restored;
+  }
   const record = resealRecord(opened, { former, present });
   const id = idOf(record);
   const secret = formerSecretOf(record, keys);
