@@ -29,6 +29,7 @@ import { exitAbruptly, stayDown, waitOutDrill } from "./downtime.ts";
 import { followBuild } from "../../api/app/tab_bundle.ts";
 import { buildMarkerVariable } from "../../platform/program/built_node.ts";
 import { drillExitCode } from "../launch/drill_mark.ts";
+import { startOf } from "../launch/start_command.ts";
 import type { NodeView } from "./node_view.ts";
 
 /**
@@ -103,6 +104,8 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
     sayFailure(withRemedy(explained), args);
     const departed = error instanceof SkyringError && error.data["departedFolder"];
     if (config.stayDown && typeof departed === "string") return await stayDown(departed, log);
+    // Service managers repeat a start that fails, and launchd cannot exempt an exit code.
+    if (typeof departed === "string" && startOf(config).kind === "service") return 0;
     const refused = hasCode(error, ...refusals);
     return refused ? refusedCode : 1;
   }

@@ -143,7 +143,8 @@ export async function refuseDepartedFolder(folder: string): Promise<void> {
       `To use the folder for a new node, delete the file ${mark}`,
     ]
     : [
-      "Cannot start: this node has left its pool. If a service starts it, uninstall that.",
+      `Cannot start: the node of ${folder} has left its pool.`,
+      "If a service starts it, uninstall that, or install it again without this folder.",
       `To copy files out of its folder, run: ${rescueCommand(folder)}`,
       `To empty the folder and join as a new node, delete the file ${mark}, and start with an ` +
       "invitation",
