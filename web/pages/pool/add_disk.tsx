@@ -90,8 +90,7 @@ function Steps(
         so that it is available after every boot, and let the node's user write to the folder.
       </p>
       <p>
-        <b>2. Restart with all folders.</b> The new folder alone would start a separate, empty pool.
-        {" "}
+        <b>2. Restart with all folders.</b>{" "}
         {kind === "container" && "Add a volume for the new folder. "}
         {restartSteps[kind]}
       </p>
