@@ -86,20 +86,12 @@ Deno.test("chooseNode() prefers what was asked for, then a gateway, then a node,
   const { advice: _, ...loggedIn } = await choose(undefined, {}, login);
   assert.deepEqual(loggedIn, { ...login, login }, "a login wins over a node on this machine");
   assert.deepEqual(await tokens("b:1", {}, login), ["stored"]);
-  assert.deepEqual(
-    await tokens("b:1,c:1", {}, login),
-    ["stored", undefined],
-    "c is not of the login",
-  );
+  assert.deepEqual(await tokens("b:1,c:1", {}, login), ["stored", undefined], "c is not saved");
   assert.deepEqual(await choose("7000", {}, login), asked);
   const member = { urls: asked.urls, tokens: { "http://127.0.0.1:7000": "key" } };
   assert.deepEqual(await tokens(undefined, {}, member), ["key"], "also on a node's own machine");
   assert.deepEqual(await tokens("127.0.0.1:7000", {}, member), ["key"]);
-  assert.deepEqual(
-    await tokens("7000", {}, member),
-    ["token of 7000"],
-    "unless its folder is named",
-  );
+  assert.deepEqual(await tokens("7000", {}, member), ["token of 7000"], "but not for its folder");
   const starting = await hold("7002", null);
   await assert.rejects(choose("7002"), /the node in 7002 is still starting/);
   const warnings: string[] = [];
