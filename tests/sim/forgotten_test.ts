@@ -6,7 +6,7 @@ import { asSlot } from "../../shared/base/ids.ts";
 import { launch } from "./nemesis.ts";
 import { feed, type SimNode } from "./sim_node.ts";
 import { createStage, type Stage } from "./stage.ts";
-import { crash } from "./world.ts";
+import { addNode, crash } from "./world.ts";
 
 /** Nodes 2 and 3 are down, and node 1 goes on without them by force. */
 function forceWithout(stage: Stage, lost: readonly SimNode[]): void {
@@ -46,6 +46,26 @@ Deno.test("a node that wants to leave a council that is gone begins anew, as any
   feed(world, leaver, { kind: "propose", proposal: { kind: "leave" } });
   stage.pass(30_000);
   assert.equal(world.counts.returned, 1);
+});
+
+Deno.test("a node that left a forced pool does not count for the old council", () => {
+  const stage = createStage(3);
+  const { world } = stage;
+  const [forcer, lost] = [stage.node(1), stage.node(2)];
+  forceWithout(stage, [lost, stage.node(3)]);
+  const heir = addNode(world);
+  launch(world, heir);
+  stage.until(() => heir.machine?.status().member === true, "the heir as a member");
+  stage.pass(3_000);
+  // The forcer keeps running outside the roster, since nobody confirms its handover.
+  stage.drop(({ body }) => body.kind === "settled");
+  forcer.leaving = true;
+  stage.until(() => forcer.machine?.status().member === false, "roster without the forcer");
+  crash(world, heir);
+  launch(world, lost);
+  stage.pass(30_000);
+  assert.equal(forcer.state, "up");
+  assert.equal(world.counts.returned, 1, "it waits for a council that can decide nothing");
 });
 
 Deno.test("an outsider joins the pool that declared its whole council lost", () => {

@@ -162,7 +162,7 @@ export function createConsensus(options: ConsensusOptions): Consensus {
     let adopted = 0;
     for (const roster of body.rosters) {
       if (!follows(core, { roster, oldest })) {
-        membership.forcedOut(roster);
+        membership.forcedOut(roster, from);
         continue;
       }
       if (!claims.holds(roster)) {

@@ -2,6 +2,7 @@
 // that took effect, and passes on what operators order. Each new roster needs new requests, because
 // their conditions name epochs.
 
+import type { NodeId } from "../../base/ids.ts";
 import type { CouncilProposer } from "./council_proposer.ts";
 import { has, majority } from "./roster_change.ts";
 import { hasPoints } from "../ring/points.ts";
@@ -17,7 +18,7 @@ export interface Membership {
   propose(proposal: Proposal): void;
   adopted(): void;
   /** Handles a forced roster that declares this node lost. If its own council lives, it goes on. */
-  forcedOut(roster: Roster): void;
+  forcedOut(roster: Roster, from: NodeId): void;
   /** Whether an operator declared this node lost, and its own council is gone too (F3). */
   forgotten(): boolean;
   /** Whether its own request to join may still take effect. */
@@ -51,6 +52,8 @@ export function createMembership(
   let aloneSince: number | undefined;
   /** The newest epoch of those rosters. Older ones in a message are only their history. */
   let forcedEpoch = 0;
+  /** The peers that sent them. These have followed the force, even if it no longer lists them. */
+  const departed = new Set<NodeId>();
 
   function wish(): void {
     const roster = rosterOf(core);
@@ -138,12 +141,14 @@ export function createMembership(
    * If the old council decides another roster, the forced side yields (F2). So this node asks to
    * expel the members that followed the force: they do not answer here any more.
    */
-  function forcedOut(forced: Roster): void {
+  function forcedOut(forced: Roster, from: NodeId): void {
     const ours = rosterOf(core);
     if (ours === undefined || forced.lineage === ours.lineage || !isOf(forced, ours)) return;
     if (!forced.lost.includes(core.self) || forced.epoch < forcedEpoch) return;
     forcedEpoch = forced.epoch;
-    const living = ours.council.filter((id) => core.alive.has(id) && !has(forced, id));
+    if (forced.into === undefined) departed.add(from);
+    const living = ours.council
+      .filter((id) => core.alive.has(id) && !has(forced, id) && !departed.has(id));
     if (living.length >= majority(ours.council.length)) aloneSince = undefined;
     else aloneSince ??= core.now;
     if (!isMember(core)) return;
@@ -178,6 +183,7 @@ export function createMembership(
       // A new roster proves that the council lives.
       aloneSince = undefined;
       forcedEpoch = 0;
+      departed.clear();
       wish();
     },
     joining: () => asked,
