@@ -46,8 +46,8 @@ export interface VotersPlan {
   readonly notes: readonly string[];
 }
 
-/** By members and count: it takes a pass over all slots, and health asks often. */
-const known = new WeakMap<Roster["members"], Map<number, ReadonlyMap<string, number>>>();
+/** By members, rule and count: it takes a pass over all slots, and health asks often. */
+const known = new WeakMap<Roster["members"], Map<string, ReadonlyMap<string, number>>>();
 
 /** What a pool with at least one member bears. @throws never */
 export function writingOf(roster: Voting): Writing {
@@ -75,9 +75,9 @@ export function writingOf(roster: Voting): Writing {
 
 /** For each zone, the most votes that it has on one name. */
 function mostVotes(roster: Voting): ReadonlyMap<string, number> {
-  const byCount = known.get(roster.members) ?? new Map<number, ReadonlyMap<string, number>>();
+  const byCount = known.get(roster.members) ?? new Map<string, ReadonlyMap<string, number>>();
   known.set(roster.members, byCount);
-  const key = roster.voters?.count ?? 0;
+  const key = `${roster.placement} ${roster.voters?.count}`;
   const counted = byCount.get(key);
   if (counted !== undefined) return counted;
   const zoneOf = new Map(roster.members.map(({ id, zone }) => [id, zone]));

@@ -117,7 +117,8 @@ async function sendAll(
     else if (outcome.code === "full") full.add(id);
   };
   for (const id of missing) await send(id);
-  for (const id of placement({ members }).walk(slotOfCid(one.block.cid))) {
+  const placed = placement({ members, placement: ring.placement().rule });
+  for (const id of placed.walk(slotOfCid(one.block.cid))) {
     if (holders.size >= one.need) break;
     await send(id);
   }

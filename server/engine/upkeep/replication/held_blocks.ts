@@ -122,7 +122,9 @@ export function placerFor(
   ring: RingView,
   { members, force = false }: { readonly members: readonly Member[]; readonly force?: boolean },
 ): (block: { form: Form; slot: Slot; holders: readonly NodeId[] }) => Placing {
-  const placed = members.length === 0 ? undefined : placement({ members });
+  // No leave or resize makes a pool switch its rule.
+  const { rule } = ring.placement();
+  const placed = members.length === 0 ? undefined : placement({ members, placement: rule });
   const others = members.map(({ id }) => id).filter((id) => id !== ring.self);
   return ({ form, slot, holders }) => {
     const owners = form.replicas === 0 || placed === undefined

@@ -14,6 +14,7 @@ import {
 } from "../../../../../shared/cluster/ring/placement.ts";
 import type { Member } from "../../../../../shared/cluster/ring/roster.ts";
 import { fairCopies } from "../../../../../shared/cluster/ring/spread.ts";
+import { placerFor } from "../../../../../server/engine/upkeep/replication/held_blocks.ts";
 import { sampleOf } from "../../../../repetitions.ts";
 
 const allSeeds = Array.from({ length: 20 }, (_, index) => index + 1);
@@ -161,6 +162,17 @@ Deno.test("rule 2 moves nothing in a pool that rule 1 served well", () => {
     deepStrictEqual(ownersOfAll(members, 2), ownersOfAll(members, 1), text);
   }
   strictEqual(needsNewestRule({ members: machinesOf("9+9 9+9 9", 1), placement: 1 }), false);
+});
+
+Deno.test("a leave or resize is planned by the rule that the pool has", () => {
+  const members = machinesOf("4096+4096+4096 10", 1);
+  for (const rule of [1, 2] as const) {
+    const ring = { placement: () => placement({ members, placement: rule }), isUsable: () => true };
+    const place = placerFor({ ...ring, self: "a node that leaves" } as never, { members });
+    const form = { need: 1, replicas };
+    const planned = allSlots().map((slot) => place({ form, slot, holders: [] }).owners);
+    deepStrictEqual(planned, ownersOfAll(members, rule));
+  }
 });
 
 Deno.test("rule 2 shares the third copies among the other machines by capacity", () => {
