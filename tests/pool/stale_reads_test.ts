@@ -15,12 +15,15 @@ import { runVerb } from "./local_verbs.ts";
 const [name, text] = ["docs/a.txt", "the text"];
 const path = `/api/files/${name}`;
 const hint = /--stale, \?stale=1 or the library's `stale` option/;
+const archive = /^200 PK.*a\.txt.*the text/s;
+const asPage = { headers: { accept: "text/html" } };
 
 interface Site {
   readonly node: LocalNode;
   readonly folder: string;
   readonly cid: string;
   readonly fixedLink: string;
+  readonly folderLink: string;
   /** The URLs of a drive, a following link, a folder link and S3, none of which can opt in. */
   readonly unasking: readonly string[];
 }
@@ -43,8 +46,10 @@ simulatedTest("without a quorum, a read by name fails unless it opts in", async 
   await test.step("drives, links and S3 need --stale-reads, which our clients ignore", async () => {
     for (const url of site.unasking) assert.match(await read(node, url), /^503 .*--stale-reads/s);
     assert.doesNotMatch(await read(node, site.unasking[1]), /docs/, "a link hides the folder");
-    const page = await read(node, site.unasking[1], { headers: { accept: "text/html" } });
-    assert.match(page, /^503 .*cannot be confirmed.*--stale-reads/s);
+    for (const url of [site.unasking[1], site.folderLink]) {
+      assert.match(await read(node, url, asPage), /^503 .*cannot be confirmed.*--stale-reads/s);
+    }
+    assert.match(await read(node, site.folderLink), /^503 .*--stale-reads/s);
     await pool.node(0).start();
     await node.stop();
     await node.start(["--stale-reads"]);
@@ -52,6 +57,8 @@ simulatedTest("without a quorum, a read by name fails unless it opts in", async 
     await until("the advice to end", async () => await advised() === undefined);
     await pool.node(0).stop();
     for (const url of [...site.unasking, path]) assert.equal(await read(node, url), `200 ${text}`);
+    assert.match(await read(node, site.folderLink, asPage), /^200 .*a\.txt/s);
+    assert.match(await read(node, site.folderLink), archive);
     assert.match(await read(node, `${path}?stale=0`), /^503/);
     await readByLibrary(site);
   });
@@ -66,15 +73,16 @@ async function fill(pool: LocalPool): Promise<Site> {
   const pathOf = ({ address }: { readonly address: string }) => new URL(address).pathname;
   const key = await client.json("POST", "/api/access", { json: {} });
   const object = new GetObjectCommand({ Bucket: "docs", Key: "a.txt" });
+  const folderLink = pathOf(await client.links.toFolder("docs"));
   const unasking = [
     `/dav/${name}`,
     pathOf(await client.links.followFile(name)),
-    `${pathOf(await client.links.toFolder("docs"))}a.txt`,
+    `${folderLink}a.txt`,
     await getSignedUrl(sdkClient({ ...key, endpoint: node.url }), object, { expiresIn: 86_400 }),
   ];
   const fixedLink = pathOf(await client.links.toFiles(name));
   await pool.settled();
-  return { node, folder: pool.folder, cid, fixedLink, unasking };
+  return { node, folder: pool.folder, cid, fixedLink, folderLink, unasking };
 }
 
 async function read(node: LocalNode, url: string, init?: RequestInit): Promise<string> {
@@ -143,6 +151,9 @@ async function readInDashboard({ node }: Site): Promise<void> {
       assert.equal(await read(node, source.replaceAll("&amp;", "&")), `200 ${text}`, source);
     }
   }
+  assert.match(await read(node, "/ui/files/menu?name=docs/"), /This may be an older list/);
+  const body = new URLSearchParams({ pick: "docs/" });
+  assert.match(await read(node, "/ui/files/archive", { method: "POST", body }), archive);
 }
 
 async function readFixed({ node, cid, fixedLink }: Site): Promise<void> {

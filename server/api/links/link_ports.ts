@@ -23,8 +23,8 @@ import { markOf } from "../../engine/access/auth/stored_keys.ts";
 /** The ports of links. */
 export function linkPortsOf(services: Services): LinkPorts {
   const { own, shareKey, accessKeys: poolKeys, now, links, accounts, pool } = services;
-  const forVisitors = (own: Services["pool"]) =>
-    withStale(own, services.config.staleReads === true);
+  const staleReads = services.config.staleReads === true;
+  const forVisitors = (own: Services["pool"]) => withStale(own, staleReads);
   const rightsOf: LinkPorts["rightsOf"] = async (maker) => {
     if (maker === undefined) return { pool: forVisitors(pool), may: () => true };
     const { caller, isSuspended = false } = await accounts.findMaker(maker) ?? {};
@@ -51,6 +51,7 @@ export function linkPortsOf(services: Services): LinkPorts {
   return {
     ...links,
     own,
+    staleReads,
     isUser,
     keyOf,
     hasEarlierKey: async (id) => await earlierKeyOf(services, id) !== undefined,

@@ -36,8 +36,12 @@ export function withStale(pool: Pool, stale: boolean): Pool {
  * Refuses a list that may lack a name. Programs delete what a list does not show.
  * @throws {SkyringError} no_quorum
  */
-export function requireWhole({ stale }: Partial<Pick<EntryPage, "stale">>): void {
-  if (!stale) return;
+export function requireWhole(
+  { stale }: Partial<Pick<EntryPage, "stale">>,
+  options: ReadOptions = {},
+): void {
+  if (!stale || options.stale) return;
+  if (options.stale === false) throw staleRefusal("this folder");
   throw new SkyringError(
     "no_quorum",
     "Cannot list all files: a node that may have more of them did not respond",

@@ -26,7 +26,7 @@ export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
   return (
     <Page view={frame} title={baseOf(name)} page={pageOfName(name, frame)} look="stack transfer">
       <h1>{baseOf(name)}</h1>
-      {stale && !isFolder && <MaybeOld what="version" />}
+      {stale && <MaybeOld what={isFolder ? "list" : "version"} />}
       <form id="row-menu" class="row-menu" method="post" action="/ui/files/move">
         <Hidden pick={name} folder={folder} />
         <p class="clip">{baseOf(name)}</p>

@@ -22,6 +22,7 @@ import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { frameFor, page, type Ui } from "../base/page_routes.ts";
 import { hasFolder, isFolder } from "../../../engine/jobs/bulk/work.ts";
 import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
+import { mayBeOutdated } from "../views/file_views.ts";
 import { currentFolder } from "./file_pages.ts";
 import { pickerView } from "./folder_picker.ts";
 import { askToConfirm, cancelJob, runOrShowJob } from "./jobs.ts";
@@ -72,15 +73,18 @@ export function routePicked(app: App, ui: Ui): void {
     const order = { fields, picks, folder, request: req.raw };
     const { pool } = ui.services;
     switch (req.param("order")) {
-      case "archive":
+      case "archive": {
         for (const name of [...fields.getAll("all"), ...picks].filter(isFolder)) {
           await assertNotSplit(ui.services, name);
         }
-        return archiveOf(await filesUnder(pool, { ...order, limit: archiveFilesMax }), {
+        // The page warns on the same condition.
+        const stale = mayBeOutdated(ui.services) || undefined;
+        return archiveOf(await filesUnder(pool, { ...order, limit: archiveFilesMax, stale }), {
           pool,
           name: titleOf(order) ?? "files",
           signal: req.raw.signal,
         });
+      }
       case "share":
         return await share(ui, order);
       case "delete":

@@ -211,6 +211,8 @@ export interface LinkEngine {
 
 export interface LinkPorts extends LinkEngine {
   readonly own: OwnRecords;
+  /** `--stale-reads`: visitors cannot opt in by themselves. */
+  readonly staleReads: boolean;
   /** The key of a link: the pool's, unless the link has kept an earlier one. */
   readonly keyOf: (id: string) => Promise<Uint8Array>;
   readonly hasEarlierKey: (id: string) => Promise<boolean>;

@@ -1,17 +1,17 @@
 // Reads the folder behind a folder link. While the folder is being renamed, it reads both names.
 //
-// Invariant: a listing is complete or refused.
+// Invariant: a listing is complete or refused, unless the node serves stale reads.
 
 import { compareAsListed } from "../../../../shared/access/people/rights.ts";
 import { coversOtherName, folderIsSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 import type { OpenFile } from "../../files/pool.ts";
-import { openIfThere } from "../../files/pool_reads.ts";
+import { openIfThere, requireWhole } from "../../files/pool_reads.ts";
 import type { LinkPorts, MakerRights } from "./link_records.ts";
 import { archiveFilesMax, filesUnder, type PickedFile } from "./picked_files.ts";
 
 /** A file or folder that a visitor asks for. */
 export interface LinkedPath {
-  readonly ports: Pick<LinkPorts, "findSplit">;
+  readonly ports: Pick<LinkPorts, "findSplit" | "staleReads">;
   readonly maker: MakerRights;
   /** The link's folder. */
   readonly top: string;
@@ -34,14 +34,16 @@ export async function openLinkedFile(path: LinkedPath): Promise<OpenFile | undef
   return other === undefined ? file : await openIfThere(other, pool);
 }
 
-/** Lists one page of a folder. @throws {SkyringError} not_ready */
+/** Lists one page of a folder. @throws {SkyringError} not_ready, no_quorum */
 export async function listLinkedFolder(
   path: LinkedPath,
   { after, limit }: { readonly after: string | undefined; readonly limit: number },
 ): Promise<LinkedPage> {
   const pages = await readAllNames(path, async (prefix) => {
     const range = { prefix, delimiter: "/", after: after && prefix + after, limit };
-    const { items, next } = await path.maker.pool.entries({ ...range, fresh: after === undefined });
+    const page = await path.maker.pool.entries({ ...range, fresh: after === undefined });
+    requireWhole(page, { stale: path.ports.staleReads });
+    const { items, next } = page;
     const rows = items.map((one) =>
       one.kind === "file"
         ? { name: one.info.name.slice(prefix.length), size: one.info.size }
@@ -55,10 +57,11 @@ export async function listLinkedFolder(
   return { rows, next, isSplit: pages.length > 1 };
 }
 
-/** All files in and below a folder. @throws {SkyringError} not_ready, too_large */
+/** All files in and below a folder. @throws {SkyringError} not_ready, no_quorum, too_large */
 export async function allLinkedFiles(path: LinkedPath): Promise<PickedFile[]> {
+  const stale = path.ports.staleReads;
   const read = (folder: string) =>
-    filesUnder(path.maker.pool, { picks: [folder], folder, limit: archiveFilesMax });
+    filesUnder(path.maker.pool, { picks: [folder], folder, limit: archiveFilesMax, stale });
   return distinct((await readAllNames(path, read)).flat());
 }
 

@@ -6,7 +6,7 @@ import { allowed, checkMark, checkOldName } from "../../../../shared/base/name.t
 import { allPages } from "../../../../shared/base/paging.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import type { FileInfo, Pool } from "../../files/pool.ts";
+import type { FileInfo, Pool, ReadOptions } from "../../files/pool.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { joinListings } from "../../../../shared/names/repeated_listing.ts";
 
@@ -41,14 +41,14 @@ export interface Picked {
  */
 export async function filesUnder(
   pool: Pool,
-  { picks, folder, limit, first = [] }: Picked & {
+  { picks, folder, limit, first = [], stale }: Picked & ReadOptions & {
     readonly limit: number;
     readonly first?: readonly PickedFile[];
   },
 ): Promise<PickedFile[]> {
   const list = async () => {
     const files = [...first];
-    for await (const some of pickedFiles(pool, picks)) {
+    for await (const some of pickedFiles(pool, picks, { stale })) {
       files.push(...some.map((file) => pickedFrom(folder, file)));
       assertAtMost(files.length, limit);
     }
@@ -69,13 +69,14 @@ function assertAtMost(count: number, limit: number): void {
 async function* pickedFiles(
   pool: Pool,
   picks: readonly string[],
+  options: ReadOptions,
 ): AsyncGenerator<readonly FileInfo[]> {
   const uncounted = { after: undefined, limit: pageFiles, counted: false };
   const names = picks.filter((pick) => !pick.endsWith("/"));
-  // Fail unless the catalog is up to date. Otherwise a downloaded archive could silently lack
-  // files. This one refresh also serves the folder listings below.
+  // An outdated catalog would make an archive lack files, which only the caller may accept.
+  // This one refresh also serves the folder listings below.
   const named = await pool.list({ ...uncounted, prefix: "", names, fresh: true });
-  requireWhole(named);
+  requireWhole(named, options);
   yield named.items;
   for (const prefix of picks.filter((pick) => pick.endsWith("/"))) {
     const read = (after: string | undefined) => pool.list({ ...uncounted, prefix, after });
