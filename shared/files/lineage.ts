@@ -36,7 +36,11 @@ export interface RenameStep {
  * Whether a caller may read a name, or everything below a folder. With `version`, it tells only
  * whether their permissions there are old enough to show that version (past_rights.ts).
  */
-export type MayRead = (name: string, version?: Ending) => boolean;
+export interface MayRead {
+  (name: string, version?: Ending): boolean;
+  /** A time in ms before which nothing that ended below a prefix is shown. Scans stop there. */
+  readonly earliestBelow?: (prefix: string) => number;
+}
 
 /**
  * An index of folder renames. All lookups return the same object for a given rename, so results can

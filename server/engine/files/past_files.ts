@@ -201,8 +201,9 @@ export async function listTrash(
   { prefix = "", after, limit, fresh = false, mayRead }: Parameters<Pool["deleted"]>[0],
 ): Promise<TrashPage> {
   const items: DeletedFile[] = [];
+  const since = mayRead?.earliestBelow?.(prefix) ?? 0;
   for (let scanned = limit;; scanned = pageFiles) {
-    const entries = await readTombstones(ports, { prefix, after, limit: scanned });
+    const entries = await readTombstones(ports, { prefix, after, since, limit: scanned });
     for (const record of entries) {
       after = [record.stamp, record.name];
       const file = await deletedFileOf(ports, { ...record, mayRead });
@@ -221,7 +222,7 @@ export async function listTrash(
  */
 async function readTombstones(
   ports: PoolPorts,
-  page: Pick<DeletedPage, "prefix" | "after" | "limit">,
+  page: Pick<DeletedPage, "prefix" | "after" | "limit"> & { readonly since: number },
 ): Promise<readonly FoundRecord[]> {
   const [{ catalog }, cutoffs] = [ports, cutoffsOf(ports)];
   const indexed = await catalog.index.tryRead(
@@ -229,7 +230,8 @@ async function readTombstones(
     (call) => Promise.all([call("expire", cutoffs), call("readTombstones", page)]),
   );
   if (indexed !== undefined) return indexed[1];
-  const range = { ...page, afterMs: cutoffs.live, hidden: hiddenFrom(page.prefix) };
+  const afterMs = Math.max(cutoffs.live, page.since - 1);
+  const range = { ...page, afterMs, hidden: hiddenFrom(page.prefix) };
   return catalog.deleted("file", range)
     .map(({ key: { name }, value: { stamp: [stamp], body } }) => ({
       name,

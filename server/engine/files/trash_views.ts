@@ -167,9 +167,11 @@ async function visibilityFor(
     const sees = (since: number) => seesAllVersions(prefix, { lineage, mayRead, since });
     if (sees(cutoffs.live)) return true;
     if (!sees(Infinity)) return false;
+    const floor = mayRead.earliestBelow?.(prefix) ?? 0;
     const first = await ports.catalog.index.tryRead(
       prefix,
-      (call) => Promise.all([call("expire", cutoffs), call("readFirstDeletion", prefix)]),
+      (call) =>
+        Promise.all([call("expire", cutoffs), call("readFirstDeletion", { prefix, floor })]),
     );
     return first !== undefined && sees(first[1] ?? Infinity);
   };

@@ -50,6 +50,18 @@ export function showsVersion(
     (audience === undefined || permissions.some(({ holder }) => audience.holders.includes(holder)));
 }
 
+/** When the oldest permission on, above or below a prefix was given; 0 if nothing is hidden. */
+export function earliestBelow(
+  permissions: readonly Permission[] | undefined,
+  prefix: string,
+): number {
+  const composed = prefix.normalize("NFC");
+  const times = (permissions ?? [])
+    .filter(({ folder }) => composed.startsWith(folder) || folder.startsWith(composed))
+    .map(({ givenAt }) => givenAt);
+  return times.length === 0 ? 0 : Math.min(...times);
+}
+
 /** Compares the readers of two names. `readers` has the permissions of each member and group. */
 export function compareReaders(
   readers: readonly (readonly Permission[])[],

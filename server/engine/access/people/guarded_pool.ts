@@ -29,14 +29,14 @@ import type {
   Pool,
   PushResult,
   VersionOrder,
-  Viewer,
 } from "../../files/pool.ts";
 import { isImplied, isPlaceholder } from "../../../../shared/files/file_labels.ts";
 import { conditionHolds } from "../../files/file_info.ts";
 import { guardedLists } from "./guarded_lists.ts";
 import { ReadableContent } from "./readable_content.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
-import { showsVersion } from "../../../../shared/access/people/past_rights.ts";
+import { earliestBelow, showsVersion } from "../../../../shared/access/people/past_rights.ts";
+import type { MayRead } from "../../../../shared/files/lineage.ts";
 
 /** A user's pool, and the content that they may have by its CID. */
 export interface Guarded {
@@ -102,12 +102,18 @@ export function authorOf({ name, keyId }: Pick<Caller, "name" | "keyId">): strin
   return name ?? (keyId && keyAuthor(keyId));
 }
 
+function readerOf(caller: Caller): MayRead {
+  const { permissions } = caller;
+  const mayRead: MayRead = (name, version) =>
+    version ? showsVersion(permissions, { name, version }) : may(caller, "read", name);
+  return Object.assign(mayRead, {
+    earliestBelow: (prefix: string) => earliestBelow(permissions, prefix),
+  });
+}
+
 function signed(pool: Pool, caller: Caller): Pool {
   const author = authorOf(caller);
-  const mayRead: Viewer["mayRead"] = caller.role === "admin"
-    ? undefined
-    : (name, version) =>
-      version ? showsVersion(caller.permissions, { name, version }) : may(caller, "read", name);
+  const mayRead = caller.role === "admin" ? undefined : readerOf(caller);
   const sign = <Options extends ChangeCaller>(options: Options): Options => ({
     ...options,
     by: options.isVisitor ? visitorName : author,

@@ -30,8 +30,10 @@ export const trashQueries = {
 };
 
 /** The tombstones in the trash below a prefix, newest first. */
-function readTombstones(tables: IndexTables, { prefix, after, limit }: {
+function readTombstones(tables: IndexTables, { prefix, after, since = 0, limit }: {
   readonly prefix: string;
+  /** Records that last changed before this time are left out. */
+  readonly since?: number;
   readonly after?: readonly [stamp: number, name: string] | undefined;
   readonly limit: number;
 }): FoundRecord[] {
@@ -48,8 +50,9 @@ function readTombstones(tables: IndexTables, { prefix, after, limit }: {
     ]
     : ["stamp", byName, visibleRange(prefix)];
   const sql = `SELECT name, ${time} AS stamp, deleted, body FROM ${rows}
-    AND ${time} <= ? AND (${time} < ? OR name < ?) ORDER BY ${time} DESC, name DESC LIMIT ?`;
-  return tables.all(sql, ...params, stamp, stamp, name, limit);
+    AND ${time} BETWEEN ? AND ? AND (${time} < ? OR name < ?)
+    ORDER BY ${time} DESC, name DESC LIMIT ?`;
+  return tables.all(sql, ...params, since, stamp, stamp, name, limit);
 }
 
 /** Counts the deleted files and deleted folder entries below a prefix, and sums their sizes. */
@@ -118,8 +121,16 @@ function fileRows(tables: IndexTables, { name, deletedAt }: DatedName): TrashRow
   ));
 }
 
-/** When the oldest file in the trash below a prefix was deleted; null if there is none. */
-function readFirstDeletion(tables: IndexTables, prefix: string): number | null {
-  const sql = `SELECT min(changed) AS at FROM ${byName}`;
-  return tables.get<{ at: number | null }>(sql, ...visibleRange(prefix))?.at ?? null;
+/**
+ * When the oldest file in the trash below a prefix was deleted; null if there is none. If any was
+ * deleted before `floor`, its time is returned instead, which saves reading the others.
+ */
+function readFirstDeletion(
+  tables: IndexTables,
+  { prefix, floor }: { readonly prefix: string; readonly floor: number },
+): number | null {
+  const read = (sql: string, ...more: number[]) =>
+    tables.get<{ at: number | null }>(sql, ...visibleRange(prefix), ...more)?.at ?? null;
+  return read(`SELECT changed AS at FROM ${byName} AND changed < ? LIMIT 1`, floor) ??
+    read(`SELECT min(changed) AS at FROM ${byName}`);
 }
