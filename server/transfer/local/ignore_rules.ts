@@ -180,6 +180,23 @@ export function ignoreRulesOf(
   };
 }
 
+/** The rules for names relative to a subfolder, such as "a/". `own` adds its --exclude patterns. */
+export function subfolderRules(
+  rules: IgnoreRules,
+  { folder, own }: { readonly folder: string; readonly own: IgnoreRules },
+): IgnoreRules {
+  return {
+    warnings: rules.warnings,
+    add: (inner, bytes) => rules.add(folder + inner, bytes),
+    // A default pattern of `own` must not overrule an ignore file.
+    ignores: (name) => rules.ignores(folder + name) || own.ignores(name) && !own.lists(name),
+    lists: (name) => rules.lists(folder + name),
+    sourceOf: (name) => rules.sourceOf(folder + name),
+    reject: (name, why) => rules.reject(folder + name, why),
+    faultAbove: (name) => rules.faultAbove(folder + name),
+  };
+}
+
 /** Makes a function that tells whether a name is one that `sync` leaves out by default. */
 export function litterMatcher(): (name: string) => boolean {
   const matcher = matcherOf(litter);

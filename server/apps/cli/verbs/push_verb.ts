@@ -1,7 +1,7 @@
 // `push`: stores files, folders (-r) and standard input. It sends only what the pool lacks
 // (push_plan.ts), streams from disk, and sends several files of a folder at once.
 
-import { basename, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { checkMark, checkName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -22,12 +22,15 @@ import { formOfFlags, holdersText } from "../../../command/file_form.ts";
 import {
   excludeHelp,
   excludesOf,
+  type IgnoreRules,
   ignoreRulesOf,
   litterMatcher,
+  misnamedIgnoreFiles,
   recycleBinMatcher,
+  subfolderRules,
 } from "../../../transfer/local/ignore_rules.ts";
 import { entryOf, infoAt, reasonOf } from "../../../transfer/local/local_entry.ts";
-import { readTree } from "../../../transfer/local/local_tree.ts";
+import { addIgnoreFile, readTree, rejectIfMisnamed } from "../../../transfer/local/local_tree.ts";
 import { whyUnsent } from "../../../transfer/local/unsent_list.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
 import {
@@ -212,6 +215,10 @@ async function collect(command: Command): Promise<Collected> {
   const skipped: string[] = [];
   const bins: string[] = [];
   const refused: FailedFile[] = [];
+  const ignored: string[] = [];
+  // A shell turns `nas/*` into operands, which the user has not chosen one by one.
+  const isListed = given === undefined && operands.length > 1 && flags.has("recursive");
+  const rulesOf = listedRules(command);
   for (const operand of given === undefined ? operands : [first]) {
     if (operand === "-") {
       if (given === undefined) {
@@ -224,17 +231,16 @@ async function collect(command: Command): Promise<Collected> {
     const info = await statLocal(path);
     const name = (given ?? basename(path)).replace(/\/+$/, "");
     if (name === "") throw misuse(`Cannot upload ${path}: it has no name; add one with --as NAME`);
-    if (info.isDirectory) {
+    const outer = isListed ? rulesOf(dirname(path)) : undefined;
+    const inner = name.normalize("NFC") + (info.isDirectory ? "/" : "");
+    const fault = outer?.faultAbove(inner);
+    if (outer?.ignores(inner)) (recycleBinMatcher()(inner) ? bins : ignored).push(inner);
+    else if (fault !== undefined) refused.push({ name: path, error: new Error(fault) });
+    else if (info.isDirectory) {
       if (!flags.has("recursive")) {
         throw misuse(`Cannot upload ${operand}: it is a folder; use -r`);
       }
-      // A shell turns `nas/*` into operands, which the user has not chosen one by one.
-      const isListed = given === undefined && operands.length > 1 && !flags.has("include-trash");
-      if (isListed && recycleBinMatcher()(`${name}/`)) {
-        bins.push(`${name}/`);
-        continue;
-      }
-      const found = collectFolder(command, { path, name });
+      const found = collectFolder(command, { path, name, outer });
       for (const each of found.bins) bins.push(each);
       for (const source of found.sources) sources.push(source);
       for (const each of found.skipped) skipped.push(each);
@@ -246,18 +252,41 @@ async function collect(command: Command): Promise<Collected> {
       throw new CliFailure(exitCodes.failed, `Cannot upload ${operand}: it is not a regular file`);
     }
   }
+  if (ignored.length > 0) command.terminal.warn(`skipped by an ignore pattern: ${someOf(ignored)}`);
   requireDistinct(sources);
   return { sources, skipped, bins, refused, isGuess: second !== undefined && first !== "-" };
 }
 
+/** Makes a function that reads the patterns of a folder that contains operands, once. */
+function listedRules(command: Command): (folder: string) => IgnoreRules {
+  const known = new Map<string, IgnoreRules>();
+  return (folder) => {
+    const rules = known.get(folder) ?? uploadRules(command, folder);
+    if (known.has(folder)) return rules;
+    addIgnoreFile(rules, { folder, above: "" });
+    for (const name of misnamedIgnoreFiles) {
+      if (infoAt(join(folder, name))) rejectIfMisnamed(rules, { above: "", name });
+    }
+    for (const line of rules.warnings.splice(0)) command.terminal.warn(line);
+    known.set(folder, rules);
+    return rules;
+  };
+}
+
+function uploadRules(command: Command, root: string): IgnoreRules {
+  const skipsBins = !command.args.flags.has("include-trash");
+  return ignoreRulesOf(excludesOf(command, root), { hasLitter: false, skipsBins });
+}
+
 function collectFolder(
   command: Command,
-  { path, name }: { readonly path: string; readonly name: string },
+  { path, name, outer }: Record<"path" | "name", string> & { outer: IgnoreRules | undefined },
 ): Omit<Collected, "isGuess"> {
   const skipsBins = !command.args.flags.has("include-trash");
-  const rules = ignoreRulesOf(excludesOf(command, path), { hasLitter: false, skipsBins });
+  const own = uploadRules(command, path);
+  const rules = outer ? subfolderRules(outer, { folder: `${name.normalize("NFC")}/`, own }) : own;
   const { entries, left, unsent } = readTree(path, rules);
-  for (const line of rules.warnings) command.terminal.warn(line);
+  for (const line of rules.warnings.splice(0)) command.terminal.warn(line);
   const withheld = new Set(unsent.flatMap(({ above, names }) => names.map((each) => above + each)));
   for (const list of unsent) {
     const names = list.names.map((each) => list.above + each);

@@ -213,3 +213,21 @@ Deno.test("upload -r skips recycle bins and snapshots, unless they are asked for
     assert.deepEqual(storedNames(bench), [...names.map((name) => `nas/${name}`), "sub/e"]);
   });
 });
+
+Deno.test("upload -r dir/* obeys --exclude and the ignore file of dir", async () => {
+  await withVerbs(async (bench) => {
+    const { folder, run } = bench;
+    const names = ["a", "b.pem", "c", "d/e", "sub/f", "sub/g.pem", "sub/h.pem", "sub/i", "sub/j"];
+    for (const name of names) change(folder, `dir/${name}`, "text");
+    change(folder, "dir/.skyringignore", "*.pem\n/sub/i\n");
+    change(folder, "dir/sub/.skyringignore", "!h.pem\n");
+    const upload = ["upload", "-r", ...["a", "b.pem", "c", "d", "sub"].map((one) => `dir/${one}`)];
+    const { complaints } = await run(...upload, "--exclude=c", "--exclude=d/", "--exclude=/j");
+    assert.match(complaints, /ignore pattern: b\.pem, c/);
+    const stored = ["a", "sub/.skyringignore", "sub/f", "sub/h.pem"];
+    assert.deepEqual(storedNames(bench), stored);
+    change(folder, "dir/.skyringignore", "../key\n");
+    await assert.rejects(run(...upload));
+    assert.deepEqual(storedNames(bench), stored);
+  });
+});
