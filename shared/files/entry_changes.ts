@@ -84,7 +84,8 @@ export function putVersion(before: FileEntry, put: Put): FileEntry {
   const { kept, replaced } = isImplied(file)
     ? { kept: history, replaced: undefined }
     : makeRoomFor(history, { ...put, id: idOf(file) });
-  const lost = entry.current && replaced === history[0] ? [] : asExpiring(replaced, now);
+  const isPresent = entry.current && replaced?.version === history[0];
+  const lost = isPresent ? [] : asExpiring(replaced, { ...put, entry });
   const past = expiringAfter(entry, { ...put, next: file.cid });
   const expiring = mergeVersions([...brought, ...past, ...lost], now);
   // Content that comes back to its name gets its date back, unless the caller gives one.
@@ -114,7 +115,8 @@ export function deleteFile(entry: FileEntry, deletion: Deletion): FileEntry {
   // A node may not have heard of the setting yet. What has an id stays in any case.
   if (!deletion.isVersioned && !hasObjectVersions(entry)) return withHistory(ended, []);
   const { kept, replaced } = makeRoomFor(history, { ...deletion, id: idOf(marker) });
-  const lost = isTraceless && replaced === history[0] ? [] : asExpiring(replaced, now);
+  const isPresent = replaced?.version === history[0];
+  const lost = isTraceless && isPresent ? [] : asExpiring(replaced, { ...deletion, entry });
   const expiring = mergeVersions([...ended.expiring, ...lost], now);
   return withHistory({ ...ended, expiring }, [marker, ...kept]);
 }
@@ -129,7 +131,7 @@ export function removeVersion(
     readonly by?: string | undefined;
   },
 ): FileEntry {
-  const removed = asExpiring(found.version, now).map((one) => ({ ...one, deletedBy: by }));
+  const removed = asExpiring(found, { entry, open, now }).map((one) => ({ ...one, deletedBy: by }));
   const expiring = mergeVersions([...removed, ...entry.expiring], now);
   return withHistory({ ...entry, expiring }, withoutVersion(found, open));
 }

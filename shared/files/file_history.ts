@@ -71,7 +71,7 @@ export function makeRoomFor(
     /** Whether an import chose the id. Then it could hide a locked version in a page. */
     readonly isImported?: boolean | undefined;
   },
-): { readonly kept: readonly HistoryItem[]; readonly replaced: Version | undefined } {
+): { readonly kept: readonly HistoryItem[]; readonly replaced: Found | undefined } {
   // Other ids are new, unless a request was repeated a moment later.
   const mayBeOld = id === nullVersion || isImported === true;
   const found = findVersion(history, { id, open: mayBeOld ? open : () => [] });
@@ -79,7 +79,7 @@ export function makeRoomFor(
   const kept = rest.map((item, at) =>
     at === 0 && item.kind === "file" ? { ...item, ...labelsOfContent(item) } : item
   );
-  return { kept, replaced: found?.version };
+  return { kept, replaced: found };
 }
 
 /** The history without a version. The next one is the present, if it was the newest. */

@@ -1,7 +1,7 @@
 // The headers that the pool itself writes into a file's record. Most of them belong to the name,
 // and stay behind when its content is copied, moved or becomes an earlier version.
 
-import type { FileLabels } from "./file_record.ts";
+import { currentUntilHeader, type FileLabels } from "./file_record.ts";
 
 /** The locks of WebDAV. */
 export const locksHeader = "skyring-locks";
@@ -32,6 +32,7 @@ const ofTheName: readonly string[] = [
   movedVersionsHeader,
   endHeader,
   arrivalHeader,
+  currentUntilHeader,
   placeholderHeader,
   impliedHeader,
 ];

@@ -48,6 +48,8 @@ export interface ExpiringVersion extends FileContent, FileLabels {
   readonly writtenAt: number;
   /** When another version or a delete took its place. */
   readonly replacedAt: number;
+  /** When it stopped being current, if a bucket then kept it until `replacedAt`. */
+  readonly endedAt?: number | undefined;
   /** The user who deleted it. */
   readonly deletedBy?: string | undefined;
   /** Whether this version's file was overwritten, deleted or moved. Not stored before 0.7.0. */
@@ -120,6 +122,8 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
 const scopeHeader = "skyring-move";
 const audienceHeader = "skyring-audience";
 const displacedHeader = "skyring-displaced";
+/** Stores `endedAt`. A node of 0.10.0 that restores the version copies it to the current file. */
+export const currentUntilHeader = "skyring-current-until";
 
 const mtime = v.pipe(v.number(), v.integer(), v.minValue(-timeMax), v.maxValue(timeMax));
 const mode = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(modeMax));
@@ -258,12 +262,15 @@ function isFile(read: unknown): read is WireFile {
 export function wireOfExpiring(version: ExpiringVersion): readonly unknown[] {
   const { cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, mtime, mode } = version;
   const attributes = [mtime ?? null, mode ?? null];
-  const { etag = null, by = null, deletedBy = null, scope, audience, displacedId } = version;
-  const headers = (scope ?? audience ?? displacedId) === undefined ? version.headers ?? null : {
+  const { etag = null, by = null, deletedBy = null } = version;
+  const { scope, audience, displacedId, endedAt } = version;
+  const isPlain = (scope ?? audience ?? displacedId ?? endedAt) === undefined;
+  const headers = isPlain ? version.headers ?? null : {
     ...version.headers,
     ...scope !== undefined && { [scopeHeader]: String(scope) },
     ...audience && { [audienceHeader]: [audience.movedAt, ...audience.holders].join(" ") },
     ...displacedId && { [displacedHeader]: displacedId },
+    ...endedAt !== undefined && { [currentUntilHeader]: String(endedAt) },
   };
   const users = by === null && deletedBy === null ? [] : [by, deletedBy];
   const labels = version.need !== undefined
@@ -298,6 +305,7 @@ export function expiringOfWire(wire: unknown): ExpiringVersion[] {
     [scopeHeader]: scope = "",
     [audienceHeader]: audience,
     [displacedHeader]: displacedId,
+    [currentUntilHeader]: endedAt,
     ...labels
   } = headers ?? {};
   return [{
@@ -314,6 +322,7 @@ export function expiringOfWire(wire: unknown): ExpiringVersion[] {
     ...(/^\d+$/.test(scope) && { scope: Number(scope) }),
     ...(audience !== undefined && { audience: audienceOfWire(audience) }),
     ...(displacedId && { displacedId }),
+    ...(endedAt !== undefined && { endedAt: Number(endedAt) || 0 }),
     ...(by && { by }),
     ...(deletedBy && { deletedBy }),
     ...(need !== undefined && { need }),

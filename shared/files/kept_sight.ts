@@ -17,28 +17,37 @@ interface Sight {
 /** Whether a caller sees a version. `nextAt` is when the version above it was written, if any. */
 export function seesKept(
   version: Version,
-  { name, entry: { timeline = [] }, mayRead, nextAt = Infinity }: Sight & {
-    readonly nextAt: number | undefined;
-  },
+  { name, entry, mayRead, nextAt }: Sight & { readonly nextAt: number | undefined },
 ): boolean {
-  if (mayRead === undefined) return true;
-  // Whoever sees a marker can remove it, which would bring back the version below it.
-  if (version.kind === "marker") return mayRead(name, { replacedAt: version.writtenAt });
-  // The version that replaced this one may have been deleted since.
-  const place = timeline.findIndex(({ content }) => content === shortCid(version.cid));
-  const endedAt = nextAt === Infinity ? undefined : timeline[place - 1]?.from;
-  return mayRead(name, { replacedAt: Math.min(nextAt, endedAt ?? Infinity) });
+  return mayRead?.(name, { replacedAt: endOfKept(version, entry, nextAt) }) ?? true;
 }
 
 /** The same for a version that was found by its ID. @throws what `open` throws */
 export function seesFound(
+  found: Found,
+  { name, entry, mayRead, open }: Sight & { readonly open: OpenPage },
+): boolean {
+  return mayRead?.(name, { replacedAt: endOfFound(found, entry, open) }) ?? true;
+}
+
+/** When a version stopped being current; Infinity if it still is. @throws what `open` throws */
+export function endOfFound(
   { version, history, at }: Found,
+  entry: FileEntry,
+  open: OpenPage,
+): number {
+  const next: HistoryItem | undefined = history[at - 1];
+  return endOfKept(version, entry, (next?.kind === "page" ? open(next).at(-1) : next)?.writtenAt);
+}
+
+/** Whether removing a version would make one current that the caller does not see. */
+export function uncoversHidden(
+  { version, history: [, below], at }: Found,
   { open, ...sight }: Sight & { readonly open: OpenPage },
 ): boolean {
-  if (sight.mayRead === undefined) return true;
-  const next: HistoryItem | undefined = history[at - 1];
-  const nextAt = (next?.kind === "page" ? open(next).at(-1) : next)?.writtenAt;
-  return seesKept(version, { ...sight, nextAt });
+  if (at > 0 || sight.mayRead === undefined) return false;
+  const next = below?.kind === "page" ? open(below)[0] : below;
+  return next?.kind === "file" && !seesKept(next, { ...sight, nextAt: version.writtenAt });
 }
 
 /** Whether a caller sees any version or marker of a name. */
@@ -46,4 +55,13 @@ export function seesHistory({ name, entry, mayRead }: Sight): boolean {
   const [top] = entry.objectVersions;
   return entry.current !== undefined || top !== undefined &&
       (top.kind === "page" || seesKept(top, { name, entry, mayRead, nextAt: undefined }));
+}
+
+function endOfKept(version: Version, { timeline = [] }: FileEntry, nextAt = Infinity): number {
+  // Whoever sees a marker can remove it, which would bring back the version below it.
+  if (version.kind === "marker") return version.writtenAt;
+  if (nextAt === Infinity) return nextAt;
+  // The version that replaced this one may have been deleted since.
+  const place = timeline.findIndex(({ content }) => content === shortCid(version.cid));
+  return Math.min(nextAt, timeline[place - 1]?.from ?? Infinity);
 }

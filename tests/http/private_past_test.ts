@@ -168,3 +168,42 @@ Deno.test("a share of a versioned bucket hides its earlier versions from S3", ()
     const after = JSON.stringify(await order("GET /api/versions?prefix=anna/trip/"));
     assert.ok(before.every(({ id }) => after.includes(id)), "hidden versions cannot be deleted");
   }));
+
+Deno.test("a hidden version of a bucket stays hidden when it moves to the trash", () =>
+  withOffice(async (office) => {
+    const { anna, carl, order } = office;
+    await order("PATCH /api/buckets/anna", { versioning: "Enabled" });
+    const { old } = await withPast(office);
+    await order("PATCH /api/users/carl", { grants: [{ folder: "anna", access: "read" }] });
+    const { items } = await order("GET /api/versions?prefix=anna/trip/");
+    for (const [name, cid] of old) {
+      const { id } = items.find((one) => one.cid === cid);
+      assert.ok((await anna(`DELETE /api/versions?name=${name}&id=${id}`)).status < 300);
+      assert.match(await textOf(anna, `${name}?version=${cid}`), /^secret/);
+      assert.equal((await carl(`GET /api/files/${name}?version=${cid}`)).status, 404, name);
+    }
+    for (
+      const path of ["api/trash", "ui/trash?prefix=anna/trip/", "ui/trash?q=priv", "ui/recent"]
+    ) {
+      assert.doesNotMatch((await carl(`GET /${path}`)).text, /private\.txt/, path);
+    }
+    await move(anna, redacted, "anna/trip/moved.txt");
+    assert.equal(await versionCount(carl, "anna/trip/moved.txt"), 0);
+  }));
+
+Deno.test("replacing or removing the version null reveals no hidden version", () =>
+  withOffice(async ({ anna, carl, order }) => {
+    const [above, below] = ["anna/trip/above", "anna/trip/below"];
+    await put(anna, { [above]: "secret" });
+    await order("PATCH /api/buckets/anna", { versioning: "Enabled" });
+    await put(anna, { [above]: "redacted", [below]: "secret" });
+    await order("PATCH /api/buckets/anna", { versioning: "Suspended" });
+    await put(anna, { [below]: "redacted" });
+    await share(anna, "anna/trip/", "carl");
+    await put(carl, { [above]: "mine", [below]: "mine" });
+    const { items } = (await carl(`GET /api/files/${above}?view=versions`)).json;
+    assert.deepEqual(items.map(({ size }) => size), ["redacted".length]);
+    const removal = await carl(`DELETE /api/versions?name=${below}&id=null`);
+    assert.equal(removal.status, 403, removal.text);
+    assert.equal(await textOf(carl, below), "mine");
+  }));

@@ -18,6 +18,8 @@ export interface BucketRules {
   settingsFor(name: string): Promise<VersioningSettings>;
   /** How long the bucket of a name keeps its trash at most, in ms; Infinity without a limit. */
   trashMsOf(name: string): Promise<number>;
+  /** Whether a bucket below or around a prefix may have kept versions. It needs no quorum. */
+  mayKeepVersions(prefix: string): Promise<boolean>;
   readonly quotas: QuotaRules;
   /** The longest retention, in ms. */
   readonly lockMsMax: number;

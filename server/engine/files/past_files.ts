@@ -287,6 +287,7 @@ function shown(
     scope: _scope,
     linkedUntil: _linkedUntil,
     audience: _audience,
+    endedAt: _endedAt,
     displacedId: _displacedId,
     ...version
   }: ExpiringVersion,

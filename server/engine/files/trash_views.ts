@@ -165,8 +165,11 @@ async function visibilityFor(
   const [lineage, cutoffs] = [await ports.renames.lineage(), cutoffsOf(ports)];
   const seesAll = async (prefix: string): Promise<boolean> => {
     const sees = (since: number) => seesAllVersions(prefix, { lineage, mayRead, since });
-    if (sees(cutoffs.live)) return true;
+    if (sees(0)) return true;
     if (!sees(Infinity)) return false;
+    // A version that a bucket has kept enters the trash long after it has ended.
+    if (await ports.buckets.mayKeepVersions(prefix)) return false;
+    if (sees(cutoffs.live)) return true;
     const floor = mayRead.earliestBelow?.(prefix) ?? 0;
     const first = await ports.catalog.index.tryRead(
       prefix,

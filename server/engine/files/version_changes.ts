@@ -19,7 +19,7 @@ import type { FilePorts, Histories } from "./history_changes.ts";
 import { assertLockAllowed } from "./new_versions.ts";
 import type { KeptVersions, Pool, VersionInfo } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
-import { seesFound } from "../../../shared/files/kept_sight.ts";
+import { seesFound, uncoversHidden } from "../../../shared/files/kept_sight.ts";
 
 /** The changes of single versions. */
 export function createVersionChanges(
@@ -30,15 +30,19 @@ export function createVersionChanges(
     async remove(name, { versionId: id, allows, bypassesGovernance, onlyOf, ...caller }) {
       const now = ports.now();
       let removed: VersionInfo | undefined;
-      let isForeign = false;
+      let refusal: string | undefined;
       const edit: EntryEdit = (entry, open) => {
         const found = findVersion(historyOf(entry), { id, open });
         const sight = { name, entry, open, mayRead: caller.mayRead };
         if (found === undefined || !seesFound(found, sight)) return removed = undefined;
         removed = versionInfoOf(name, { version: found.version, isLatest: found.at === 0 });
         if (allows?.({ ...removed, isAlone: found.history.length === 1 }) === false) return;
-        isForeign = onlyOf !== undefined && !mayRemoveVersion(onlyOf, found);
-        return isForeign ? undefined : removeVersion(entry, { found, open, now, by: caller.by });
+        refusal = onlyOf !== undefined && !mayRemoveVersion(onlyOf, found)
+          ? "delete a version that someone else stored or deleted"
+          : uncoversHidden(found, sight)
+          ? "bring back a version from before your permission"
+          : undefined;
+        return refusal ? undefined : removeVersion(entry, { found, open, now, by: caller.by });
       };
       const cause = () => ({ by: caller.by, keyId: caller.keyId });
       const change = {
@@ -48,10 +52,9 @@ export function createVersionChanges(
         ...changeOf(caller, `remove ${id}`),
       };
       const written = await histories.change(name, change);
-      if (!written.ok && isForeign) {
-        const text =
-          `Cannot delete version ${id} of ${name}: only the folder's owner or an admin ` +
-          "can delete a version that someone else stored or deleted";
+      if (!written.ok && refusal) {
+        const text = `Cannot delete version ${id} of ${name}: only the folder's owner or an ` +
+          `admin can ${refusal}`;
         throw new SkyringError("forbidden", text, { data: { name } });
       }
       if (!written.ok) throw removed ? conditionFailed(name, written.value) : noVersion(name, id);

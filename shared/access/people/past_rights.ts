@@ -15,6 +15,8 @@ export interface Audience {
 export interface Ending {
   /** When it was replaced or deleted, in ms since the epoch. */
   readonly replacedAt: number;
+  /** When it stopped being current, if a bucket then kept it until `replacedAt`. */
+  readonly endedAt?: number | undefined;
   readonly audience?: Audience | undefined;
 }
 
@@ -30,7 +32,7 @@ export interface Permission {
 
 /** What a move to another name means for the earlier versions of a file. */
 export interface ReaderChange {
-  /** Whether only its audience would hide a version from some reader of the new name. */
+  /** Whether its `replacedAt` alone would show a version to someone who must not see it. */
   exposes(version: Ending): boolean;
   /** The audience with which a version keeps its readers; undefined if it needs none. */
   audienceOf(version: Ending): Audience | undefined;
@@ -42,10 +44,11 @@ const holdersMax = 200;
 /** Whether the permissions of one user show a version of `name`. Without any, nothing is hidden. */
 export function showsVersion(
   permissions: readonly Permission[] | undefined,
-  { name, version: { replacedAt, audience } }: { readonly name: string; readonly version: Ending },
+  { name, version }: { readonly name: string; readonly version: Ending },
 ): boolean {
   if (permissions === undefined) return true;
-  const until = audience?.movedAt ?? replacedAt;
+  const { audience } = version;
+  const until = audience?.movedAt ?? endOf(version);
   return covering(permissions, name).some(({ givenAt }) => givenAt <= until) &&
     (audience === undefined || permissions.some(({ holder }) => audience.holders.includes(holder)));
 }
@@ -77,16 +80,21 @@ export function compareReaders(
   const audienceOf = (version: Ending): Audience | undefined => {
     const [before, after] = [sees(from, version), sees(to, version)];
     if (readers.every((one) => before(one) === after(one))) return version.audience;
-    return { holders: version.audience?.holders ?? holdersAt(version.replacedAt), movedAt: now };
+    return { holders: version.audience?.holders ?? holdersAt(endOf(version)), movedAt: now };
   };
   return {
     audienceOf,
     exposes(version) {
       const { replacedAt } = version;
-      const byAudience = sees(to, { replacedAt, audience: audienceOf(version) });
-      return readers.filter(sees(to, { replacedAt })).some((one) => !byAudience(one));
+      const afterMove = sees(to, { ...version, audience: audienceOf(version) });
+      return readers.filter(sees(to, { replacedAt })).some((one) => !afterMove(one));
     },
   };
+}
+
+/** When a version was last current, in ms since the epoch. */
+export function endOf({ endedAt, replacedAt }: Ending): number {
+  return endedAt ?? replacedAt;
 }
 
 function covering(permissions: readonly Permission[], name: string): Permission[] {

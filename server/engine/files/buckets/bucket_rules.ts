@@ -90,6 +90,12 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
       const settings = bucket ? await undefinedIf("corrupt", known(bucket)) : undefined;
       return (settings?.trashDays ?? Infinity) * dayMs;
     },
+    async mayKeepVersions(prefix) {
+      if (!prefix.includes("/")) return true;
+      const bucket = bucketOf(prefix);
+      const settings = bucket ? await undefinedIf("corrupt", known(bucket)) : {};
+      return settings === undefined || settings.versioning !== undefined;
+    },
     async settingsFor(name) {
       const bucket = bucketOf(name);
       if (bucket === undefined || name === `${bucket}/`) return {};

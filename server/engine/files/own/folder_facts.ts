@@ -127,8 +127,8 @@ export class FolderFacts {
   }
 
   /**
-   * Whether a file in the folder has taken the name of a deleted file. The trash no longer lists
-   * the deleted file, but it can still be restored as an earlier version. Scans the local catalog.
+   * Whether a file in the folder has taken the name of a deleted file. If that happened without the
+   * feature `private-past`, the trash does not list the deleted file. Scans the local catalog.
    */
   async hasCoveredTrash(folder: string): Promise<boolean> {
     await this.#catalog.settled();
