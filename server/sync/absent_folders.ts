@@ -31,7 +31,10 @@ export async function recordAbsentFolders(
   if (gone.length === 0) return;
   const root = `${pass.folder}/`;
   const asked = gone.length === 1 ? root + gone[0] : root;
-  const { attached = [], hasHidden } = await ifKnown(context.client.folders.info(asked)) ?? {};
+  // The attachments of encrypted names cannot be looked up, so any folder may have some.
+  const { attached = [], hasHidden } = state.hidesNames
+    ? { hasHidden: true }
+    : await ifKnown(context.client.folders.info(asked)) ?? {};
   const names = new Set<string>();
   for (const name of gone) {
     const items = attachedWithin(attached, root + name).filter(({ kind }) => kind !== "file-link");
@@ -67,7 +70,7 @@ export async function pauseAbsentFolders(pass: Pass): Promise<void> {
       .find((at) => at >= absent.since - clockTickMs) ?? Date.now();
     if (absentUntil - absent.since >= graceMs) await pauseInPool(pass, absent);
     else if (local === undefined) continue;
-    else {
+    else if (!state.hidesNames) {
       pass.remarks.add(
         `${pass.folder}/${absent.name} was created again within ${graceMinutes} minutes, so its ` +
           "access applies to the new files",
@@ -83,11 +86,11 @@ export function nextPauseAt({ absentFolders }: SyncState): number {
 }
 
 async function pauseInPool(pass: Pass, { name, since }: AbsentFolder): Promise<void> {
-  const { context: { client: { folders } }, remarks } = pass;
+  const { context: { client: { folders } }, remarks, state } = pass;
   const folder = `${pass.folder}/${name}`;
   try {
     // If a parent folder was renamed in the meantime, the access has moved with it.
-    const { to } = await folders.movedSince(folder, since);
+    const to = state.hidesNames ? null : (await folders.movedSince(folder, since)).to;
     const paused = await folders.pauseAccess(to ?? folder);
     if (paused.length === 0) return;
     remarks.add(`paused until ${to ?? folder} is restored: ${someOf(paused.map(attachmentLine))}`);

@@ -78,7 +78,7 @@ export async function sendLocalRenames(
 export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
   const { folders, remote } = pass.state.database;
   const isFree = (name: string) => topOf(name, survey.held) === undefined;
-  if (!pass.state.hidesNames) await recordAbsentFolders(pass, survey);
+  await recordAbsentFolders(pass, survey);
   for (const name of survey.scope) {
     if (!isFolder(name) || !isFree(name)) continue;
     const entry = survey.here.get(name);
