@@ -20,17 +20,20 @@ Deno.test({
       };
       const remove = (node, folder: string) =>
         currentCli({ url: node.url, folder: pool.folder })("rm", "-r", folder);
-      for (const name of ["site/a", "trip/a"]) await put(old, `/api/files/${name}`, "shared");
+      for (const name of ["site/a", "anna/trip/a"]) await put(old, `/api/files/${name}`, "shared");
       await ask(old, "/api/buckets/site", withJson("PATCH", { public: "download" }));
-      const link = { kind: "folder", names: ["trip/"], expires: tomorrow() };
+      const link = { kind: "folder", names: ["anna/trip/"], expires: tomorrow() };
       const { url } = await post(old, "/api/links", link);
       await upgrade(upgraded);
 
-      await assert.rejects(remove(upgraded, "site"), new RegExp(`${old.name}.*--keep-access`));
-      await assert.rejects(remove(old, "site"), /not deleted.*a node runs/);
+      const response = await upgraded.request("/api/folders?name=site", { method: "DELETE" });
+      assert.match(await response.text(), new RegExp(`${old.name}.*--keep-access`));
+      for (const node of pool.nodes) {
+        await assert.rejects(remove(node, "site"), /not deleted.*--keep-access.*a node runs/);
+      }
       assert.equal(await outcomeOf(`${old.url}/site/a`), "shared");
-      await remove(upgraded, "trip");
-      await put(old, "/api/files/trip/private", "private");
+      await remove(upgraded, "anna/trip");
+      await put(old, "/api/files/anna/trip/private", "private");
       assert.equal(await outcomeOf(`${old.url}${url}private`), 403);
 
       await upgrade(old);

@@ -20,7 +20,7 @@ import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
 import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
-import { tooOld } from "./release_check.ts";
+import type { ReleaseNeed } from "./release_check.ts";
 
 /** Something that is attached to a folder, and holds for all names below it. */
 export interface FolderAttachment {
@@ -128,9 +128,10 @@ export class Folders {
       DeleteFolderOptions = {},
   ): Promise<DeletedFolder | undefined> {
     if (this.#hideName) return undefined;
-    if (!keepAccess && !detach) await this.#refuseIfUnpaused(name, call);
+    const needs = keepAccess || detach ? undefined : await this.#releaseToPause(name, call);
     const { isDone: _isDone, job: _job, ...deleted } = await runAtNode(this.#connection, {
       ...call,
+      needs,
       method: "DELETE",
       path: "/api/folders",
       query: {
@@ -190,30 +191,20 @@ export class Folders {
   }
 
   /** A node of 0.10.0 would delete a folder, and leave keys, public and top-level access open. */
-  async #refuseIfUnpaused(name: string, call: CallOptions): Promise<void> {
-    const request = this.#connection.askJson(
-      "GET",
-      `/api/folders?${new URLSearchParams({ name })}`,
-      call,
-    );
+  async #releaseToPause(name: string, call: CallOptions): Promise<ReleaseNeed | undefined> {
     // The deletion itself reports what is wrong with the folder.
-    const answer = await undefinedIf(
+    const info = await undefinedIf(
       (error) => hasCode(error, "not_found", "forbidden", "bad_name"),
-      request,
+      this.info(name, call),
     );
+    const staysOpen = info &&
+      attachedWithin(info.attached, info.name).some((item) =>
+        opensFolder(item) && item.kind !== "own-folder" &&
+        (needsPauseFeature(item) || parentOf(item.folder) === "")
+      );
     const action =
       `pause all access to ${name}, so it was not deleted (--keep-access deletes it anyway)`;
-    const refusal = tooOld(answer?.headers.get("skyring-version") ?? "", {
-      release: "0.11.0",
-      action,
-    });
-    if (answer === undefined || refusal === undefined) return;
-    const info = readShape(allFieldsOf(folderAnswer), answer.value);
-    const staysOpen = attachedWithin(info.attached, info.name).some((item) =>
-      opensFolder(item) && item.kind !== "own-folder" &&
-      (needsPauseFeature(item) || parentOf(item.folder) === "")
-    );
-    if (staysOpen) throw refusal;
+    return staysOpen ? { release: "0.11.0", action } : undefined;
   }
 
   async #ask(

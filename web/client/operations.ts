@@ -3,7 +3,7 @@
 
 import { hasCode } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import type { CallOptions, Connection } from "./connection.ts";
+import type { Ask, CallOptions, Connection } from "./connection.ts";
 
 /** The job of an operation, with its progress in files. */
 export interface JobProgress {
@@ -24,7 +24,7 @@ interface Answer {
   readonly job?: JobProgress | undefined;
 }
 
-interface OperationRequest<Read> extends CallOptions {
+interface OperationRequest<Read> extends CallOptions, Pick<Ask, "needs"> {
   readonly method: string;
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -67,11 +67,13 @@ export async function pollJob<Job extends { readonly state: string }>(
 /** Runs an operation. @returns the last answer */
 export async function runAtNode<Read extends Answer>(
   connection: Connection,
-  { method, path, query, read, onAnswer, ...request }: OperationRequest<Read>,
+  { method, path, query, read, onAnswer, needs, ...request }: OperationRequest<Read>,
 ): Promise<Read> {
   const search = new URLSearchParams({ ...query, wait: String(jobWaitMs) });
   for (;;) {
-    const response = await connection.askJson(method, `${path}?${search}`, request);
+    // Any release can report the progress of a job that has started.
+    const asked = search.has("job") ? request : { ...request, needs };
+    const response = await connection.askJson(method, `${path}?${search}`, asked);
     const answer = read(response.value);
     onAnswer(answer);
     if (answer.isDone) return answer;

@@ -75,12 +75,12 @@ export function isAccessKey({ kind }: { readonly kind: string }): boolean {
 }
 
 /** Whether it is an access key or the key of a user. */
-export function isKey(item: Pick<Attachment, "kind">): boolean {
+export function isKey(item: { readonly kind: string }): boolean {
   return item.kind === "user-key" || isAccessKey(item);
 }
 
 /** Whether it is access that a node of 0.10.0 can neither pause nor resume. */
-export function needsPauseFeature(item: Pick<Attachment, "kind">): boolean {
+export function needsPauseFeature(item: { readonly kind: string }): boolean {
   return item.kind === "setting" || isKey(item);
 }
 
