@@ -2,6 +2,10 @@
 
 import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
+import { madeKeys } from "../../server/engine/access/auth/access_keys.ts";
+import { chosenKeys } from "../../server/engine/access/auth/stored_keys.ts";
+import { keyUseRecords } from "../../server/engine/access/people/account_records.ts";
+import { expireIn } from "../../server/engine/upkeep/lifecycle/expiry.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
@@ -125,6 +129,93 @@ officeTest("deleting objects over S3 only empties a folder", async (office) => {
     await office.s3.send(new sdk.DeleteObjectCommand({ Bucket: "site", Key }));
     assert.match((await office.admin("GET /ui/files?prefix=site/")).text, /value="site\/trip\/"/);
   }
+});
+
+officeTest("an emptied folder stays listed if a key or public access opens it", async (office) => {
+  const { admin, order, s3, ports } = office;
+  await office.add("root", { role: "admin" });
+  const Statement = { Effect: "Allow", Principal: "*", Action: "s3:GetObject" };
+  const openings = [
+    (prefix) => order("POST /api/access", { grants: [{ prefix, actions: ["read"] }] }),
+    (folder) => office.keyOf("root", { folder }),
+    (folder) => {
+      const policy = { Statement: { ...Statement, Resource: `arn:aws:s3:::${folder}*` } };
+      return order("PATCH /api/buckets/site", { policy: JSON.stringify(policy) });
+    },
+  ];
+  const deletions = [
+    (name) => s3.send(new sdk.DeleteObjectCommand({ Bucket: "site", Key: name.slice(5) })),
+    (name) => order(`DELETE /api/files/${name}`),
+    (name) => order(`DELETE /api/folders?name=${name.slice(0, -1)}`),
+    async () => {
+      await order("PATCH /api/buckets/site", { expireDays: 1 });
+      const later = { ...ports, now: () => Date.now() + 3 * 86_400_000 };
+      await expireIn(later, { bucket: "site", signal: new AbortController().signal });
+    },
+  ];
+  const isListed = async (folder: string) =>
+    (await admin("GET /ui/files?prefix=site/")).text.includes(`value="${folder}"`);
+  for (const [row, open] of openings.entries()) {
+    for (const [column, remove] of deletions.entries()) {
+      const folder = `site/${row}-${column}/`;
+      await put(admin, { [`${folder}sub/a`]: "a", "site/private/a": "a" });
+      await open(folder);
+      for (const name of [`${folder}sub/a`, "site/private/a"]) await remove(name);
+      const listed = [await isListed(folder), await isListed("site/private/")];
+      assert.deepEqual(listed, [true, false], `${open} ${remove}`);
+    }
+  }
+});
+
+officeTest(
+  "an S3 client can delete a bucket whose shared folders it has emptied",
+  async (office) => {
+    const [{ admin, order, s3 }, Bucket] = [office, "site"];
+    await put(admin, { "site/trip/a": "a", "site/zoo": "z" });
+    await office.link(admin, { kind: "folder", names: ["site/trip/"] });
+    for (const Key of ["trip/", "trip/a"]) {
+      await s3.send(
+        new sdk.DeleteObjectCommand({ Bucket, Key }),
+      );
+    }
+    const deleteBucket = () => s3.send(new sdk.DeleteBucketCommand({ Bucket }));
+    await assert.rejects(deleteBucket(), { name: "BucketNotEmpty" });
+    assert.equal((await office.attached("site/")).length, 1);
+    await order("DELETE /api/files/site/zoo");
+    await deleteBucket();
+    assert.deepEqual(await office.attached("site/"), []);
+    await assert.rejects(s3.send(new sdk.HeadBucketCommand({ Bucket })), { name: "NotFound" });
+  },
+);
+
+officeTest("a deletion pauses keys that are outdated, or have no record", async (office) => {
+  const { admin, order, ports: { own } } = office;
+  await put(admin, { "site/a": "a" });
+  const derived = () => order("POST /api/access", { bucket: "site", rights: "read" });
+  const [unrecorded, outdated] = [await derived(), await derived()];
+  const grants = [{ prefix: "site/", actions: ["read"] }];
+  const stored = await order("POST /api/access", { grants });
+  await own.change(keyUseRecords, { id: unrecorded.id, edit: () => ({ at: Date.now() }) });
+  await own.remove(madeKeys, unrecorded.id);
+  const swap = async (kind, id: string, fields: object) => {
+    const before = (await own.get(kind, id))?.value;
+    await own.change(kind, { id, edit: (key) => ({ ...key, ...fields }) });
+    return Object.fromEntries(Object.keys(fields).map((field) => [field, before[field]]));
+  };
+  const mark = await swap(madeKeys, outdated.id, { keyMark: "former" });
+  const seal = await swap(chosenKeys, stored.id, { sealed: [] });
+  assert.equal(await readsByS3(office, "site/a", stored), false);
+  await order("DELETE /api/folders?name=site");
+  await swap(madeKeys, outdated.id, mark);
+  await swap(chosenKeys, stored.id, seal);
+  await put(admin, { "site/private": "private" });
+  const reads = () =>
+    Promise.all(
+      [unrecorded, outdated, stored].map((key) => readsByS3(office, "site/private", key)),
+    );
+  assert.deepEqual(await reads(), [false, false, false]);
+  await order("POST /api/attachments/resume?folder=site");
+  assert.deepEqual(await reads(), [true, true, true]);
 });
 
 officeTest("paused public access and keys cover one prefix, and follow renames", async (office) => {

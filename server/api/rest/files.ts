@@ -23,6 +23,7 @@ import { renameCondition } from "./rename_condition.ts";
 import { isThumbnailView, thumbnailResponse } from "./thumbnail.ts";
 import { poolAsked, timeAsked } from "./undo.ts";
 import { asksStale } from "../../../shared/api/stale_reads.ts";
+import { keepEmptiedFolders } from "../../engine/access/links/shared_folders.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { assertNotSplit } from "../../engine/jobs/folders/split_folders.ts";
 
@@ -147,6 +148,7 @@ export function routeFiles(app: App, services: Services): void {
       const operation = operationIn(context.req.raw);
       await renameCondition(context.req.raw, services)?.(name);
       await pool.remove(name, { ...callerOf(context.req.raw), operation, condition, ...reason });
+      await keepEmptiedFolders(services, name);
     },
   });
   route(app, "PATCH /api/files/*", {

@@ -1,9 +1,8 @@
 // DeleteObject and DeleteObjects. With the id of a version they remove that one. Otherwise they
 // delete the key, which in a bucket with versioning only puts a marker on top.
 
-import { isRefusal, undefinedIf } from "../../../shared/base/errors.ts";
-import { isSharedFolder } from "../../engine/access/links/shared_folders.ts";
-import { keepFolder } from "../../engine/files/folder_marks.ts";
+import { undefinedIf } from "../../../shared/base/errors.ts";
+import { keepEmptiedFolders } from "../../engine/access/links/shared_folders.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
 import type { ChangeCaller, KnownFile } from "../../engine/files/pool.ts";
@@ -155,13 +154,13 @@ async function withVersionAudit(
 /** @returns undefined if there was nothing to delete */
 async function remove(
   request: S3Request,
-  { ports: { pool, own, accounts }, deletion, caller }: {
+  { ports, deletion, caller }: {
     readonly ports: S3Ports;
     readonly deletion: Deletion;
     readonly caller: ChangeCaller;
   },
 ): Promise<Deleted | undefined> {
-  const { key, versionId, tags, size, time } = deletion;
+  const [{ pool, own }, { key, versionId, tags, size, time }] = [ports, deletion];
   const name = nameOf({ bucket: request.bucket, key });
   const allows = (tags ?? size ?? time) === undefined
     ? undefined
@@ -172,9 +171,7 @@ async function remove(
     const condition = allows && { kind: "judged", allows } as const;
     const removal = pool.remove(name, { ...caller, condition, marksAbsent: true });
     const done = await undefinedIf("not_found", removal);
-    if (done && name.endsWith("/") && await isSharedFolder({ own, accounts }, name)) {
-      await undefinedIf(isRefusal, keepFolder(name.slice(0, -1), pool, { implied: true }));
-    }
+    if (done) await keepEmptiedFolders(ports, name);
     return done && { versionId: done.marker, isMarker: done.marker !== undefined };
   }
   const removal = pool.kept.remove(name, {
@@ -184,6 +181,7 @@ async function remove(
     bypassesGovernance: bypassesGovernance(request),
   });
   const done = await undefinedIf("not_found", removal);
+  if (done) await keepEmptiedFolders(ports, name);
   return done && { versionId, isMarker: done.file === undefined, isVersion: !!done.file };
 }
 

@@ -65,7 +65,7 @@ export interface S3Ports {
   readonly guardedFor: (caller: Caller) => S3Ports;
   readonly noteUse: (keyId: string) => void;
   /** Ends the rights and links on the name of a bucket that was deleted. */
-  readonly releaseBucket?: (bucket: string, caller: Caller) => Promise<void>;
+  readonly releaseBucket?: (bucket: string, caller: Caller) => Promise<boolean>;
   /** Makes a change and writes its audit entry. */
   readonly withAudit?: <Result>(
     caller: Caller,

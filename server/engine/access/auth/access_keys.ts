@@ -47,6 +47,7 @@ import {
   secretOf,
 } from "./derived_keys.ts";
 import { chosenKeys, hasMarkOf, markOf, openSecret, sealSecret } from "./stored_keys.ts";
+import { keyUseRecords } from "../people/account_records.ts";
 import { restoredSecrets } from "./restored_secrets.ts";
 import { type OwnRecord, type RecordIndex, sortedById } from "../../files/own/record_index.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
@@ -95,6 +96,11 @@ export const madeKeys = {
     searchKeysOf({ ...rightsOf(id), maker, pausedFolders }),
 };
 const indexedChosenKeys = { ...chosenKeys, keysOf: searchKeysOf };
+const usesByBucket = {
+  ...keyUseRecords,
+  keysOf: (_: unknown, id: string): string[] =>
+    rightsOf(id)?.buckets?.map((one) => `${one}/`) ?? [],
+};
 /** A record here revokes the derived key with its ID, whatever its value is. */
 export const revokedKeys = {
   folder: ownFolders.revoked,
@@ -228,8 +234,9 @@ export async function listKeys(
 }
 
 /**
- * Finds the valid access keys with a permission on `folder`, on one of its ancestors, or anywhere
- * in `subtrees`. With `isPaused`, only paused permissions count.
+ * Finds the access keys with a permission on `folder`, on one of its ancestors, or anywhere in
+ * `subtrees`. With `isPaused`, only paused permissions count. It includes the keys that a change of
+ * the pool secret has outdated, because an admin can resume them.
  * @throws as Pool.entries()
  */
 export function keysNear(
@@ -245,7 +252,34 @@ export function keysNear(
     ...index.above(by + folder),
     ...index.at(by + folder),
     ...subtrees.flatMap((subtree) => [...index.below(by + subtree)]),
-  ]);
+  ], { includesOutdated: true });
+}
+
+/** Whether an unexpired stored key has a grant on exactly this folder, which is not paused. */
+export async function hasStoredKeyOn(
+  { own, now }: Pick<KeyPorts, "own" | "now">,
+  folder: string,
+): Promise<boolean> {
+  const index = await own.index(indexedChosenKeys, { tolerate: true });
+  return index.at(`folder/${folder}`).some(({ value: { expiresAt = Infinity, pausedFolders } }) =>
+    now() < expiresAt && !pausedFolders?.some((one) => one.folder === folder)
+  );
+}
+
+/**
+ * Gives a record to each derived key of a bucket that was used, but has none. The earliest releases
+ * stored none, and a restored backup may lack one. Only a key with a record can be paused.
+ */
+export async function recordUsedKeys(
+  { own }: Pick<KeyPorts, "own">,
+  folder: string,
+): Promise<void> {
+  const index = await own.index(usesByBucket, { tolerate: true });
+  for (const { id } of [...index.at(folder)]) {
+    if (await own.peek(madeKeys, id, { tolerate: true }) !== undefined) continue;
+    if (await own.peek(revokedKeys, id, { tolerate: true }) !== undefined) continue;
+    await own.change(madeKeys, { id, edit: (key) => key ?? {} });
+  }
 }
 
 /** The working keys that a user has created. @throws as Pool.entries() */
@@ -256,20 +290,26 @@ export function keysMadeBy(ports: KeyPorts, user: string): Promise<MadeKey[]> {
 async function findKeys(
   ports: KeyPorts,
   query: (index: RecordIndex<unknown>) => Iterable<OwnRecord<unknown>>,
+  options: { readonly includesOutdated?: boolean } = {},
 ): Promise<MadeKey[]> {
   // An unreadable key is refused, and its reset revokes it, so it has no access to follow.
   const indexes = [
     await ports.own.index(madeKeys, { tolerate: true }),
     await ports.own.index(indexedChosenKeys, { tolerate: true }),
   ];
-  return await workingKeys(ports, indexes.flatMap((index) => sortedById(query(index))));
+  return await workingKeys(ports, indexes.flatMap((index) => sortedById(query(index))), options);
 }
 
-async function workingKeys(ports: KeyPorts, records: OwnRecord<unknown>[]): Promise<MadeKey[]> {
+async function workingKeys(
+  ports: KeyPorts,
+  records: OwnRecord<unknown>[],
+  { includesOutdated = false } = {},
+): Promise<MadeKey[]> {
   const keys: MadeKey[] = [];
   for (const { id, madeAt } of records) {
     const key = await workingKey(ports, id);
-    if (key !== undefined && !key.isOutdated) keys.push({ id, madeAt, ...key.facts });
+    if (key === undefined || key.isOutdated && !includesOutdated) continue;
+    keys.push({ id, madeAt, ...key.facts });
   }
   return keys;
 }
@@ -277,7 +317,7 @@ async function workingKeys(ports: KeyPorts, records: OwnRecord<unknown>[]): Prom
 /** A key that works now; undefined when it is unknown, expired or revoked. It needs no quorum. */
 export async function liveKey(ports: KeyPorts, id: string): Promise<LiveKey | undefined> {
   const key = await workingKey(ports, id);
-  if (key === undefined || key.isSuspended) return undefined;
+  if (key === undefined || key.isSuspended || key.secrets.length === 0) return undefined;
   const grants = activeGrants(grantsOfKey(key.facts), key.facts);
   const caller: Caller = {
     kind: "access-key",
@@ -314,7 +354,7 @@ interface FoundKey {
    * folder renames.
    */
   readonly isSuspended?: boolean;
-  /** True if its secret was derived from a pool key that is no longer in use. */
+  /** True if its secret was derived from, or sealed with, a pool key that is no longer in use. */
   readonly isOutdated?: boolean;
 }
 
@@ -352,10 +392,11 @@ async function findKey(
     return { facts, secrets: [...secrets, ...earlier], isOutdated };
   }
   const stored = isChosenId(id) ? (await own.peek(chosenKeys, id))?.value : undefined;
-  const secret = stored && openSecret({ id, ...stored }, openingKeys(keys));
-  if (stored === undefined || secret === undefined) return undefined;
+  if (stored === undefined) return undefined;
+  const secret = openSecret({ id, ...stored }, openingKeys(keys));
   const { sealed: _sealed, buckets, expiresAt, ...facts } = stored;
-  return { facts: { ...facts, buckets, expiresAt }, secrets: [secret] };
+  const secrets = secret === undefined ? [] : [secret];
+  return { facts: { ...facts, buckets, expiresAt }, secrets, isOutdated: secret === undefined };
 }
 
 /** Ends a key at once, on every node. @throws {SkyringError} not_found, and as Pool.push() */

@@ -2,6 +2,7 @@
 // the trash, so access is paused rather than removed, unless the request says otherwise.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { folderOf } from "../../../../shared/base/name.ts";
 import { moveHeader } from "../../../../shared/files/file_labels.ts";
 import {
   attachedWithin,
@@ -19,6 +20,7 @@ import { countFilesAt, hasFolder, isFolder } from "../bulk/work.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import type { Pool } from "../../files/pool.ts";
 import { filePages } from "../../files/pool_reads.ts";
+import { keepEmptiedFolders } from "../../access/links/shared_folders.ts";
 import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../../access/people/audit.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { beginCommand, discardCommand } from "../../access/people/pending_commands.ts";
@@ -126,6 +128,10 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
         if (plan.names.length > 0) await keepOpenFolders(work.pool, stay.filter(isActive));
       }, { mustFinish: true })
     ),
+    step(async () => {
+      const parents = new Set(plan.names.map((name) => folderOf(name.replace(/\/$/, ""))));
+      for (const parent of parents) await keepEmptiedFolders(work.ports, parent);
+    }, { mustFinish: true }),
   ],
 
   async remarks(ports, { plan, failed }) {

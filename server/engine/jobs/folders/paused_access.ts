@@ -1,6 +1,7 @@
 // Pauses the access to a deleted folder, for every kind of deletion, and resumes, moves and revokes
 // paused access. Each change can be repeated.
 
+import { may } from "../../../../shared/access/people/rights.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { deletionPausesFeature } from "../../../../shared/base/version.ts";
 import { listed } from "../../../../shared/base/words.ts";
@@ -25,6 +26,7 @@ import {
   renamed,
   topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
+import { recordUsedKeys } from "../../access/auth/access_keys.ts";
 import { linkRecords } from "../../access/links/link_records.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { withAudit } from "../../access/people/pending_commands.ts";
@@ -52,6 +54,7 @@ export async function findPausable(
   { folder, wasMissing, revokes }: FolderDeletion,
 ): Promise<{ readonly attached: Attachment[]; readonly pausable: Attachment[] }> {
   const { caller, accounts } = ports;
+  if (!wasMissing && may(caller, "delete", folder)) await recordUsedKeys(ports, folder);
   const attached = attachedWithin(await attachmentsOf(ports, { folder, isSure: true }), folder);
   const user = (await accounts.directory()).users.get(caller.name ?? "")?.caller ?? caller;
   const isForFutureBucket = (item: Attachment) =>

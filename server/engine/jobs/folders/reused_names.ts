@@ -7,7 +7,8 @@ import type { StoredUser } from "../../access/people/account_records.ts";
 import { withAudit } from "../../access/people/pending_commands.ts";
 import { addAccount } from "../../access/people/users.ts";
 import { isMember, tokenHolder } from "../../../../shared/access/people/rights.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { isImplied, moveHeader } from "../../../../shared/files/file_labels.ts";
 import {
   type Attachment,
   attachmentLine,
@@ -16,6 +17,7 @@ import {
 } from "../../../../shared/jobs/folders/attachment.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import { type BucketPorts, removeBucket } from "../../files/buckets/buckets.ts";
+import type { KnownFile } from "../../files/pool.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { changeSettings } from "../../files/buckets/settings.ts";
 import { auditWords, releaseAccess } from "./attachment_changes.ts";
@@ -70,37 +72,42 @@ export async function claimBucket(
 
 /**
  * Deletes a bucket if it is empty. `release` runs while the bucket still exists, so an interrupted
- * delete can be repeated and never leaves permissions on a free name.
+ * delete can be repeated and never leaves permissions on a free name. If it has ended the access to
+ * the bucket, the markers that only kept shared folders visible go too.
  * @returns false if the bucket has files or versions @throws {SkyringError} no_quorum
  */
 export async function deleteEmptyBucket(
   ports: BucketPorts,
   { bucket, release }: {
     readonly bucket: string;
-    readonly release: () => Promise<void> | undefined;
+    readonly release: () => Promise<boolean> | undefined;
   },
 ): Promise<boolean> {
-  const prefix = `${bucket}/`;
-  const page = await ports.pool.kept.list({
-    prefix,
-    after: { name: prefix },
-    limit: 1,
-    fresh: true,
-  });
-  if (page.items.length > 0) return false;
-  requireWhole(page);
-  await release();
+  const [{ pool }, prefix, markers] = [ports, `${bucket}/`, new Array<string>()];
+  for (let name = prefix;;) {
+    const page = await pool.kept.list({ prefix, after: { name }, limit: 1, fresh: true });
+    const [first] = page.items.flatMap((item) => item.kind === "version" ? item.version : []);
+    if (first !== undefined && !isSpareMarker(first.file)) return false;
+    requireWhole(page);
+    if (first === undefined) break;
+    markers.push(name = first.name);
+  }
+  const condition = { kind: "judged", allows: isSpareMarker } as const;
+  for (const name of await release() ? markers : []) {
+    const removal = pool.remove(name, { condition, isMarker: true });
+    await undefinedIf((error) => hasCode(error, "not_found", "precondition_failed"), removal);
+  }
   return await removeBucket(ports, bucket);
 }
 
 /**
  * Revokes the permissions, user keys and links on a bucket that is about to be deleted. Its access
  * keys are paused, except the caller's, since programs delete their bucket and create it again.
- * @throws as preparePause(), before it changes anything
+ * @returns false if the name stays in use @throws as preparePause(), before it changes anything
  */
-export async function releaseBucket(ports: FolderPorts, name: string): Promise<void> {
+export async function releaseBucket(ports: FolderPorts, name: string): Promise<boolean> {
   // The name is still in use: a member's delete leaves their folder, and a user keeps their own.
-  if (isMember(ports.caller) || (await ports.accounts.directory()).users.has(name)) return;
+  if (isMember(ports.caller) || (await ports.accounts.directory()).users.has(name)) return false;
   const ends = (item: Attachment) =>
     opensFolder(item) && item.kind !== "setting" && !isAccessKey(item);
   const admin = { ...ports, caller: { ...tokenHolder, name: ports.caller.name } };
@@ -114,6 +121,12 @@ export async function releaseBucket(ports: FolderPorts, name: string): Promise<v
   if (stay.some(isAccessKey)) {
     await ports.own.change(deletedBuckets, { id: name, edit: () => ({}) });
   }
+  return true;
+}
+
+/** An unfinished rename needs its markers. */
+function isSpareMarker(file: KnownFile | undefined): boolean {
+  return isImplied(file) && file?.headers?.[moveHeader] === undefined;
 }
 
 async function claim(

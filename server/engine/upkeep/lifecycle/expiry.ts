@@ -17,7 +17,11 @@ import { tagsOf } from "../../../../shared/files/buckets/tags.ts";
 import { writtenAtOf } from "../../files/file_info.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { moveHeader } from "../../../../shared/files/file_labels.ts";
-import { isSharedFolder, type SharePorts } from "../../access/links/shared_folders.ts";
+import {
+  isSharedFolder,
+  keepEmptiedFolders,
+  type SharePorts,
+} from "../../access/links/shared_folders.ts";
 import { systemClock } from "../../../platform/work/clock.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { KnownFile, VersionInfo } from "../../files/pool.ts";
@@ -28,7 +32,7 @@ import { dropUpload, uploadsTo } from "../../files/buckets/uploads.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 
-export interface ExpiryPorts extends Omit<BucketPorts, "now">, SharePorts {
+export interface ExpiryPorts extends Omit<BucketPorts, "now">, Omit<SharePorts, "now"> {
   readonly catalog: ScanPorts["catalog"];
   readonly now: () => TrustedTime;
 }
@@ -127,9 +131,11 @@ async function expire(
         !one.isLatest && one.writtenAt === writtenAt && isOld(one.file);
       await pool.kept.remove(name, { versionId, signal, allows });
     } else if (isLatest && isOver(version.file)) {
-      if (await isNeededMarker({ own, accounts }, version)) return false;
+      const ports = { pool, own, accounts, now };
+      if (await isNeededMarker(ports, version)) return false;
       const condition = { kind: "judged", allows: isOver } as const;
       await pool.remove(name, { signal, condition, isRoutine: true });
+      await keepEmptiedFolders(ports, name);
     } else if (isLatest && version.file === undefined && mayBeAlone && isSpent()) {
       await pool.kept.remove(name, {
         versionId,
