@@ -213,6 +213,28 @@ sharedTest("a deletion spares only the access that its undo needs", async (scene
   assert.equal((await carl("POST /api/attachments/pause?folder=team/offers")).status, 403);
 });
 
+sharedTest("of a group, only the member who deletes its folder keeps access", async (scene) => {
+  const { anna, bob, carl, order } = scene;
+  const [offers, deletion] = ["team/offers/", "DELETE /api/folders?name=team/offers"];
+  await order("PATCH /api/groups/office", { add: ["carl"] });
+  const reads = (name: string) =>
+    Promise.all([anna, carl].map((ask) => statusFor(ask, offers + name)));
+  await anna(deletion);
+  assert.deepEqual(await scene.attached(offers), [`${offers} only anna of group office may write`]);
+  assert.match((await bob("GET /ui/files?prefix=team/")).text, /value="team\/offers\/"/);
+  assert.match((await scene.admin(`GET /ui/sharing?name=${offers}`)).text, /Only anna of group/);
+  await anna(`POST /api/trash?prefix=${offers}`);
+  assert.deepEqual(await reads("a.txt"), [200, 200]);
+  await anna(deletion);
+  await anna(`PUT /api/files/${offers}private`, { body: "private" });
+  assert.deepEqual(await reads("private"), [200, 403]);
+  await bob(deletion);
+  await bob(`POST /api/trash?prefix=${offers}`);
+  assert.deepEqual(await reads("private"), [403, 403]);
+  await order(`POST /api/attachments/resume?folder=${offers}`);
+  assert.deepEqual(await reads("private"), [200, 200]);
+});
+
 sharedTest(
   "`rm -r` pauses access, unless it is told to keep it",
   (scene) =>

@@ -23,6 +23,7 @@ export async function runVerb(
     fallbacks = [],
     follow,
     answer,
+    nameSecret,
   }: {
     readonly url: string;
     /** Other nodes to fail over to. */
@@ -31,6 +32,8 @@ export async function runVerb(
     readonly follow?: FollowOptions;
     /** What a person at the terminal types in response to a question. */
     readonly answer?: (question: string) => string | undefined;
+    /** The passphrase of --hide-names. */
+    readonly nameSecret?: string;
     readonly token: string;
     readonly folder: string;
     /** Ends the command, as Ctrl-C does. */
@@ -57,6 +60,7 @@ export async function runVerb(
       token,
       signal,
       patienceMs: 30_000,
+      nameSecret,
       follow,
     });
     const code = await verb.run({

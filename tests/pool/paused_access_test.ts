@@ -87,3 +87,25 @@ simulatedTest("sync keeps the link of a folder that a script swaps", async (_, w
   await sync();
   assert.equal(await statusOf("site"), 200);
 });
+
+simulatedTest("sync pauses the link of a folder with an encrypted name", async (_, world) => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const [node, root] = [pool.node(0), `${pool.folder}/laptop`];
+  const login = { url: node.url, token: testToken, folder: pool.folder };
+  const sync = async () => {
+    const words = ["sync", "--once", "--hide-names", root, "team"];
+    const { code, text } = await runVerb(words, { ...login, nameSecret: "secret" });
+    assert.equal(code, 0, text);
+    return text;
+  };
+  Deno.mkdirSync(`${root}/trip`, { recursive: true });
+  for (const name of ["kept", "trip/a"]) Deno.writeTextFileSync(`${root}/${name}`, name);
+  await sync();
+  const { items } = await node.json("/api/files");
+  const hidden = items.map(({ name }) => /^[^/]+\/[^/]+\//.exec(name)?.[0]).find(Boolean);
+  assert.equal((await runVerb(["share", "--follow", hidden], login)).code, 0);
+  Deno.removeSync(`${root}/trip`, { recursive: true });
+  await sync();
+  world.epochMs += 11 * minuteMs;
+  assert.match(await sync(), /paused until team\/trip\/ is restored: link/);
+});

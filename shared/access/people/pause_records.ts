@@ -13,6 +13,8 @@ export const pauseShape = v.object({
   operation: v.optional(v.string()),
   /** Whether a rename has brought in another folder's files, which a restore must not expose. */
   hasForeignFiles: v.optional(v.boolean()),
+  /** Of a group's permission: the ID of the one member who keeps it, to undo their deletion. */
+  keptFor: v.optional(v.string()),
 });
 
 export type Pause = v.InferOutput<typeof pauseShape>;

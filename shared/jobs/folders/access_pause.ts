@@ -19,6 +19,9 @@ export interface PausedAttachment extends Attachment {
   readonly pause: Pause;
 }
 
+/** An item that a deletion pauses. */
+export type PausableAttachment = Attachment & Pick<Pause, "keptFor">;
+
 /** Whether an attachment is in effect, rather than paused. */
 export function isActive(item: Attachment): boolean {
   return !("pause" in item);
@@ -26,13 +29,19 @@ export function isActive(item: Attachment): boolean {
 
 /**
  * The items that the caller pauses by deleting their folders: all access, except ownership, and the
- * key and permission that the caller needs to undo the deletion.
+ * key and permission that the caller needs to undo the deletion. If that is a group's permission, it
+ * is paused for the other members.
  * @param user the caller without the limits of their key
+ * @param honorsKeptFor false while a node would pause a group's permission for the caller too
  */
 export function pausedByDeletion(
   items: readonly Attachment[],
-  { caller, user }: { readonly caller: Caller; readonly user: Caller },
-): Attachment[] {
+  { caller, user, honorsKeptFor }: {
+    readonly caller: Caller;
+    readonly user: Caller;
+    readonly honorsKeptFor: boolean;
+  },
+): PausableAttachment[] {
   const isOwnership = ({ kind, isInherited }: Attachment) => kind === "own-folder" || isInherited;
   const letsUserWrite = (item: Attachment): boolean =>
     item.users?.includes(user.name ?? "") === true &&
@@ -41,13 +50,15 @@ export function pausedByDeletion(
   const isNeeded = (item: Attachment): boolean => {
     if (isKey(item)) return item.id === caller.keyId;
     if (!held.includes(item) || may(user, "write", parentOf(item.folder))) return false;
-    // One permission is enough. A group's is the last choice, since others keep it too.
+    // One permission is enough. A group's is the last choice, since that needs an exception.
     const alike = held.filter(({ folder }) => folder === item.folder);
     return item === (alike.find(({ kind }) => kind !== "group-right") ?? alike[0]);
   };
-  return items.filter((item) =>
-    opensFolder(item) && !isOwnership(item) && may(caller, "delete", item.folder) && !isNeeded(item)
-  );
+  return items.flatMap((item) => {
+    if (!opensFolder(item) || isOwnership(item) || !may(caller, "delete", item.folder)) return [];
+    if (!isNeeded(item)) return item;
+    return item.kind === "group-right" && honorsKeptFor ? { ...item, keptFor: user.id } : [];
+  });
 }
 
 /** Whether the caller may apply a paused item to a new folder, which amounts to sharing it. */

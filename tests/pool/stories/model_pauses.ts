@@ -34,16 +34,21 @@ export function removePaused(
   return credentials.length + permissions.length > 0 || closesBucket;
 }
 
-/** The user or group whose permission on a folder `who` needs in order to restore that folder. */
+/** Whether `who` needs a permission on a folder itself in order to restore that folder. */
+export function needsPermission(
+  model: Model,
+  { name, who }: { readonly name: string; readonly who: Credential },
+): boolean {
+  return !may(model, { ...who, folder: undefined }, "write", parentOf(name));
+}
+
+/** The user who keeps their permission. That of a group is paused, except for that user. */
 function holderForUndo(
   model: Model,
   { name, who }: { readonly name: string; readonly who: Credential },
 ): string | undefined {
-  const { user = "" } = who;
-  if (may(model, { ...who, folder: undefined }, "write", parentOf(name))) return undefined;
-  if (model.users.get(user)?.grants.get(name) === "write") return user;
-  return [...model.groups]
-    .find(([, { members, grants }]) => members.has(user) && grants.get(name) === "write")?.[0];
+  const isOwn = model.users.get(who.user ?? "")?.grants.get(name) === "write";
+  return isOwn && needsPermission(model, { name, who }) ? who.user : undefined;
 }
 
 /** Applies a deletion that a new file survives. Its folders remain, and keep their access. */

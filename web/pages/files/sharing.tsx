@@ -122,9 +122,11 @@ function Row({ way, view: { folder, people }, user }: {
     ? `${people.get(id)} (${id})`
     : id;
   const isLink = kind === "link" || kind === "file-link";
+  // A permission that only one member of a group keeps has its own text.
+  const isWholeGroup = kind === "group-right" && way.text.startsWith("group ");
   const text = kind === "own-folder"
     ? `${who}: owner`
-    : isUser || kind === "group-right"
+    : isUser || isWholeGroup
     ? `${who}: ${accessWords[access]}`
     : capital(way.text.replace(`link ${id}`, "a link"));
   return (

@@ -72,7 +72,9 @@ function expiriesIn(directory: Directory): ReadonlyMap<string, number> {
   // A group counts even without members, because people can join it later.
   const users = directory.users.values().map(({ stored }) => stored);
   for (const { grants } of [...users, ...directory.groups.values()]) {
-    for (const { folder, pause } of grants) if (!pause) expiries.set(folder, Infinity);
+    for (const { folder, pause } of grants) {
+      if (!pause || pause.keptFor) expiries.set(folder, Infinity);
+    }
   }
   expiriesByDirectory.set(directory, expiries);
   return expiries;

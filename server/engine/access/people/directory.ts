@@ -199,6 +199,14 @@ function plainGrants(grants: StoredUser["grants"]): Pick<Grant, "folder" | "acce
   return grants.filter(({ pause }) => !pause).map(({ folder, access }) => ({ folder, access }));
 }
 
+/** A group as one member has it, who keeps the permissions on the folders that they deleted. */
+function withKeptGrants(group: StoredGroup, userId: string): StoredGroup {
+  const grants = group.grants.map((grant) =>
+    grant.pause?.keptFor === userId ? { ...grant, pause: undefined } : grant
+  );
+  return { ...group, grants };
+}
+
 /** Reads all of it. @throws as OwnRecords.all() */
 export async function readDirectory(own: OwnRecords): Promise<Directory> {
   const tolerant = { tolerate: true };
@@ -216,7 +224,8 @@ export async function readDirectory(own: OwnRecords): Promise<Directory> {
     const { isUnreadable = false, madeAt } = record;
     const stored = isUnreadable ? { ...user, suspendedAt: user.suspendedAt ?? madeAt } : user;
     const { id, role, maySeed } = stored;
-    const joined = [...groups.values()].filter((group) => stored.groups.includes(group.id));
+    const joined = [...groups.values()].filter((group) => stored.groups.includes(group.id))
+      .map((group) => withKeptGrants(group, id));
     const grants = [stored, ...joined].flatMap((holder) => plainGrants(holder.grants));
     const rights = { role, grants, maySeed: maySeed || role === "admin", mayWrite: true };
     // The folder of a user has no other owner, even if its name once belonged to a removed one.

@@ -175,12 +175,14 @@ function* ofPeople(
   }
   for (const [id, group] of groups) {
     if (!group.grants.some(({ folder }) => isNear(folder))) continue;
-    const members = [...users.values()].filter(({ stored }) => stored.groups.includes(group.id))
-      .map(({ name }) => name);
+    const members = [...users.values()].filter(({ stored }) => stored.groups.includes(group.id));
+    const names = members.map(({ name }) => name);
     for (const { folder, access, isShared, pause } of group.grants) {
-      const text = `group ${id} may ${access}`;
-      const state = pause && { pause };
-      yield { kind: "group-right", id, users: members, folder, access, isShared, text, ...state };
+      const right = { kind: "group-right", id, folder, access, isShared } as const;
+      yield { ...right, users: names, text: `group ${id} may ${access}`, ...pause && { pause } };
+      const { name } = members.find(({ stored }) => stored.id === pause?.keptFor) ?? {};
+      if (name === undefined) continue;
+      yield { ...right, users: [name], text: `only ${name} of group ${id} may ${access}` };
     }
   }
 }

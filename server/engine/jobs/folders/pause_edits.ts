@@ -21,12 +21,12 @@ import type { FolderPorts } from "./attachments.ts";
 const linksAtOnce = 16;
 
 /** Pauses, marks or resumes items. It does not check the caller's permissions. */
-export async function editPauses(
+export async function editPauses<Item extends Attachment>(
   ports: FolderPorts,
-  items: readonly Attachment[],
-  edit: (item: Attachment, pause: Pause | undefined) => Pause | undefined,
+  items: readonly Item[],
+  edit: (item: Item, pause: Pause | undefined) => Pause | undefined,
 ): Promise<void> {
-  const store = (item: Attachment) => editPause(ports, item, (pause) => edit(item, pause));
+  const store = (item: Item) => editPause(ports, item, (pause) => edit(item, pause));
   await forEachConcurrent(items.filter(({ kind }) => kind === "link"), linksAtOnce, store);
   // Several of the other items can be in one record.
   for (const item of items.filter(({ kind }) => kind !== "link")) await store(item);

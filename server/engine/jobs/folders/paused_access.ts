@@ -1,6 +1,7 @@
 // Pauses the access to a deleted folder, for every kind of deletion, and resumes, moves and revokes
 // paused access. Each change can be repeated.
 
+import type { Pause } from "../../../../shared/access/people/pause_records.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { deletionPausesFeature } from "../../../../shared/base/version.ts";
@@ -10,6 +11,7 @@ import { isImplied } from "../../../../shared/files/file_labels.ts";
 import {
   followsRename,
   mayShareAgain,
+  type PausableAttachment,
   type PausedAttachment,
   pausedByDeletion,
 } from "../../../../shared/jobs/folders/access_pause.ts";
@@ -52,14 +54,15 @@ export interface FolderDeletion {
 export async function findPausable(
   ports: FolderPorts,
   { folder, wasMissing, revokes }: FolderDeletion,
-): Promise<{ readonly attached: Attachment[]; readonly pausable: Attachment[] }> {
-  const { caller, accounts } = ports;
+): Promise<{ readonly attached: Attachment[]; readonly pausable: PausableAttachment[] }> {
+  const { caller, accounts, own } = ports;
   if (!wasMissing && may(caller, "delete", folder)) await recordUsedKeys(ports, folder);
   const attached = attachedWithin(await attachmentsOf(ports, { folder, isSure: true }), folder);
   const user = (await accounts.directory()).users.get(caller.name ?? "")?.caller ?? caller;
   const isForFutureBucket = (item: Attachment) =>
     wasMissing && isAccessKey(item) && parentOf(folder) === "";
-  const pausable = pausedByDeletion(attached, { caller, user })
+  const honorsKeptFor = own.isFeatureKnown(deletionPausesFeature);
+  const pausable = pausedByDeletion(attached, { caller, user, honorsKeptFor })
     .filter((item) => !isForFutureBucket(item) && !revokes?.(item));
   return { attached, pausable };
 }
@@ -106,6 +109,7 @@ export async function pauseAccess(
     throw error;
   }
   await pauseItems(ports, items, deletion);
+  // An item that stays open to the caller is a copy, so it counts as open here.
   const stillOpen = attached.filter((item) => opensFolder(item) && !pausable.includes(item));
   for (const name of absent.difference(new Set(stillOpen.map((item) => item.folder)))) {
     await removePlaceholder(ports, name);
@@ -116,7 +120,7 @@ export async function pauseAccess(
 /** Pauses items in a folder that is being deleted. Call preparePause() first. */
 export async function pauseItems(
   ports: FolderPorts,
-  items: readonly Attachment[],
+  items: readonly PausableAttachment[],
   { folder, operation }: FolderDeletion,
 ): Promise<void> {
   if (items.length === 0) return;
@@ -124,10 +128,16 @@ export async function pauseItems(
   const at = Math.max(own.clock.cutoff(), await own.facts.lastDeletedAt(folder) ?? 0);
   const depthOf = (item: Attachment): number =>
     item.folder.slice(folder.length).split("/").length - 1;
+  // Only the exception changes if a permission is paused already, since that belongs to the folder
+  // that was deleted first.
+  const pauseOf = (item: PausableAttachment, old: Pause | undefined): Pause => ({
+    ...old?.keptFor === undefined ? { at, depth: depthOf(item), operation } : old,
+    keptFor: item.keptFor,
+  });
   await withAudit(
     ports,
     { action: "folder.pause", subject: folder, detail: auditWords("paused", items) },
-    () => editPauses(ports, items, (item) => ({ at, depth: depthOf(item), operation })),
+    () => editPauses(ports, items, pauseOf),
   );
 }
 

@@ -6,6 +6,7 @@ import { changeSettings } from "../../../../../../server/engine/files/buckets/se
 import { trimFolder } from "../../../../../../server/engine/files/spare_versions.ts";
 import { changeOnePage } from "../../../../../../server/engine/jobs/bulk/trash_pages.ts";
 import { Holds } from "../../../../../../server/engine/jobs/undo/holds.ts";
+import { testAccounts } from "../../../../../http/app_fixture.ts";
 import { plainPurger } from "../../files/real_pool.ts";
 import { dayMs, times, undoPool } from "./undo_pool.ts";
 import { ContentTally } from "../../../../../../shared/files/content_tally.ts";
@@ -229,7 +230,11 @@ const ordinaryWork: Readonly<Record<string, (given: Given) => Promise<unknown>>>
     await settings(given, { lifecycle: [{ id: "a", isEnabled: true, days: 1 }] });
     given.pass(2 * dayMs);
     const { ports, pool, own, signal } = given;
-    assert.equal(await expireIn({ ...ports, pool, own }, { bucket: "docs", signal }), count);
+    const accounts = testAccounts({ ...ports, own, isInStep: () => true });
+    assert.equal(
+      await expireIn({ ...ports, pool, own, accounts }, { bucket: "docs", signal }),
+      count,
+    );
   },
 };
 
