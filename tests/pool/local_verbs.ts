@@ -9,6 +9,28 @@ import { tableLines, type Terminal } from "../../server/command/terminal.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { type FollowOptions, SkyringClient } from "../../web/client/skyring_client.ts";
 
+interface VerbOptions {
+  readonly url: string;
+  /** Other nodes to fail over to. */
+  readonly fallbacks?: readonly string[];
+  /** What a saved login has learned about its pool. */
+  readonly follow?: FollowOptions;
+  /** What a person at the terminal types in response to a question. */
+  readonly answer?: (question: string) => string | undefined;
+  /** The passphrase of --hide-names. */
+  readonly nameSecret?: string;
+  readonly token: string;
+  readonly folder: string;
+  /** Ends the command, as Ctrl-C does. */
+  readonly stop?: AbortController;
+  /** Runs in place of the command that the words name. */
+  readonly verb?: Verb;
+  /** Lets `sync` check its saved login and settings periodically, as a real process does. */
+  readonly reconnects?: boolean;
+  /** Receives the output as it is written. */
+  readonly onText?: (text: string) => void;
+}
+
 /** Runs `skyring WORDS` in `folder`. @returns its exit code, and both outputs as one text */
 export async function runVerb(
   words: readonly string[],
@@ -24,27 +46,7 @@ export async function runVerb(
     follow,
     answer,
     nameSecret,
-  }: {
-    readonly url: string;
-    /** Other nodes to fail over to. */
-    readonly fallbacks?: readonly string[];
-    /** What a saved login has learned about its pool. */
-    readonly follow?: FollowOptions;
-    /** What a person at the terminal types in response to a question. */
-    readonly answer?: (question: string) => string | undefined;
-    /** The passphrase of --hide-names. */
-    readonly nameSecret?: string;
-    readonly token: string;
-    readonly folder: string;
-    /** Ends the command, as Ctrl-C does. */
-    readonly stop?: AbortController;
-    /** Runs in place of the command that the words name. */
-    readonly verb?: Verb;
-    /** Lets `sync` check its saved login and settings periodically, as a real process does. */
-    readonly reconnects?: boolean;
-    /** Receives the output as it is written. */
-    readonly onText?: (text: string) => void;
-  },
+  }: VerbOptions,
 ): Promise<{ readonly code: number; readonly text: string }> {
   let text = "";
   const write = (more: string) => {

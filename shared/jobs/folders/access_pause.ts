@@ -29,8 +29,8 @@ export function isActive(item: Attachment): boolean {
 
 /**
  * The items that the caller pauses by deleting their folders: all access, except ownership, and the
- * key and permission that the caller needs to undo the deletion. If that is a group's permission, it
- * is paused for the other members.
+ * key and permission that the caller needs to undo the deletion. If that is a group's permission,
+ * it is paused for the other members.
  * @param user the caller without the limits of their key
  * @param honorsKeptFor false while a node would pause a group's permission for the caller too
  */

@@ -47,7 +47,6 @@ import {
   secretOf,
 } from "./derived_keys.ts";
 import { chosenKeys, hasMarkOf, markOf, openSecret, sealSecret } from "./stored_keys.ts";
-import { keyUseRecords } from "../people/account_records.ts";
 import { restoredSecrets } from "./restored_secrets.ts";
 import { type OwnRecord, type RecordIndex, sortedById } from "../../files/own/record_index.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
@@ -96,11 +95,6 @@ export const madeKeys = {
     searchKeysOf({ ...rightsOf(id), maker, pausedFolders }),
 };
 const indexedChosenKeys = { ...chosenKeys, keysOf: searchKeysOf };
-const usesByBucket = {
-  ...keyUseRecords,
-  keysOf: (_: unknown, id: string): string[] =>
-    rightsOf(id)?.buckets?.map((one) => `${one}/`) ?? [],
-};
 /** A record here revokes the derived key with its ID, whatever its value is. */
 export const revokedKeys = {
   folder: ownFolders.revoked,
@@ -264,22 +258,6 @@ export async function hasStoredKeyOn(
   return index.at(`folder/${folder}`).some(({ value: { expiresAt = Infinity, pausedFolders } }) =>
     now() < expiresAt && !pausedFolders?.some((one) => one.folder === folder)
   );
-}
-
-/**
- * Gives a record to each derived key of a bucket that was used, but has none. The earliest releases
- * stored none, and a restored backup may lack one. Only a key with a record can be paused.
- */
-export async function recordUsedKeys(
-  { own }: Pick<KeyPorts, "own">,
-  folder: string,
-): Promise<void> {
-  const index = await own.index(usesByBucket, { tolerate: true });
-  for (const { id } of [...index.at(folder)]) {
-    if (await own.peek(madeKeys, id, { tolerate: true }) !== undefined) continue;
-    if (await own.peek(revokedKeys, id, { tolerate: true }) !== undefined) continue;
-    await own.change(madeKeys, { id, edit: (key) => key ?? {} });
-  }
 }
 
 /** The working keys that a user has created. @throws as Pool.entries() */

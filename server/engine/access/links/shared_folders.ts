@@ -44,7 +44,7 @@ export async function keepEmptiedFolders(ports: SharePorts, name: string): Promi
   }
 }
 
-/** Whether a permission, link, key or public access that is not paused opens exactly this folder. */
+/** Whether an unpaused permission, link, key or public access opens exactly this folder. */
 export async function isSharedFolder(
   { own, accounts, now }: Omit<SharePorts, "pool">,
   name: string,

@@ -28,7 +28,6 @@ import {
   renamed,
   topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
-import { recordUsedKeys } from "../../access/auth/access_keys.ts";
 import { linkRecords } from "../../access/links/link_records.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { withAudit } from "../../access/people/pending_commands.ts";
@@ -39,6 +38,7 @@ import { auditWords, editGrants, releaseAccess } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
 import { editPauses } from "./pause_edits.ts";
 import { findSplit } from "./split_folders.ts";
+import { recordUsedKeys } from "./unrecorded_keys.ts";
 
 /** The deletion of one folder. */
 export interface FolderDeletion {
