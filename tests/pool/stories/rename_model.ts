@@ -12,11 +12,12 @@ export interface File {
 
 interface Slot {
   current?: File | undefined;
-  /**
-   * The sizes that identify this path's earlier and deleted versions. Everyone who can read the
-   * path must see these versions.
-   */
-  readonly past: Set<number>;
+  /** The sizes of the current file's earlier versions. */
+  readonly earlier: number[];
+  /** Those of the files that were deleted at this path, and of their versions. */
+  readonly deleted: number[];
+  /** Those of deleted files that a rename has left behind if they would have gained readers. */
+  readonly uncertain: number[];
 }
 
 /** Copies of versions that a move may have left in the trash of a file's old name. */
@@ -44,7 +45,7 @@ export class RenameModel {
   readonly #traces: Trace[] = [];
 
   slot(name: string): Slot {
-    const slot = this.slots.get(name) ?? { past: new Set() };
+    const slot = this.slots.get(name) ?? { earlier: [], deleted: [], uncertain: [] };
     this.slots.set(name, slot);
     return slot;
   }
@@ -58,18 +59,24 @@ export class RenameModel {
   /** Replaces the current file, or deletes it. */
   set(name: string, file: File | undefined): void {
     const slot = this.slot(name);
-    if (slot.current) slot.past.add(slot.current.size);
-    if (file) slot.past.delete(file.size);
+    if (slot.current) slot.earlier.push(slot.current.size);
+    if (file === undefined) slot.deleted.push(...slot.earlier.splice(0));
     slot.current = file;
   }
 
-  /** Moves a name's current file, if any, along with its earlier and deleted versions. */
-  move({ from, to }: Pair): void {
-    const { current, past } = this.slot(from);
-    const replaces = this.slot(to).current !== undefined;
-    for (const size of past) this.slot(to).past.add(size);
+  /** Moves a name's current file, if any, with its versions. Trash moves only with its folder. */
+  move({ from, to }: Pair, { withFolder = false } = {}): void {
+    const [source, target] = [this.slot(from), this.slot(to)];
+    const [current, replaces] = [source.current, target.current !== undefined];
+    const [earlier, deleted, uncertain] = [source.earlier, source.deleted, source.uncertain]
+      .map((sizes) => withFolder || sizes === source.earlier ? sizes.splice(0) : []);
+    const past = [...earlier, ...deleted, ...uncertain];
+    const gainsReaders = topOf(from) === "bob/" && topOf(to) !== "bob/";
+    target.earlier.push(...earlier);
+    target.uncertain.push(...uncertain);
+    target[gainsReaders ? "uncertain" : "deleted"].push(...deleted);
     if (current) this.set(to, current);
-    this.slots.set(from, { past: new Set() });
+    source.current = undefined;
     // An earlier move may have left copies of versions in the trash at `from`. The pool may move
     // those copies along with the file, so allow them to appear at `to`.
     const carried = this.#traces.filter((one) => one.currentName === from).flatMap((one) =>
@@ -86,7 +93,7 @@ export class RenameModel {
   renameFolder({ from, to }: Pair): void {
     const renamed = (name: string) => name.startsWith(from) ? to + name.slice(from.length) : name;
     for (const name of [...this.slots.keys()].filter((one) => one.startsWith(from))) {
-      this.move({ from: name, to: renamed(name) });
+      this.move({ from: name, to: renamed(name) }, { withFolder: true });
     }
     for (const trace of this.#traces) {
       const isVacated = trace.audiences.at(-1)?.name.startsWith(from);

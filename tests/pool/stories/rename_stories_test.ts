@@ -61,7 +61,7 @@ simulatedTest(
   },
 );
 
-async function missRename({ stage, admin, carl }: PoolVenue): Promise<void> {
+async function missRename({ stage, carl }: PoolVenue): Promise<void> {
   const [slow, fast] = stage.pool.nodes.map(({ url }) =>
     asking(url, { authorization: `Bearer ${testToken}` })
   );
@@ -69,6 +69,9 @@ async function missRename({ stage, admin, carl }: PoolVenue): Promise<void> {
   await stage.pool.node(0).stop();
   await stage.settled();
   await move(fast, "team/draft/", "team/final/");
+  await fast("PATCH /api/users/carl", {
+    body: { grants: [{ folder: "team/draft/", access: "read" }] },
+  });
   {
     using _lag = withholdRenames();
     await stage.pool.node(0).start();
@@ -77,9 +80,6 @@ async function missRename({ stage, admin, carl }: PoolVenue): Promise<void> {
     await put(slow, { "team/draft/new": "new" });
     assert.ok((await slow("DELETE /api/files/team/draft/new")).status < 300);
   }
-  await admin("PATCH /api/users/carl", {
-    body: { grants: [{ folder: "team/draft/", access: "read" }] },
-  });
   assert.deepEqual(await names(carl, "trash"), ["team/draft/new"]);
 }
 

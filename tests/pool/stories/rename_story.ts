@@ -58,6 +58,7 @@ export async function tellRenameStory(
     }
     const dice = new Dice(seed, `${seed} end`);
     told.push(await venue.chooseNode(dice));
+    await checkNothingLost(story);
     await checkRestore(story, dice);
   } catch (cause) {
     throw new Error(`Rename story ${seed} failed after:\n${told.join("\n")}`, { cause });
@@ -124,30 +125,66 @@ async function checkPresent({ venue: { bob }, model }: Story): Promise<void> {
 }
 
 /**
- * Grants a user access to one folder. Checks that the user sees all versions of that folder's
- * files, but none from an earlier folder that had the same name.
+ * Gives a user access to one folder, and checks that they see none of its past. A permission of
+ * 0.10.0 may show that, but nothing of an earlier folder that had the same name.
  */
-async function checkNewReader({ venue, model }: Story, dice: Dice): Promise<void> {
+async function checkNewReader(story: Story, dice: Dice): Promise<void> {
+  const { venue, model } = story;
   const folder = choose(dice, "granted", folders);
   await grant(venue, "carl", { folder, access: "read" });
+  await checkReader(story, { folder, pastOf: () => [] });
+  const pastOf = (name: string): number[] => {
+    const { earlier, deleted, uncertain } = model.slot(name);
+    return [...earlier, ...deleted, ...uncertain, ...model.tracesFor(name, folder)];
+  };
+  if (venue.backdate) {
+    await venue.backdate();
+    await checkReader(story, { folder, pastOf });
+  }
+  await grant(venue, "carl", { folder, access: "none" });
+  for (const [name, { earlier, deleted }] of model.slots) {
+    if (!name.startsWith(folder)) continue;
+    const seen = await versionsOf(venue.bob, name);
+    const lacking = [...earlier, ...deleted].filter((size) => !seen.includes(size));
+    assert.deepEqual(lacking, [], `${name} lacks versions`);
+  }
+}
+
+async function checkReader(
+  { venue: { carl }, model }: Story,
+  { folder, pastOf }: { readonly folder: string; readonly pastOf: (name: string) => number[] },
+): Promise<void> {
   const readable = new Set(model.files(folder).map(({ size }) => size));
-  for (const [name, { past }] of [...model.slots].filter(([one]) => one.startsWith(folder))) {
-    const { json } = await venue.carl(`GET /api/files/${name}?view=versions`);
-    const seen = new Set<number>(json.items?.map(({ size }) => size));
-    const allowed = past.union(model.tracesFor(name, folder));
-    assert.deepEqual([...past.difference(seen)], [], `${name} lacks versions for ${folder}`);
-    assert.deepEqual([...seen.difference(allowed)], [], `${name} exposes versions to ${folder}`);
+  for (const name of [...model.slots.keys()].filter((one) => one.startsWith(folder))) {
+    const allowed = pastOf(name);
+    const exposed = (await versionsOf(carl, name)).filter((size) => !allowed.includes(size));
+    assert.deepEqual(exposed, [], `${name} exposes versions to ${folder}`);
     for (const size of allowed) readable.add(size);
   }
   for (const { at } of model.snapshots.slice(-2)) {
-    const files = await list(venue.carl, `prefix=${folder}&at=${at}`);
+    const files = await list(carl, `prefix=${folder}&at=${at}`);
     assert.deepEqual(
       linesOf(files.filter(({ size }) => !readable.has(size))),
       [],
       `${folder} at ${at}`,
     );
   }
-  await grant(venue, "carl", { folder, access: "none" });
+}
+
+/** Checks that bob finds every content under some name, even if a rename has left it behind. */
+async function checkNothingLost({ venue: { bob }, model, written }: Story): Promise<void> {
+  const found = new Set(model.files().map(({ size }) => size));
+  for (const name of model.slots.keys()) {
+    for (const size of await versionsOf(bob, name)) found.add(size);
+  }
+  const lost = written.map((_, at) => at + 1).filter((size) => !found.has(size));
+  assert.deepEqual(lost, [], "some contents are lost");
+}
+
+/** The sizes of a name's earlier versions, including those of its deleted files. */
+async function versionsOf(ask: Ask, name: string): Promise<number[]> {
+  const { json: { items = [], deleted = [] } } = await ask(`GET /api/files/${name}?view=versions`);
+  return [...items, ...deleted].map(({ size }) => size);
 }
 
 /**

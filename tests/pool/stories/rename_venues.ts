@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { withOffice } from "../../http/office.ts";
+import { dropPermissionTimes } from "../../http/past_steps.ts";
 import type { Ask } from "../../http/team.ts";
 import { playCrash } from "./crash_steps.ts";
 import type { Dice } from "./dice.ts";
@@ -24,6 +25,8 @@ export interface Venue extends Readonly<Record<"admin" | "bob" | "carl", Ask>> {
   ): Promise<void>;
   /** Returns a time after all earlier changes, and before later ones */
   pause(): Promise<number>;
+  /** Makes carl's permissions like those of 0.10.0, which show the whole past. */
+  readonly backdate?: () => Promise<void>;
 }
 
 const merging = { replace: true, confirm: true };
@@ -44,6 +47,7 @@ export async function withFixtureVenue(use: (venue: Venue) => Promise<void>): Pr
         return Promise.resolve(`+${skewMs / 1_000}s`);
       },
       rename: (pair) => renameAs(office.bob, pair),
+      backdate: () => dropPermissionTimes(office, "carl"),
       pause() {
         clock.aheadMs = elapsedMs += 41_000;
         return Promise.resolve(Date.now() - 1_000);
