@@ -84,12 +84,12 @@ Deno.test("a deletion is dated after a rename even while another rename record i
     clock.aheadMs = 30_000;
     await move(bob, "team/offers/", "team/quotes/");
     clock.aheadMs = 0;
+    await order("PATCH /api/users/carl", { grants: [{ folder: "team/offers/", access: "read" }] });
     const corrupt = { folder: renameFolder, shape: v.object({}) };
     await own.change(corrupt, { id: "corrupt", edit: () => ({}) });
     await order("PUT /api/files/team/offers/new", "n");
     await order("DELETE /api/files/team/offers/new");
     await own.remove(corrupt, "corrupt");
-    await order("PATCH /api/users/carl", { grants: [{ folder: "team/offers/", access: "read" }] });
     assert.deepEqual(await names(carl, "trash"), ["team/offers/new"]);
   });
 });

@@ -86,7 +86,7 @@ export async function acceptInvitation(
   if (name === undefined) throw ended;
   await ports.accounts.assertPasswordsOn();
   const fields = await newPassword(password);
-  const directory = await ports.accounts.current();
+  const directory = await ports.accounts.directory();
   const deed = { action: "user.password", subject: name, detail: "by invitation" };
   const stored = await withAudit({ ...ports, caller: { name } }, deed, () =>
     editUser(ports.own, {
