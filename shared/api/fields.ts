@@ -13,7 +13,9 @@ export type AnswerShape = v.GenericSchema & { readonly title: string };
 /** A value that has this shape. */
 export type Shaped<Shape extends v.GenericSchema> = DeepReadonly<v.InferOutput<Shape>>;
 
-type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
+/** A value that its reader must not change. */
+export type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
+  : T;
 
 /** Any string. */
 export const text = v.string();

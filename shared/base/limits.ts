@@ -428,3 +428,6 @@ assert(swimPeriodMs + swimSuspicionMinMs > pauseMs * 2, "a paused node must have
 assert(ballotMsMax < 2 * operationDeadlineMs, "a ballot must not span two quiet record sweeps");
 assert(trimHoldMs > 2 * trimFreshMs, "an owner's promise must outlast its use");
 assert(2 * trimApartMs < trimFreshMs, "two questions must fit while the first answer is fresh");
+
+/** Files behind a link to fixed versions, however they were picked. Its page lists them all. */
+export const sharedFilesMax = 1_000;

@@ -5,7 +5,7 @@ import { blankLink, linkRecords } from "../../server/engine/access/links/link_re
 import { removeExpiredLinks } from "../../server/engine/access/links/new_links.ts";
 import { timesScript } from "../../server/api/app/static_files.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
-import { sharedFilesMax } from "../../server/engine/access/links/picked_files.ts";
+import { sharedFilesMax } from "../../shared/base/limits.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../server/engine/files/own/own_records.ts";

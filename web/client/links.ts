@@ -1,10 +1,12 @@
 // Links for people without a login: to files, to a folder as it changes, and for uploads.
 
-import * as v from "valibot";
-import { allFieldsOf } from "../../shared/api/fields.ts";
+import type { Input } from "../../shared/api/endpoint.ts";
+import { linkApi } from "../../shared/api/endpoints/link_endpoints.ts";
+import { allFieldsOf, type Shaped } from "../../shared/api/fields.ts";
 import { linkAnswer } from "../../shared/api/link_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
+import { callApi, pathFor, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { pagesOf } from "./pages.ts";
 
@@ -87,8 +89,8 @@ export class Links {
 
   /** The links that work. A member gets their own, and an admin all. */
   async *list(call: CallOptions = {}): AsyncGenerator<LinkInfo> {
-    for await (const { items } of pagesOf(this.#connection, "/api/links", call)) {
-      yield* items.map((item) => this.#read(item));
+    for await (const { items } of pagesOf(this.#connection, pathFor(linkApi.listLinks), call)) {
+      yield* items.map((item) => this.#read(readShape(linkShape, item)));
     }
   }
 
@@ -98,30 +100,27 @@ export class Links {
    */
   async find(names: readonly string[], call: CallOptions = {}): Promise<LinkInfo[]> {
     if (this.#hidesNames || names.length === 0) return [];
-    const { value } = await this.#connection.askJson("POST", "/api/links/find", {
+    const { items } = await callApi(this.#connection, linkApi.findLinks, {
       ...call,
       json: { names },
     });
-    return readShape(v.object({ items: v.array(v.unknown()) }), value).items.map((item) =>
-      this.#read(item)
-    );
+    return items.map((item) => this.#read(item));
   }
 
   /** Changes when a link expires, given its id or its address. The address stays the same. */
   async setExpiry(link: string, expires: Date | number, call: CallOptions = {}): Promise<LinkInfo> {
-    const json = { expires: Number(expires) };
-    return this.#read(
-      (await this.#connection.askJson("PATCH", pathOf(link), { ...call, json })).value,
-    );
+    const change = { ...call, params: { id: idOf(link) }, json: { expires: Number(expires) } };
+    return this.#read(await callApi(this.#connection, linkApi.setLinkExpiry, change));
   }
 
   /** Revokes a link, given its id or its address. */
   async end(link: string, call: CallOptions = {}): Promise<void> {
-    await this.#connection.ask("DELETE", pathOf(link), call);
+    const params = { id: idOf(link) };
+    await this.#connection.ask(...requestFor(linkApi.revokeLink, { ...call, params }));
   }
 
   async #create(
-    what: object,
+    what: Omit<Input<typeof linkApi.createLink>["json"], "expires">,
     { expires = Date.now() + dayMs, password, crowd, ...call }: LinkOptions,
   ): Promise<LinkInfo> {
     if (this.#hidesNames) {
@@ -129,12 +128,10 @@ export class Links {
       throw new SkyringError("bad_setting", text);
     }
     const json = { ...what, password, crowd: crowd || undefined, expires: Number(expires) };
-    const { value } = await this.#connection.askJson("POST", "/api/links", { ...call, json });
-    return this.#read(value);
+    return this.#read(await callApi(this.#connection, linkApi.createLink, { ...call, json }));
   }
 
-  #read(value: unknown): LinkInfo {
-    const { url, address, ...link } = readShape(linkShape, value);
+  #read({ url, address, ...link }: Shaped<typeof linkAnswer>): LinkInfo {
     const { base } = this.#connection;
     // Beside a node, its public address is the one that others can open.
     const isLocal = /^(localhost$|127\.|\[::1\])/.test(new URL(base).hostname);
@@ -142,6 +139,6 @@ export class Links {
   }
 }
 
-function pathOf(link: string): string {
-  return `/api/links/${encodeURIComponent(/\/s\/([^/?]+)/.exec(link)?.[1] ?? link)}`;
+function idOf(link: string): string {
+  return /\/s\/([^/?]+)/.exec(link)?.[1] ?? link;
 }

@@ -1,37 +1,35 @@
 // The app to which every resource adds its routes. A route of the API is added together with its
 // description, from which openapi.ts makes the document.
 
-import type { Caller } from "../../../shared/access/people/rights.ts";
+import { type Caller, stranger } from "../../../shared/access/people/rights.ts";
 import { type Context, type Handler, Hono } from "hono";
 import type * as v from "valibot";
+import type { Method, RouteAccess } from "../../../shared/api/endpoint.ts";
 import { type AnswerShape, type Shaped, text, whole } from "../../../shared/api/fields.ts";
+import { pageLimitMax } from "../../../shared/api/parameters.ts";
 import type { Connection } from "../http/http_sockets.ts";
-import { pageLimitMax } from "../http/requests.ts";
+
 import type { JsonResponse } from "../http/responses.ts";
 
-type Method = "GET" | "PUT" | "POST" | "PATCH" | "DELETE";
 type Parameters = Readonly<Record<string, v.GenericSchema>>;
 
 /** The HTTP app; its bindings say what the socket knows of a request. */
 export type App = Hono<{ Bindings: Connection }> & {
+  /** The caller whose services the routes use. */
+  readonly caller: Caller;
   readonly operations: Operation[];
   /** Who may use each route, by its method and path. Any other route is for admins. */
   readonly access: Map<string, RouteAccess>;
 };
-
-/**
- * Who may use a route. A route is for members if all that it reads or changes goes through
- * `services.pool`, engine/access/people/ or engine/jobs/folders/, which apply the caller's rights,
- * or if it tells nothing about any file. A tab that seeds can read every block, so that is a right
- * of its own. Gateways have no routes, so isOpen() in auth.ts knows the public paths too.
- */
-export type RouteAccess = "public" | "member" | "seeder" | "admin";
 
 /** What a route takes and what it answers. */
 export interface Operation {
   /** The method, and the path as the router reads it. */
   readonly at: `${Method} /${string}`;
   readonly summary: string;
+  /** Only a declared operation has these. */
+  readonly id?: string;
+  readonly tag?: string;
   /** The path as people write it, if `*` does not stand for `{name}`. */
   readonly path?: string;
   /** Parameters of the path that are not just text. */
@@ -62,9 +60,10 @@ export const pageQuery: Readonly<Record<"limit" | "cursor", v.GenericSchema>> = 
 export const bytesType = "application/octet-stream";
 
 /** An app without routes. A part of another app shares what that knows about its routes. */
-export function emptyApp(whole?: App): App {
-  const { operations = [], access = new Map() } = whole ?? {};
-  return Object.assign(new Hono<{ Bindings: Connection }>(), { operations, access });
+export function emptyApp(
+  { caller = stranger, operations = [], access = new Map() }: Partial<App> = {},
+): App {
+  return Object.assign(new Hono<{ Bindings: Connection }>(), { caller, operations, access });
 }
 
 /** Adds routes without a description, such as pages, that others than admins may use. */
@@ -84,7 +83,7 @@ export function mayUse(caller: Caller, access: RouteAccess = "admin"): boolean {
 
 type Reply<Shape> = Shape extends AnswerShape ? JsonResponse<Shaped<Shape>> : Response;
 
-/** Adds a route of the API. Its handler must answer JSON of the shape that it `gives`. */
+/** Adds a route whose handler parses the request itself. New operations use serve() instead. */
 export function route<Path extends `/${string}`, Shape extends AnswerShape | undefined = undefined>(
   app: App,
   at: `${Method} ${Path}`,

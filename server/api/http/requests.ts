@@ -5,6 +5,7 @@ import { CID } from "multiformats/cid";
 import { fromString } from "uint8arrays/from-string";
 import { toString } from "uint8arrays/to-string";
 import * as v from "valibot";
+import { pageLimitDefault, pageLimitMax } from "../../../shared/api/parameters.ts";
 import { joined } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
@@ -19,9 +20,6 @@ import { chunksOf, urlOf } from "./plain_request.ts";
 /** Identifies a change, so that a repeated request counts once. */
 export const requestKeyHeader = "idempotency-key";
 
-/** Items on one page of a list. */
-export const pageLimitMax = 1_000;
-const pageLimitDefault = 100;
 const issueCharactersMax = 300;
 const codecs: ReadonlySet<number> = new Set([0x55, 0x70]);
 const sha256Code = 0x12;
@@ -160,8 +158,14 @@ export function pageOf(
     min: 1,
     max: pageLimitMax,
   });
-  const cursor = query.get("cursor");
-  return { limit, after: cursor === null ? undefined : decodeCursor(cursor) };
+  return pageIn({ limit, cursor: query.get("cursor") ?? undefined });
+}
+
+/** The page that a parsed query asks for. @throws {SkyringError} bad_request */
+export function pageIn(
+  { limit, cursor }: { readonly limit: number; readonly cursor?: string | undefined },
+): { readonly limit: number; readonly after: string | undefined } {
+  return { limit, after: cursor === undefined ? undefined : decodeCursor(cursor) };
 }
 
 /** The key of the last item as an opaque cursor; null stays null. @throws never */
@@ -230,7 +234,8 @@ export function checkForm<Schema extends v.GenericSchema>(
   return validate(schema, { value, subject: "this form" });
 }
 
-function validate<Schema extends v.GenericSchema>(
+/** A value of this shape. @throws {SkyringError} bad_setting, which names `subject` */
+export function validate<Schema extends v.GenericSchema>(
   schema: Schema,
   { value, subject }: { readonly value: unknown; readonly subject: string },
 ): v.InferOutput<Schema> {

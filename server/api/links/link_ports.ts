@@ -1,6 +1,7 @@
 // Gives the links' engine the node's services, and names the caller.
 
 import { Buffer } from "node:buffer";
+import { linkRefusalOf } from "../../../shared/api/endpoints/link_endpoints.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Caller, makerOf, may } from "../../../shared/access/people/rights.ts";
 import { isoTime } from "../../../shared/base/times.ts";
@@ -75,8 +76,9 @@ export function linkMakerOf({ pool, caller }: Services, signal: AbortSignal): Li
 
 /** The caller as one who lists or revokes links. @throws {SkyringError} forbidden */
 export function ownerOf({ caller }: Services): LinkOwner {
-  if (!caller.isLimited) return { caller };
-  throw new SkyringError("forbidden", "Cannot list or revoke links with a restricted key");
+  const refusal = linkRefusalOf(caller);
+  if (refusal) throw new SkyringError("forbidden", refusal);
+  return { caller };
 }
 
 /** The key of a link that has outlived the pool key with which it was created. */

@@ -1,5 +1,6 @@
 // Reading through a link: one file, a list of fixed versions, or a folder as it is now.
 
+import { pageLimitMax } from "../../../shared/api/parameters.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { encodeName } from "../../../shared/base/name.ts";
@@ -19,7 +20,7 @@ import {
 import { lastPart, type PickedFile } from "../../engine/access/links/picked_files.ts";
 import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { previewKind } from "../http/previews.ts";
-import { encodeCursor, pageLimitMax, pageOf, queryInteger } from "../http/requests.ts";
+import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
 import { hasTokenSession } from "../app/login.ts";
 import { answerCrowd, crowdScript, isCrowdRequest, noCrowd } from "./link_crowd.ts";
 import { isLinkVisit } from "../../../shared/peer/link_request.ts";

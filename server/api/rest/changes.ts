@@ -2,9 +2,10 @@
 
 import { changesAnswer, changeWaitSecondsMax } from "../../../shared/api/change_answers.ts";
 import { isOn, text, whole } from "../../../shared/api/fields.ts";
+import { pageLimitMax } from "../../../shared/api/parameters.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
-import { pageLimitMax, queryInteger } from "../http/requests.ts";
+import { queryInteger } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
 

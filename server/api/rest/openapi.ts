@@ -48,7 +48,7 @@ export function pathsOf(
     const path = paths[written] ??= {};
     path[method.toLowerCase()] = operationObject(operation);
     if (operation.head === true) {
-      path["head"] = operationObject(operation, {});
+      path["head"] = operationObject(headOf(operation), {});
     }
   }
   return paths;
@@ -71,9 +71,17 @@ const problem = {
   content: { "application/problem+json": { schema: { $ref: "#/components/schemas/Problem" } } },
 };
 
-function methodAndPath({ at, path }: Operation): readonly [method: string, path: string] {
+/** Each method of a path needs an ID of its own. */
+function headOf(operation: Operation): Operation {
+  return operation.id === undefined ? operation : { ...operation, id: `${operation.id}Head` };
+}
+
+function methodAndPath(
+  { at, path, id, params = {} }: Operation,
+): readonly [method: string, path: string] {
   const [method = "", route = ""] = at.split(" ");
-  return [method, path ?? route.replace(/:(\w+)(\{[^}]*\})?/g, "{$1}").replace("*", "{name}")];
+  const rest = id === undefined ? "name" : Object.keys(params).at(-1);
+  return [method, path ?? route.replace(/:(\w+)(\{[^}]*\})?/g, "{$1}").replace("*", `{${rest}}`)];
 }
 
 /** A schema without the line that names its dialect, which is that of the whole document. */
@@ -85,6 +93,13 @@ function schemaOf(shape: v.GenericSchema): Record<string, unknown> {
   });
   return schema;
 }
+
+const headerMeanings: Readonly<Record<string, string>> = {
+  "If-Match": "Proceeds only if the current ETag is one of these",
+  "If-None-Match": "Proceeds only if the current ETag is none of these; `*` matches any",
+  "Idempotency-Key": "A unique string, with which a repeated request takes effect only once",
+  Range: "The bytes to return, such as `bytes=0-1023`",
+};
 
 const textSchema = { type: "string" };
 const bytesSchema = { type: "string", format: "binary" };
@@ -104,6 +119,8 @@ function operationObject(
     },
   ]);
   return {
+    operationId: operation.id,
+    tags: operation.tag && [operation.tag],
     summary,
     description: routeDetails[operation.at]?.replace(/^ +/gm, ""),
     ...(operation.access === "public" ? { security: [] } : {}),
@@ -128,7 +145,7 @@ function requestBodyOf({ takes, body }: Operation): Record<string, unknown> {
     ...(takes === undefined ? {} : { [takes]: { schema: schemaOfType(takes) } }),
     ...(body === undefined ? {} : { "application/json": { schema: schemaOf(body) } }),
   };
-  return { requestBody: { content } };
+  return { requestBody: { ...takes === undefined && { required: true }, content } };
 }
 
 function schemaOfType(type: string): Record<string, unknown> {
@@ -151,7 +168,9 @@ function parametersOf(operation: Operation): readonly unknown[] {
     names.map((name) => {
       const shape = query[name] ?? params?.[name];
       const schema = shape === undefined ? textSchema : schemaOf(shape);
-      return { name, in: place, required: place === "path", schema };
+      const description = shape && "about" in shape ? shape.about : headerMeanings[name];
+      const isRequired = shape !== undefined && "about" in shape && shape.type !== "optional";
+      return { name, in: place, required: place === "path" || isRequired, description, schema };
     })
   );
 }

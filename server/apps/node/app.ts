@@ -68,7 +68,7 @@ export function createApp(services: Services): App {
 }
 
 function routesOver(services: Services): ReturnType<Routes> {
-  const app = emptyApp();
+  const app = emptyApp({ caller: services.caller });
   routeHealth(app, services);
   routeMetrics(app, services);
   routeNodes(app, services);

@@ -150,7 +150,8 @@ function restWriter(
     const value = typeof given === "string" ? fill(given, variables) : given;
     return schema?.type === "number" ? Number(value ?? leastOf(schema)) : value ?? "a";
   };
-  const query = Object.entries(route.query ?? {}).map(([key, schema]) => [`?${key}`, schema]);
+  const query = Object.entries<Schema>(route.query ?? {})
+    .map(([key, schema]) => [`?${key}`, schema.wrapped ?? schema]);
   const leaves = [...query.filter(([key]) => !unstored.test(key)), ...leavesOf(body)]
     .filter(([, { type }]) => type === "string" || type === "number");
   const parameters = [...path.matchAll(/\*|:\w+/g)].map(([field]) => [field]);

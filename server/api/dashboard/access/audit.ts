@@ -1,5 +1,6 @@
 // The page of the audit log, and its export.
 
+import { pageLimitMax } from "../../../../shared/api/parameters.ts";
 import { allPages } from "../../../../shared/base/paging.ts";
 import { streamOf } from "../../../../shared/peer/byte_stream.ts";
 import { AuditPage } from "../../../../web/pages/access/audit.tsx";
@@ -7,7 +8,7 @@ import { auditPage } from "../../../engine/access/people/audit.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { isoTime } from "../../../../shared/base/times.ts";
 import { csvLine } from "../../../../shared/base/well_formed.ts";
-import { encodeCursor, pageLimitMax, pageOf } from "../../http/requests.ts";
+import { encodeCursor, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { page, type Ui } from "../base/page_routes.ts";

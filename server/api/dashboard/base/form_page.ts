@@ -1,5 +1,6 @@
 // A page whose forms lead back to it: with a word on what was done, or on why it was refused.
 
+import type { RouteAccess } from "../../../../shared/api/endpoint.ts";
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { sizeSlip } from "../../../../shared/base/units.ts";
 import { sizeMarker } from "../../../../web/pages/base/fields.tsx";
@@ -11,7 +12,7 @@ import {
 } from "../../../../web/pages/base/outcome.tsx";
 import type { Connection } from "../../http/http_sockets.ts";
 import { statusOf } from "../../http/problems.ts";
-import { type App, openTo, type RouteAccess } from "../../app/routes.ts";
+import { type App, openTo } from "../../app/routes.ts";
 import { allowHttpsProbe, seeOther, uiResponse } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { frameFor, type Ui } from "./page_routes.ts";

@@ -1,6 +1,7 @@
 // How a route of the dashboard answers: with a whole page, a live part of it, or an error page.
 
 import { reachOf } from "../../../../shared/access/address/reach.ts";
+import type { RouteAccess } from "../../../../shared/api/endpoint.ts";
 import {
   isRefusal,
   isSkyringError,
@@ -19,7 +20,7 @@ import { within } from "../../../platform/work/until_aborted.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import { httpsOffer } from "../../app/shared_urls.ts";
 import { statusOf } from "../../http/problems.ts";
-import { type App, openTo, type RouteAccess } from "../../app/routes.ts";
+import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import type { FileViews } from "../views/file_views.ts";
 import { allowHttpsProbe, uiResponse } from "../../app/page_answer.ts";

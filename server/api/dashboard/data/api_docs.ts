@@ -33,7 +33,15 @@ const documentShape = v.object({
       v.object({
         summary: v.string(),
         description: v.optional(v.string()),
-        parameters: v.array(v.object({ name: v.string(), in: v.string(), schema })),
+        tags: v.optional(v.array(v.string()), []),
+        parameters: v.array(
+          v.object({
+            name: v.string(),
+            in: v.string(),
+            description: v.optional(v.string()),
+            schema,
+          }),
+        ),
         requestBody: v.optional(v.object({ content }), { content: {} }),
         responses: v.record(v.string(), v.object({ content })),
       }),
@@ -42,13 +50,10 @@ const documentShape = v.object({
   components: v.object({ schemas: v.record(v.string(), schema) }),
 });
 
-/** Headings by the first part of the path after /api/, in this order. All others come last. */
-// deno-fmt-ignore
-const headings: readonly (readonly [part: string, heading: string])[] = [
-  ["files", "Files"], ["trash", "Trash"], ["shares", "Share links"],
-  ["sets", "File sets"], ["kv", "Key-value store"], ["nodes", "Nodes"], ["jobs", "Jobs"],
-  ["ring", "Ring"], ["blocks", "Blocks"], ["", "Other"],
-];
+/** The headings that come first. The other tags follow in alphabetical order. */
+const firstHeadings = ["Files", "Folders", "Trash", "Links"];
+/** The heading of operations without a tag. It comes last. */
+const otherHeading = "Other";
 
 /** Adds the page. */
 export function routeDocs(app: App, ui: Ui): void {
@@ -67,23 +72,30 @@ export function routeDocs(app: App, ui: Ui): void {
 /** The description in words. @throws {v.ValiError} when it is none */
 export function docsOf(document: unknown): DocsView {
   const { paths, components: { schemas } } = v.parse(documentShape, document);
-  const groups = headings.map(([part, name]) => ({ part, name, operations: [] as Shown[] }));
+  const groups = new Map<string, Shown[]>();
   for (const [path, methods] of Object.entries(paths)) {
-    const part = /^\/api\/([a-z]+)/.exec(path)?.[1];
-    const group = groups.find((one) => one.part === part) ?? groups.at(-1);
     for (const [method, operation] of Object.entries(methods)) {
       if (method === "head") continue;
-      const { summary, parameters, requestBody, responses } = operation;
+      const { summary, tags: [heading = otherHeading], parameters, requestBody, responses } =
+        operation;
       const rows = [
-        ...parameters.map(({ in: place, name, schema }) => ({ place, name, type: typeOf(schema) })),
+        ...parameters.map(({ in: place, name, description, schema }) => ({
+          place,
+          name,
+          type: typeOf({ ...schema, ...description && { description } }),
+        })),
         ...rowsOf("body", requestBody.content, schemas),
         ...answersOf(responses).flatMap(([status, types]) => rowsOf(status, types, schemas)),
       ];
       const paragraphs = operation.description?.split("\n\n") ?? [];
-      group?.operations.push({ method: method.toUpperCase(), path, summary, paragraphs, rows });
+      const shown = { method: method.toUpperCase(), path, summary, paragraphs, rows };
+      groups.set(heading, [...groups.get(heading) ?? [], shown]);
     }
   }
-  return groups.filter(({ operations }) => operations.length > 0);
+  const tags = [...groups.keys()].filter((name) => name !== otherHeading).sort();
+  return [...new Set([...firstHeadings, ...tags, otherHeading])]
+    .map((name) => ({ name, operations: groups.get(name) ?? [] }))
+    .filter(({ operations }) => operations.length > 0);
 }
 
 type Shown = DocsView[number]["operations"][number];

@@ -1,6 +1,7 @@
 // `share` and `links`: create, list and end links for people without a login. `share` also gives
 // a folder to a user or a group.
 
+import { linkApi } from "../../../../shared/api/endpoints/link_endpoints.ts";
 import { encodeName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import {
@@ -11,6 +12,7 @@ import {
   sizeAdvice,
 } from "../../../../shared/base/units.ts";
 import { crowdFileBytesMin } from "../../../../shared/base/crowd_limits.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
@@ -89,8 +91,9 @@ async function share(command: Command): Promise<void> {
   const password = newPassword(command, "Password for the link");
   const json = { names, ...live, password, crowd, expires: Date.now() + ms };
   // A node of 0.10.0 reports the CID only under the route's other name, which takes no options.
-  const path = live === undefined && password === undefined && !crowd ? "shares" : "links";
-  const answer = await client.json("POST", `/api/${path}`, { json }).catch(async (error) => {
+  const isPlain = live === undefined && password === undefined && !crowd;
+  const request = requestFor(isPlain ? linkApi.createShare : linkApi.createLink, { json });
+  const answer = await client.json(...request).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
   const link = sharedLinkIn(answer, command);

@@ -5,6 +5,7 @@
 
 import { expiryWithin, type Maker } from "../../../../shared/access/people/rights.ts";
 import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { sharedFilesMax } from "../../../../shared/base/limits.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { versionKey } from "../../../../shared/files/linked_versions.ts";
 import { isOwnName, isOwnRecord, ownNameRefused } from "../../../../shared/names/own_names.ts";
@@ -21,14 +22,7 @@ import {
   linkRecords,
   type MakerRights,
 } from "./link_records.ts";
-import {
-  currentFiles,
-  lastPart,
-  type Picked,
-  pickedAs,
-  sharedFilesMax,
-  titleOf,
-} from "./picked_files.ts";
+import { currentFiles, lastPart, type Picked, pickedAs, titleOf } from "./picked_files.ts";
 import { restoredSecretRecords } from "../auth/restored_secrets.ts";
 import { assertStorable } from "../../../../shared/names/unreadable_record.ts";
 import { linkListShape } from "./open_link.ts";

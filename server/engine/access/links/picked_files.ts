@@ -2,6 +2,7 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
+import { sharedFilesMax } from "../../../../shared/base/limits.ts";
 import { allowed, checkMark, checkOldName } from "../../../../shared/base/name.ts";
 import { allPages } from "../../../../shared/base/paging.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
@@ -12,8 +13,6 @@ import { joinListings } from "../../../../shared/names/repeated_listing.ts";
 
 const pageFiles = 200;
 const readAtOnce = 8;
-/** Files behind a link to fixed versions, however they were picked. Its page lists them all. */
-export const sharedFilesMax = 1_000;
 /** Files of one archive. Its directory is built in memory. */
 export const archiveFilesMax = 50_000;
 

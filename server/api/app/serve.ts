@@ -1,0 +1,61 @@
+// Serves a declared operation. The order is fixed: the caller's permission, the path, the query,
+// the body up to its limit, and then the handler. caller_apps.ts has applied `access` before.
+
+import type { Endpoint, Parsed } from "../../../shared/api/endpoint.ts";
+import type { AnswerShape, Shaped } from "../../../shared/api/fields.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { Connection } from "../http/http_sockets.ts";
+import { parseParameters, refuseUnknown } from "../http/parameter_values.ts";
+import { urlOf } from "../http/plain_request.ts";
+import { readJson, textFromPath } from "../http/requests.ts";
+import type { JsonResponse } from "../http/responses.ts";
+import type { App } from "./routes.ts";
+
+/** A request, with the checked values of its operation. */
+export interface Asked<Of> extends Parsed<Of> {
+  readonly request: Request;
+  readonly connection: Connection;
+}
+
+type Reply<Of> = Of extends { readonly gives: infer Shape extends AnswerShape }
+  ? JsonResponse<Shaped<Shape>>
+  : Of extends { readonly answers: string } ? Response
+  : unknown;
+
+/** Adds an operation to the app. Its handler must respond with the shape that it `gives`. */
+export function serve<Of extends Endpoint>(
+  app: App,
+  endpoint: Of,
+  handle: NoInfer<(asked: Asked<Of>) => Reply<Of> | Promise<Reply<Of>>>,
+): void {
+  const { at, access, params = {}, query = {}, body, bodyBytesMax, takes } = endpoint;
+  const [method = "", path = ""] = at.split(" ");
+  const hasContent = (endpoint.gives ?? endpoint.answers) !== undefined;
+  const restName = path.endsWith("*") ? Object.keys(params).at(-1) : undefined;
+  const restSkip = path.split("/").length - 2;
+  app.operations.push(hasContent ? endpoint : { ...endpoint, statuses: [204] });
+  app.access.set(at, access);
+  app.on(method, path, async ({ req, env: connection }) => {
+    const refusal = endpoint.refusalOf?.(app.caller);
+    if (refusal) throw new SkyringError("forbidden", refusal);
+    const request = req.raw;
+    const inPath = Object.keys(params).map((name) =>
+      [
+        name,
+        name === restName ? textFromPath(request.url, restSkip) : req.param(name) ?? "",
+      ] as const
+    );
+    const inQuery = urlOf(request).searchParams;
+    // A change must not go ahead without a switch that was misspelled, or that this node lacks.
+    if (method !== "GET") refuseUnknown(query, inQuery);
+    const asked = {
+      params: parseParameters(params, inPath),
+      query: parseParameters(query, inQuery),
+      body: body && !takes ? await readJson(request, body, bodyBytesMax) : undefined,
+      request,
+      connection,
+    };
+    const reply = await handle(asked as Asked<Of>);
+    return hasContent ? reply as Response : new Response(null, { status: 204 });
+  });
+}
