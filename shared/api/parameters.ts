@@ -2,7 +2,9 @@
 // a boolean, and a count is a number.
 
 import * as v from "valibot";
-import { text, whole } from "./fields.ts";
+import { timeMax } from "../base/times.ts";
+import { jobId } from "../upkeep/admin/job.ts";
+import { text, time, whole } from "./fields.ts";
 
 /** The schema of a parameter, with its description for the API reference. */
 export type Parameter<Shape = v.GenericSchema> = Shape & { readonly about: string };
@@ -16,6 +18,31 @@ export const pageLimitDefault = 100;
 export const pageParameters = {
   limit: withDefault(whole(1, pageLimitMax), pageLimitDefault, "The most items to return"),
   cursor: optional(text, "The `next` of the previous page"),
+};
+
+/** An ID that a client attaches to its changes, so that it can recognize or undo them later. */
+export const operationId = v.pipe(
+  text,
+  v.regex(/^\w{1,32}$/, "expected 1 to 32 letters or digits"),
+);
+
+/** A time as people and programs write it. Its value is in ms since the epoch. */
+export const writtenTime = v.pipe(
+  v.union([time, text]),
+  v.transform((given) => msOf(String(given))),
+  v.check(
+    (ms) => ms >= 0 && ms <= timeMax,
+    "expected milliseconds since the epoch, or a time such as 2026-12-31T18:30:00Z",
+  ),
+);
+
+/** Proxies and clients give up on a silent node after 30 to 60 seconds. */
+export const jobWaitMsMax = 15_000;
+
+/** The query of an operation that starts a job, and is repeated until the job is done. */
+export const waitParameters = {
+  job: optional(jobId, "The job to wait for, from the previous response"),
+  wait: optional(whole(0, jobWaitMsMax), "How long to wait for the job, in ms"),
 };
 
 /** A parameter that every request must have. */
@@ -52,4 +79,9 @@ export function onOff(about: string) {
 export function switchValue(given: string | null): boolean | undefined {
   if (given === "1" || given === "true") return true;
   return given === "0" || given === "false" ? false : undefined;
+}
+
+function msOf(given: string): number {
+  if (/^\d{1,16}$/.test(given)) return Number(given);
+  return /^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)$/.test(given) ? Date.parse(given) : NaN;
 }

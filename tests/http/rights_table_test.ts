@@ -49,7 +49,8 @@ async function routeRows(team: Team, all: Awaited<ReturnType<typeof people>>["al
   for (const route of new Set(routes.sort())) {
     const name = route.startsWith("DELETE /api/users/:name") ? "nobody" : "anna";
     const request = route.replace(/:\w+\{(\w+)[^}]*\}/, "$1").replace(/:\w+(\{.*\})?/g, name)
-      .replace("*", "anna/file").replace(/ \/static\/.*/, "$&?v=0123456789abcdef");
+      .replace("*", "anna/file").replace(/ \/static\/.*/, "$&?v=0123456789abcdef")
+      .replace("DELETE /api/holds", "$&?folder=team");
     const statuses = [];
     for (const ask of Object.values(all)) statuses.push(shown((await ask(request)).status));
     rows.set(route.replace(/\/static\/.+\.\w+$/, "/static/FILE"), statuses.join(" "));

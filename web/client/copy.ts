@@ -1,10 +1,12 @@
 // Copies a file or a folder on a node, and waits for the job that copies a folder.
 
 import * as v from "valibot";
+import { folderApi } from "../../shared/api/endpoints/folder_endpoints.ts";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { jobAnswer } from "../../shared/api/job_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
+import { requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type JobProgress, pollJob } from "./operations.ts";
 
@@ -32,10 +34,9 @@ export async function copyAtNode(
     readonly to: string;
   },
 ): Promise<Copied> {
-  const started = await connection.askJson("POST", "/api/copy", {
-    ...call,
-    json: { from, to, replace },
-  });
+  const started = await connection.askJson(
+    ...requestFor(folderApi.copy, { ...call, json: { from, to, replace } }),
+  );
   let { job } = readShape(startShape, started.value);
   if (job === null) return { files: 1 };
   job = await pollJob(connection, {

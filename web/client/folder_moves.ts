@@ -1,9 +1,9 @@
 // Moves a folder. A node does it, unless names are hidden: each of those depends on its folder, so
 // the client renames file by file.
 
-import { movedAnswer } from "../../shared/api/file_answers.ts";
+import { folderApi } from "../../shared/api/endpoints/folder_endpoints.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
-import { readShape } from "./answer_shape.ts";
+import { callApi } from "./api_call.ts";
 import { type RenameCondition, renameHeaders } from "./changes.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import type { FileInfo } from "./file_info.ts";
@@ -45,15 +45,11 @@ export async function moveAtNode(
   connection: Connection,
   { from, to, replace = false, confirm, onProgress, unlessRenamed, ...call }: FolderMove,
 ): Promise<Moved> {
-  const { files, stayed, failed, carried = [], ended = [] } = await runAtNode(connection, {
-    ...call,
-    method: "POST",
-    path: "/api/moves",
-    headers: renameHeaders(unlessRenamed),
-    json: { from, to, replace, confirm },
-    read: (value) => readShape(movedAnswer, value),
-    onAnswer: ({ job, files }) => onProgress?.(job?.done ?? files, job),
-  });
+  const [headers, json] = [renameHeaders(unlessRenamed), { from, to, replace, confirm }];
+  const { files, stayed, failed, carried = [], ended = [] } = await runAtNode(
+    (query) => callApi(connection, folderApi.move, { ...call, headers, json, query }),
+    ({ job, files }) => onProgress?.(job?.done ?? files, job),
+  );
   const attached = carried.length + ended.length > 0 && { carried, ended };
   return { files, stayed, ...failed !== undefined && { failed }, ...attached };
 }

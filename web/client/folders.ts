@@ -1,14 +1,7 @@
 // Folders as more than the names of their files: the rights, keys, links and settings that are
 // attached to them. To rename one, use `files.move()`.
 
-import { allFieldsOf } from "../../shared/api/fields.ts";
-import {
-  changedAccessAnswer,
-  deletedFolderAnswer,
-  detachedAnswer,
-  folderAnswer,
-  folderMoveAnswer,
-} from "../../shared/api/folder_answers.ts";
+import { folderApi } from "../../shared/api/endpoints/folder_endpoints.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import {
   attachedWithin,
@@ -16,7 +9,7 @@ import {
   opensFolder,
   parentOf,
 } from "../../shared/jobs/folders/attachment.ts";
-import { readShape } from "./answer_shape.ts";
+import { callApi } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
 import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
@@ -101,8 +94,10 @@ export class Folders {
 
   /** A folder with all that is attached. */
   async info(name: string, call: CallOptions = {}): Promise<FolderInfo> {
-    const value = await this.#ask("GET", { path: "/api/folders", query: { name }, call });
-    return readShape(allFieldsOf(folderAnswer), value);
+    return await callApi(this.#plainConnection(), folderApi.getFolder, {
+      ...call,
+      query: { name },
+    });
   }
 
   /**
@@ -129,30 +124,32 @@ export class Folders {
   ): Promise<DeletedFolder | undefined> {
     if (this.#hideName) return undefined;
     const needs = keepAccess || detach ? undefined : await this.#releaseToPause(name, call);
-    const { isDone: _isDone, job: _job, ...deleted } = await runAtNode(this.#connection, {
-      ...call,
-      needs,
-      method: "DELETE",
-      path: "/api/folders",
-      query: {
-        name,
-        ...detach && { detach: "1" },
-        ...keepAccess && { "keep-access": "1" },
-        // A node of 0.10.0 pauses nothing without it.
-        ...pause && { pause: "1" },
-        ...operation && { operation },
-        ...until !== undefined && { until: `${until}` },
-      },
-      read: (value) => readShape(allFieldsOf(deletedFolderAnswer), value),
-      onAnswer: ({ job }) => job && onProgress?.(job),
-    });
+    // A node of 0.10.0 pauses nothing without `pause`.
+    const query = {
+      name,
+      detach,
+      "keep-access": keepAccess,
+      pause,
+      operation: operation || undefined,
+      until,
+    };
+    const { isDone: _isDone, job: _job, ...deleted } = await runAtNode(
+      (wait) =>
+        callApi(this.#connection, folderApi.deleteFolder, {
+          ...call,
+          query: { ...query, ...wait },
+          // Any release can report the progress of a job that has started.
+          needs: wait.job === undefined ? needs : undefined,
+        }),
+      ({ job }) => job && onProgress?.(job),
+    );
     return deleted;
   }
 
   /** Ends what is attached to a folder that has no files. @returns what has ended */
   async detach(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
-    const value = await this.#ask("DELETE", { path: "/api/attachments", query: { folder }, call });
-    return readShape(allFieldsOf(detachedAnswer), value).ended;
+    const asked = { ...call, query: { folder } };
+    return (await callApi(this.#plainConnection(), folderApi.detachFolder, asked)).ended;
   }
 
   /**
@@ -161,9 +158,8 @@ export class Folders {
    */
   async pauseAccess(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
     const stored = await this.#hideName?.(folder.replace(/\/+$/, "")) ?? folder;
-    const target = `/api/attachments/pause?${new URLSearchParams({ folder: stored })}`;
-    const { value } = await this.#connection.askJson("POST", target, call);
-    return readShape(allFieldsOf(changedAccessAnswer), value).changed;
+    const asked = { ...call, query: { folder: stored } };
+    return (await callApi(this.#connection, folderApi.pauseFolderAccess, asked)).changed;
   }
 
   /**
@@ -171,9 +167,8 @@ export class Folders {
    * @returns the resumed items, which are only those that you may grant
    */
   async resumeAccess(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
-    const path = "/api/attachments/resume";
-    const value = await this.#ask("POST", { path, query: { folder }, call });
-    return readShape(allFieldsOf(changedAccessAnswer), value).changed;
+    const asked = { ...call, query: { folder } };
+    return (await callApi(this.#plainConnection(), folderApi.resumeFolderAccess, asked)).changed;
   }
 
   /**
@@ -185,9 +180,8 @@ export class Folders {
     at: number,
     call: CallOptions = {},
   ): Promise<{ readonly isMoved: boolean; readonly to: string | null }> {
-    const query = { folder, at: String(Math.floor(at)) };
-    const value = await this.#ask("GET", { path: "/api/moves", query, call });
-    return readShape(allFieldsOf(folderMoveAnswer), value);
+    const query = { folder, at: Math.floor(at) };
+    return await callApi(this.#plainConnection(), folderApi.findFolderMove, { ...call, query });
   }
 
   /** A node of 0.10.0 would delete a folder, and leave keys, public and top-level access open. */
@@ -207,19 +201,12 @@ export class Folders {
     return staysOpen ? { release: "0.11.0", action } : undefined;
   }
 
-  async #ask(
-    method: string,
-    { path, query, call }: {
-      readonly path: string;
-      readonly query: Record<string, string>;
-      readonly call: CallOptions;
-    },
-  ): Promise<unknown> {
+  /** The connection, for an operation that needs plain names. */
+  #plainConnection(): Connection {
     if (this.#hideName) {
       const text = "Cannot get folder details: nodes cannot read encrypted names";
       throw new SkyringError("bad_setting", text);
     }
-    const target = `${path}?${new URLSearchParams(query)}`;
-    return (await this.#connection.askJson(method, target, call)).value;
+    return this.#connection;
   }
 }

@@ -1,8 +1,10 @@
 // The versions that buckets with versioning keep, by their ids, and their locks.
 
 import * as v from "valibot";
+import { versionApi } from "../../shared/api/endpoints/version_endpoints.ts";
 import { keptVersionShape } from "../../shared/api/version_answers.ts";
 import { readShape } from "./answer_shape.ts";
+import { pathFor, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type FileInfo, readFileInfo } from "./file_info.ts";
 import { pagesOf } from "./pages.ts";
@@ -67,13 +69,17 @@ export class KeptVersions {
 
   /** Makes a copy of a version the present one. */
   async restore(version: VersionName, call: CallOptions = {}): Promise<FileInfo> {
-    const { value } = await this.#connection.askJson("POST", await this.#path(version), call);
+    const asked = { ...call, query: await this.#query(version) };
+    const { value } = await this.#connection.askJson(
+      ...requestFor(versionApi.restoreKeptVersion, asked),
+    );
     return { ...readFileInfo(value), name: version.name };
   }
 
   /** Deletes a version or a marker. If it was the newest, the next one becomes the present. */
   async delete(version: VersionName, { bypass, ...call }: BypassOptions = {}): Promise<void> {
-    await this.#connection.askJson("DELETE", await this.#path(version, bypass), call);
+    const query = { ...await this.#query(version), bypass };
+    await this.#connection.askJson(...requestFor(versionApi.deleteKeptVersion, { ...call, query }));
   }
 
   /** Changes the parts of a lock that are given. A retention of null is removed. */
@@ -84,12 +90,17 @@ export class KeptVersions {
       readonly legalHold?: boolean | undefined;
     },
   ): Promise<void> {
-    const ask = { ...call, json: { retention, legalHold } };
-    await this.#connection.askJson("PATCH", await this.#path(version, bypass), ask);
+    const query = { ...await this.#query(version), bypass };
+    const asked = { ...call, query, json: { retention, legalHold } };
+    await this.#connection.askJson(...requestFor(versionApi.lockKeptVersion, asked));
   }
 
-  async *#rows(query: Record<string, string>, call: CallOptions): AsyncGenerator<KeptVersion> {
-    for await (const { items } of pagesOf(this.#connection, "/api/versions", { ...call, query })) {
+  async *#rows(
+    query: { readonly name: string } | { readonly prefix: string },
+    call: CallOptions,
+  ): AsyncGenerator<KeptVersion> {
+    const path = pathFor(versionApi.listKeptVersions, { query });
+    for await (const { items } of pagesOf(this.#connection, path, call)) {
       for (const row of readShape(v.array(keptVersionShape), items)) {
         const name = await this.#names.show(row.name);
         if (name !== undefined) yield { ...row, name };
@@ -97,8 +108,7 @@ export class KeptVersions {
     }
   }
 
-  async #path({ name, id }: VersionName, bypass = false): Promise<string> {
-    const query = { name: await this.#names.hide(name), id, ...(bypass && { bypass: "1" }) };
-    return `/api/versions?${new URLSearchParams(query)}`;
+  async #query({ name, id }: VersionName): Promise<VersionName> {
+    return { name: await this.#names.hide(name), id };
   }
 }

@@ -3,7 +3,7 @@
 
 import { hasCode } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import type { Ask, CallOptions, Connection } from "./connection.ts";
+import type { CallOptions, Connection } from "./connection.ts";
 
 /** The job of an operation, with its progress in files. */
 export interface JobProgress {
@@ -24,15 +24,12 @@ interface Answer {
   readonly job?: JobProgress | undefined;
 }
 
-interface OperationRequest<Read> extends CallOptions, Pick<Ask, "needs"> {
-  readonly method: string;
+interface Polling<Job> extends CallOptions {
+  readonly job: Job;
   readonly path: string;
-  readonly query?: Readonly<Record<string, string>>;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly json?: unknown;
-  readonly read: (value: unknown) => Read;
-  /** Gets each answer. */
-  readonly onAnswer: (answer: Read) => void;
+  readonly read: (value: unknown) => Job;
+  /** Gets each state of the running job. */
+  readonly onAnswer: (job: Job) => void;
 }
 
 /** How long a node waits for a job before it responds with the progress. */
@@ -44,10 +41,7 @@ const silenceMsMax = 120_000;
 /** Polls a job at `path` until it has ended, and returns its last state. */
 export async function pollJob<Job extends { readonly state: string }>(
   connection: Connection,
-  { job, path, read, onAnswer, ...call }:
-    & CallOptions
-    & Pick<OperationRequest<Job>, "path" | "read" | "onAnswer">
-    & { readonly job: Job },
+  { job, path, read, onAnswer, ...call }: Polling<Job>,
 ): Promise<Job> {
   for (let heardAt = Date.now(); job.state === "running" || job.state === "waiting";) {
     onAnswer(job);
@@ -64,19 +58,16 @@ export async function pollJob<Job extends { readonly state: string }>(
   return job;
 }
 
-/** Runs an operation. @returns the last answer */
+/** Repeats a request, with the query that waits for its job. @returns the last answer */
 export async function runAtNode<Read extends Answer>(
-  connection: Connection,
-  { method, path, query, read, onAnswer, needs, ...request }: OperationRequest<Read>,
+  send: (query: { readonly wait: number; readonly job: string | undefined }) => Promise<Read>,
+  onAnswer: (answer: Read) => void,
 ): Promise<Read> {
-  const search = new URLSearchParams({ ...query, wait: String(jobWaitMs) });
+  let job: string | undefined;
   for (;;) {
-    // Any release can report the progress of a job that has started.
-    const asked = search.has("job") ? request : { ...request, needs };
-    const response = await connection.askJson(method, `${path}?${search}`, asked);
-    const answer = read(response.value);
+    const answer: Read = await send({ wait: jobWaitMs, job });
     onAnswer(answer);
     if (answer.isDone) return answer;
-    if (answer.job !== undefined) search.set("job", answer.job.id);
+    job = answer.job?.id ?? job;
   }
 }

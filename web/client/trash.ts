@@ -1,8 +1,9 @@
 // The trash: files that were deleted lately. They can be restored, or given up for good.
 
-import { restoreObstaclesAnswer } from "../../shared/api/file_answers.ts";
-import { allFieldsOf } from "../../shared/api/fields.ts";
-import { readShape } from "./answer_shape.ts";
+import type { Input } from "../../shared/api/endpoint.ts";
+import { trashApi } from "../../shared/api/endpoints/trash_endpoints.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { callApi, pathFor, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { type JobProgress, jobWaitMs } from "./operations.ts";
@@ -53,7 +54,8 @@ export class Trash {
   ): AsyncGenerator<DeletedFile> {
     const names = await this.#names();
     const query = { prefix: hiddenPrefix(names, prefix) };
-    for await (const page of pagesOf(this.#connection, "/api/trash", { ...call, query })) {
+    const path = pathFor(trashApi.listTrash, { query });
+    for await (const page of pagesOf(this.#connection, path, call)) {
       onDoubts?.(doubtsOf(page.headers));
       for (const file of page.items.map(readDeleted)) {
         const name = names === undefined ? file.name : names.show(file.name);
@@ -64,42 +66,51 @@ export class Trash {
 
   /** Restores all deleted files below a folder (`DIR/`), or all of them. */
   restore(folder = "", options: TrashOptions = {}): Promise<TrashChange> {
-    return this.#changeAll("POST", folder, options);
+    return this.#changeAll("restore", folder, options);
   }
 
   /** The links and public access that would newly show a content deleted or replaced at a time. */
   async obstacles(name: string, at: number, call: CallOptions = {}): Promise<readonly string[]> {
-    const query = { name: (await this.#names())?.hide(name) ?? name, at: String(at) };
-    const path = `/api/trash/obstacles?${new URLSearchParams(query)}`;
-    const { value } = await this.#connection.askJson("GET", path, call);
-    return readShape(allFieldsOf(restoreObstaclesAnswer), value).obstacles;
+    const query = { name: (await this.#names())?.hide(name) ?? name, at };
+    const asked = { ...call, query };
+    return (await callApi(this.#connection, trashApi.listRestoreObstacles, asked)).obstacles;
   }
 
   /** Permanently deletes those of these files that the caller may purge. */
   empty(folder = "", call: Omit<TrashOptions, "operation"> = {}): Promise<TrashChange> {
-    return this.#changeAll("DELETE", folder, call);
+    return this.#changeAll("purge", folder, call);
   }
 
   async #changeAll(
-    method: "POST" | "DELETE",
+    kind: "restore" | "purge",
     folder: string,
     { onProgress, onJob, confirm, operation, ...call }: TrashOptions,
   ): Promise<TrashChange> {
+    if (kind === "purge" && operation !== undefined) {
+      throw new SkyringError("bad_setting", "Cannot purge the files of a single operation");
+    }
     const names = await this.#names();
     const prefix = hiddenPrefix(names, folder);
     const shown = (name: string): string => names?.show(name) ?? name;
     let all: TrashChange = { files: 0, bytes: 0, taken: [] };
-    const search = new URLSearchParams({ prefix, limit: String(filesAtOnce) });
-    if (operation !== undefined) search.set("operation", operation);
-    if (confirm) search.set("confirm", "1");
-    if (onJob) search.set("wait", String(jobWaitMs));
+    let query: Input<typeof trashApi.purgeTrash>["query"] & object = {
+      prefix,
+      limit: filesAtOnce,
+      confirm,
+      wait: onJob && jobWaitMs,
+    };
     for (;;) {
-      const path = `/api/trash${operation === undefined ? "" : "/undo"}?${search}`;
-      const { value } = await this.#connection.askJson(method, path, call);
+      const request = operation === undefined
+        ? requestFor(kind === "restore" ? trashApi.restoreTrash : trashApi.purgeTrash, {
+          ...call,
+          query,
+        })
+        : requestFor(trashApi.undoDeletion, { ...call, query: { ...query, operation } });
+      const { value } = await this.#connection.askJson(...request);
       const { next, files, bytes, taken, held = 0, foreign = 0, ...page } = readTrashChange(value);
       if (page.job !== undefined) {
         onJob?.(page.job);
-        search.set("job", page.job.id);
+        query = { ...query, job: page.job.id };
         continue;
       }
       const unconfirmed = [...all.unconfirmed ?? [], ...(page.unconfirmed ?? []).map(shown)];
@@ -115,7 +126,7 @@ export class Trash {
       };
       onProgress?.(all.files);
       if (next === null) return all;
-      search.set("cursor", next);
+      query = { ...query, cursor: next };
     }
   }
 }

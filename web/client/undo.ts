@@ -1,20 +1,17 @@
 // Mass changes whose earlier versions the pool holds, and the restore of a folder as it was.
 
 import * as v from "valibot";
+import { undoApi } from "../../shared/api/endpoints/undo_endpoints.ts";
 import { allFieldsOf, fieldsOf } from "../../shared/api/fields.ts";
 import { jobAnswer } from "../../shared/api/job_answers.ts";
-import {
-  holdListAnswer,
-  restoreListAnswer,
-  undoPlanAnswer,
-} from "../../shared/api/undo_answers.ts";
+import { holdListAnswer } from "../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
+import { callApi, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { pollJob } from "./operations.ts";
 
 const holdsShape = v.object({ items: v.array(allFieldsOf(holdListAnswer.entries.items.item)) });
-const planShape = allFieldsOf(undoPlanAnswer);
 const jobShape = fieldsOf(jobAnswer, ["id", "state", "note", "blocks", "error", "startedAt"]);
 
 /** A top folder whose earlier versions are held. It has the fields of its most urgent change. */
@@ -168,7 +165,7 @@ export class Undo {
 
   /** The holds on the folders that the caller may read. */
   async holds(call: CallOptions = {}): Promise<readonly Hold[]> {
-    const { value } = await this.#connection.askJson("GET", "/api/holds", call);
+    const { value } = await this.#connection.askJson(...requestFor(undoApi.listHolds, call));
     return await Promise.all(
       readShape(holdsShape, value).items
         .map(async (hold) => ({ ...hold, folder: await this.#shown(hold.folder) })),
@@ -186,10 +183,9 @@ export class Undo {
       readonly change?: string | undefined;
     } = {},
   ): Promise<void> {
-    const query = new URLSearchParams({ folder: await this.#hidden(folder) });
-    if (always) query.set("always", "1");
-    if (change !== undefined) query.set("change", change);
-    await (await this.#connection.ask("DELETE", `/api/holds?${query}`, call)).body?.cancel();
+    const query = { folder: await this.#hidden(folder), always, change };
+    const request = requestFor(undoApi.acceptMassChange, { ...call, query });
+    await (await this.#connection.ask(...request)).body?.cancel();
   }
 
   /** What restore() would do. `at` in ms since the epoch. */
@@ -198,11 +194,8 @@ export class Undo {
     at: number,
     { by, trashNewer, ...call }: PlanOptions = {},
   ): Promise<RestorePlan> {
-    const query = new URLSearchParams({ folder: await this.#hidden(folder), at: String(at) });
-    if (by !== undefined) query.set("by", by);
-    if (trashNewer) query.set("trash-newer", "1");
-    const { value } = await this.#connection.askJson("GET", `/api/undo?${query}`, call);
-    const plan = { ...readShape(planShape, value) };
+    const query = { folder: await this.#hidden(folder), at, by, "trash-newer": trashNewer };
+    const plan = await callApi(this.#connection, undoApi.planUndo, { ...call, query });
     const { replaced, deleted, renamed, newer, unknown, authors = [] } = plan;
     const ofOthers = [plan.changedLater, plan.changedEarlier];
     const ofAuthors = authors.flatMap(({ undone, kept }) => [undone, kept]);
@@ -232,7 +225,8 @@ export class Undo {
       ...confirm && { confirm },
     };
     const read = (value: unknown) => readShape(jobShape, value);
-    let job = read((await this.#connection.askJson("POST", "/api/undo", { ...call, json })).value);
+    const request = requestFor(undoApi.startUndo, { ...call, json });
+    let job = read((await this.#connection.askJson(...request)).value);
     job = await pollJob(this.#connection, {
       ...call,
       job,
@@ -255,11 +249,8 @@ export class Undo {
       readonly author?: string | undefined;
     } = {},
   ): Promise<RestoreList> {
-    const query = new URLSearchParams({ folder: await this.#hidden(folder) });
-    if (since !== undefined) query.set("since", String(since));
-    if (author !== undefined) query.set("author", author);
-    const { value } = await this.#connection.askJson("GET", `/api/restores?${query}`, call);
-    const list = readShape(allFieldsOf(restoreListAnswer), value);
+    const query = { folder: await this.#hidden(folder), since, author };
+    const list = await callApi(this.#connection, undoApi.listRestores, { ...call, query });
     const shown = list.items.map(async (one) => ({
       ...one,
       folder: await this.#shown(one.folder),

@@ -5,7 +5,7 @@ import { CID } from "multiformats/cid";
 import { fromString } from "uint8arrays/from-string";
 import { toString } from "uint8arrays/to-string";
 import * as v from "valibot";
-import { pageLimitDefault, pageLimitMax } from "../../../shared/api/parameters.ts";
+import { operationId, pageLimitDefault, pageLimitMax } from "../../../shared/api/parameters.ts";
 import { joined } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
@@ -299,7 +299,6 @@ export function refuseServiceWorker(headers: Headers): void {
  * can recognize or undo them later. @throws {SkyringError} bad_setting
  */
 export function operationIn(request: Request): string | undefined {
-  const id = urlOf(request).searchParams.get("operation") ?? undefined;
-  if (id === undefined || /^\w{1,32}$/.test(id)) return id;
-  throw new SkyringError("bad_setting", "Cannot use operation: expected 1 to 32 letters or digits");
+  const value = urlOf(request).searchParams.get("operation");
+  return value === null ? undefined : validate(operationId, { value, subject: "operation" });
 }

@@ -2,7 +2,7 @@
 
 import { linkApi } from "../../../shared/api/endpoints/link_endpoints.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
-import { linkAnswer } from "../../../shared/api/link_answers.ts";
+import type { linkAnswer } from "../../../shared/api/link_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   changeExpiry,

@@ -2,7 +2,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { nameBytesMax } from "../../../shared/base/limits.ts";
-import type { fileListAnswer } from "../../../shared/api/file_answers.ts";
+import type { fileListAnswer, versionsShape } from "../../../shared/api/file_answers.ts";
 import { atHeader } from "../../../shared/api/undo_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
@@ -10,7 +10,6 @@ import { etagOf } from "../http/conditions.ts";
 import { requireVisibleVersion, staleHeader } from "./file_pull.ts";
 import { encodeCursor, pageOf, parseCid, prefixIn } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
-import { versionsResponse } from "./trash.ts";
 import type { PastPool } from "../../engine/jobs/undo/undo.ts";
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 import { may } from "../../../shared/access/people/rights.ts";
@@ -114,4 +113,13 @@ function doubtHeaders(
     ...staleHeader({ stale }),
     ...(known ? {} : { "skyring-copies": "unknown" }),
   };
+}
+
+/** GET /api/files/{name}?view=versions. @throws {SkyringError} not_found */
+async function versionsResponse(
+  name: string,
+  pool: Pool,
+): Promise<JsonResponse<Shaped<typeof versionsShape>>> {
+  const { stale, ...versions } = await pool.versions(name);
+  return jsonResponse({ ...versions, next: null }, { headers: staleHeader({ stale }) });
 }

@@ -11,6 +11,7 @@ import { fileAnswer, fileListAnswer, foundFilesAnswer } from "../../../shared/ap
 import { isOn, text, time, whole } from "../../../shared/api/fields.ts";
 import { type App, bytesType, pageQuery, route, routeAction } from "../app/routes.ts";
 import { etagOf, writeCondition } from "../http/conditions.ts";
+import { poolAsked, timeAsked } from "./asked_pool.ts";
 import { pullFile, staleHeader } from "./file_pull.ts";
 import { formQuery, pushFile } from "./file_push.ts";
 import { createCopiesKnown } from "./copies_known.ts";
@@ -21,7 +22,6 @@ import { jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { renameCondition } from "./rename_condition.ts";
 import { isThumbnailView, thumbnailResponse } from "./thumbnail.ts";
-import { poolAsked, timeAsked } from "./undo.ts";
 import { asksStale } from "../../../shared/api/stale_reads.ts";
 import { keepEmptiedFolders } from "../../engine/access/links/shared_folders.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";

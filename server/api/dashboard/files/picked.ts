@@ -9,7 +9,7 @@ import { ConfirmMovePage, TransferPage } from "../../../../web/pages/files/trans
 import { baseOf, counted } from "../../../../web/pages/base/words.ts";
 import { attachmentLine, parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
-import { checkedFolder } from "../../rest/folders.ts";
+import { checkedFolder } from "../../rest/folders/folders.ts";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { archiveFilesMax, filesUnder, titleOf } from "../../../engine/access/links/picked_files.ts";

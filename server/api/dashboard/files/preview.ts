@@ -7,6 +7,7 @@
 
 import { bytesResponse } from "../../http/responses.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { poolAsked } from "../../rest/asked_pool.ts";
 import { sendFile, staleHeader } from "../../rest/file_pull.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { mayBeText, previewKind, readStart } from "../../http/previews.ts";
@@ -14,7 +15,6 @@ import { decodeStored } from "../../http/stored_text.ts";
 import { nameFromPath, refuseServiceWorker } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { poolAsked } from "../../rest/undo.ts";
 
 /** Adds the route. @throws never */
 export function routePreview(app: App, services: Services): void {

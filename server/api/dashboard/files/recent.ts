@@ -10,7 +10,7 @@ import { linkUploads, markUploadsSeen } from "../../../engine/access/people/user
 import { viewSharing } from "../../../engine/team/shares/sharing.ts";
 import type { Services } from "../../app/services.ts";
 import { queryTime } from "../../http/requests.ts";
-import { checkedFolder } from "../../rest/folders.ts";
+import { checkedFolder } from "../../rest/folders/folders.ts";
 import { unlessRefused } from "../base/page_routes.ts";
 import { visitorOf } from "../views/file_views.ts";
 

@@ -31,7 +31,7 @@ import {
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { linkPortsOf, ownerOf } from "../../links/link_ports.ts";
-import { checkedFolder } from "../../rest/folders.ts";
+import { checkedFolder } from "../../rest/folders/folders.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { currentFolder } from "../files/file_pages.ts";

@@ -11,7 +11,7 @@ import { discardStalledUploads } from "../../../engine/files/buckets/uploads.ts"
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { checkedFolder } from "../../rest/folders.ts";
+import { checkedFolder } from "../../rest/folders/folders.ts";
 import { formPage } from "../base/form_page.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { runOrShowJob } from "./jobs.ts";

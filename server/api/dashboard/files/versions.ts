@@ -5,7 +5,7 @@ import { may } from "../../../../shared/access/people/rights.ts";
 import { KeptVersionsPage } from "../../../../web/pages/files/kept_versions.tsx";
 import { fileHref } from "../../../../web/pages/base/words.ts";
 import { pageOf } from "../../http/requests.ts";
-import { keptPage } from "../../rest/kept_versions.ts";
+import { keptPage } from "../../rest/folders/kept_versions.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { nameIn, readForm } from "../../app/form_fields.ts";

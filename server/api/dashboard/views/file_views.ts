@@ -39,7 +39,7 @@ import { canSeed, decryptAddress } from "../../app/tab_bundle.ts";
 import type { Views } from "./pool_views.ts";
 import { keptRowsMax } from "../../../../web/pages/files/kept_versions.tsx";
 import { previewKind } from "../../http/previews.ts";
-import { rowOf } from "../../rest/kept_versions.ts";
+import { rowOf } from "../../rest/folders/kept_versions.ts";
 import { attachedRowsMax } from "../../../../web/pages/files/attachments.tsx";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { createFileTabs } from "./tab_views.ts";

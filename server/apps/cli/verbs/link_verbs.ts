@@ -1,6 +1,7 @@
 // `share` and `links`: create, list and end links for people without a login. `share` also gives
 // a folder to a user or a group.
 
+import { folderApi } from "../../../../shared/api/endpoints/folder_endpoints.ts";
 import { linkApi } from "../../../../shared/api/endpoints/link_endpoints.ts";
 import { encodeName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
@@ -124,11 +125,8 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
     const line = `${holder} may ${access === "write" ? "read and write" : "read"} ${json.folder}`;
     return terminal.report(line, json);
   }
-  const query = new URLSearchParams({
-    name: json.folder,
-    ...user ? { user } : { group: group ?? "" },
-  });
-  const view = await ifKnown(client.json("GET", `/api/folders?${query}`));
+  const query = { name: json.folder, ...user ? { user } : { group: group ?? "" } };
+  const view = await ifKnown(client.json(...requestFor(folderApi.getFolder, { query })));
   const { accessOf = [] } = readShape(fieldsOf(folderAnswer, ["accessOf"]), view ?? {});
   const what = accessOf.length === 0 ? "access to" : "the permission on";
   terminal.report(`revoked ${what} ${json.folder} for ${holder}`, {
