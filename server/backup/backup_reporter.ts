@@ -3,6 +3,7 @@
 
 import { hostname } from "node:os";
 import { backupListAnswer } from "../../shared/api/backup_answers.ts";
+import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import {
   type BackupNews,
   reportEveryMs,
@@ -10,6 +11,7 @@ import {
 } from "../../shared/backup/backup_report.ts";
 import { hasCode, messageOf, undefinedIf } from "../../shared/base/errors.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import type { Place } from "./backup_target.ts";
 import { randomBytes } from "../platform/work/random.ts";
@@ -42,7 +44,8 @@ export class Reporter implements Disposable {
 
   /** Whether the pool knows of a complete run to this target. @throws as the client */
   async hasSucceeded(): Promise<boolean> {
-    const answer = await undefinedIf("forbidden", this.#ports.client.json("GET", "/api/backups"));
+    const listed = this.#ports.client.json(...requestFor(backupApi.listBackups));
+    const answer = await undefinedIf("forbidden", listed);
     return answer !== undefined && readShape(backupListAnswer, answer).items
       .some(({ target, hasSucceeded }) => hasSucceeded && target === this.#head.target);
   }
@@ -82,7 +85,7 @@ export class Reporter implements Disposable {
 
   /** @returns why it did not arrive */
   #send(json: BackupNews): Promise<unknown> {
-    const send = () => this.#ports.client.json("POST", "/api/backups", { json });
+    const send = () => this.#ports.client.json(...requestFor(backupApi.reportBackup, { json }));
     return this.#last = this.#last.then(send).then(() => undefined, (error) => error);
   }
 }

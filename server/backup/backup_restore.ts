@@ -4,6 +4,7 @@
 
 import { restoredRecordAnswer } from "../../shared/api/access_answers.ts";
 import { restoredAnswer } from "../../shared/api/backup_answers.ts";
+import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import { shrunkFilesMin } from "../../shared/backup/keep_rule.ts";
 import { isRefusal, type SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
@@ -15,6 +16,7 @@ import { ownFolders } from "../../shared/names/own_names.ts";
 import { restoredAtOnceMax } from "../../shared/names/record_json.ts";
 import { type Content, contentsOf } from "../../shared/upkeep/replication/contents.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import { type Backup, unlessDamaged } from "../engine/upkeep/rescue/backup_port.ts";
 import { versionsOfPage } from "../engine/upkeep/rescue/rescued_items.ts";
 import {
@@ -167,7 +169,8 @@ async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
     try {
       const json = { ...JSON.parse(line), keys: saved.keys };
       name = String(json.name);
-      const answer = await run.client.json("POST", "/api/records", { json, isRepeatable: true });
+      const request = requestFor(backupApi.restoreInternalRecord, { json, isRepeatable: true });
+      const answer = await run.client.json(...request);
       const { outcome, subject, needsSecret } = readShape(restoredRecordAnswer, answer);
       if (needsSecret) {
         lockedCount++;
@@ -271,13 +274,13 @@ async function post(
   run: Run,
   { records, dryRun }: { readonly records: readonly SavedRecord[]; readonly dryRun: boolean },
 ): Promise<SavedRecord[]> {
-  const { replaces } = run;
-  const query = [dryRun && "dry-run=1", replaces && "replace=1"].filter(Boolean).join("&");
-  const answer = await run.client.json("POST", `/api/backup/records?${query}`, {
+  const request = requestFor(backupApi.restoreBackupRecords, {
+    query: { "dry-run": dryRun, replace: run.replaces },
     json: { items: records.map(jsonOfRecord) },
     isRepeatable: true,
     quietMs: restoreQuietMs,
   });
+  const answer = await run.client.json(...request);
   const { items, needMax } = readShape(restoredAnswer, answer);
   run.needMax = needMax;
   return records.filter(({ key }, index) => {
@@ -287,7 +290,7 @@ async function post(
     if (dryRun && state !== undefined) {
       if (state !== "equal" || !isFolderMarker(key)) run.states[state]++;
       if (state === "changed" && run.keepsChanged) return false;
-      if (state !== "equal" && (!replaces || outcome === "present")) run.left++;
+      if (state !== "equal" && (!run.replaces || outcome === "present")) run.left++;
     }
     return outcome === "restored";
   });

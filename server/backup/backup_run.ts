@@ -5,12 +5,14 @@
 // version. So if content is missing, the run lists the pool again, and saves its newer state.
 
 import { savedRecordsAnswer } from "../../shared/api/backup_answers.ts";
+import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import { hasCode, messageOf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { counted } from "../../shared/base/words.ts";
 import { codecOf } from "../../shared/blocks/cid.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
+import { pathFor } from "../../web/client/api_call.ts";
 import { batchesOf, blocksOf, type DagBlock } from "../engine/blocks/dag_blocks.ts";
 import type { BackupWriter, RunTotals } from "../engine/upkeep/rescue/backup_port.ts";
 import {
@@ -168,7 +170,11 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
 async function copyListing(run: Run, records: LatestRecords): Promise<void> {
   const listed = new RecordCounts(run);
   let count = 0;
-  for await (const answer of answersOf(run, "/api/backup/records", { renames: "1" })) {
+  const pages = answersOf(
+    run,
+    (page) => pathFor(backupApi.listBackupRecords, { query: { renames: true, ...page } }),
+  );
+  for await (const answer of pages) {
     const page = readShape(savedRecordsAnswer, answer).items.map(recordOfJson);
     await forEachConcurrent(page, recordsAtOnce, (record) => saveBlocks(run, record));
     count += page.length;
@@ -210,7 +216,8 @@ export async function compareWithPool(
   { foreign, has }: { readonly foreign: RunTotals; readonly has: (cid: Cid) => boolean },
 ): Promise<{ readonly isEmpty: boolean; readonly doubt: string | undefined }> {
   let [isEmpty, files] = [true, 0];
-  for await (const answer of answersOf(ports, "/api/backup/records")) {
+  const pages = answersOf(ports, (query) => pathFor(backupApi.listBackupRecords, { query }));
+  for await (const answer of pages) {
     for (const record of readShape(savedRecordsAnswer, answer).items.map(recordOfJson)) {
       isEmpty = false;
       if (record.key.kind !== "file" || record.value.deleted) continue;

@@ -4,8 +4,10 @@
 import * as v from "valibot";
 import { savedRecordListAnswer } from "../../shared/api/access_answers.ts";
 import { type PoolKeys, poolKeysAnswer } from "../../shared/api/backup_answers.ts";
+import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
+import { pathFor, requestFor } from "../../web/client/api_call.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { answersOf } from "./pool_pages.ts";
@@ -76,7 +78,9 @@ async function poolKeys(
   { client, output, isEncrypted }: SnapshotPorts,
 ): Promise<PoolKeys | undefined> {
   try {
-    const answer = await client.json("POST", "/api/backup/keys", { isRepeatable: true });
+    const answer = await client.json(
+      ...requestFor(backupApi.exportPoolKeys, { isRepeatable: true }),
+    );
     const { keys, hasSecret } = readShape(poolKeysAnswer, answer);
     return isEncrypted || !hasSecret ? keys : undefined;
   } catch (error) {
@@ -94,7 +98,8 @@ async function readOwnRecords(ports: BackupPorts, reading: Reading): Promise<voi
   reading.lines.clear();
   reading.unreadable.clear();
   const { unreadable } = savedRecordListAnswer.entries;
-  for await (const answer of answersOf(ports, "/api/records")) {
+  const pages = answersOf(ports, (query) => pathFor(backupApi.listInternalRecords, { query }));
+  for await (const answer of pages) {
     const page = readShape(v.object({ items: v.array(v.unknown()), unreadable }), answer);
     for (const item of page.items) reading.lines.add(JSON.stringify(item));
     for (const name of page.unreadable) reading.unreadable.add(name);

@@ -2,8 +2,10 @@
 
 import { Buffer } from "node:buffer";
 import { blockBatch } from "../../shared/api/backup_answers.ts";
+import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import { matches } from "../engine/blocks/store/verified_store.ts";
 import { Batches } from "../platform/work/batches.ts";
@@ -50,7 +52,7 @@ export class PoolBlocks {
     const found = new Map<Cid, Uint8Array>();
     try {
       const asking = { json: { cids }, isRepeatable: true };
-      const answer = await this.#client.request("POST", "/api/backup/blocks", asking);
+      const answer = await this.#client.request(...requestFor(backupApi.readBackupBlocks, asking));
       const bytes = Buffer.from(await answer.arrayBuffer());
       let at = 0;
       for (const cid of cids) {

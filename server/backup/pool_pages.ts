@@ -1,16 +1,15 @@
 // Reads a paged listing from the pool.
 
+import { pageLimitMax } from "../../shared/api/parameters.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 
 /** Yields each page. The node prepares the next one while the caller works on this one. */
 export async function* answersOf(
   { client }: BackupPorts,
-  path: string,
-  options: Readonly<Record<string, string>> = {},
+  pathOf: (query: { readonly limit: number; readonly cursor: string | undefined }) => string,
 ): AsyncGenerator<unknown> {
   const ask = (cursor?: string) => {
-    const query = new URLSearchParams({ ...options, limit: "1000", ...cursor && { cursor } });
-    const answer = client.json("GET", `${path}?${query}`);
+    const answer = client.json("GET", pathOf({ limit: pageLimitMax, cursor: cursor || undefined }));
     // Its failure is thrown when its turn has come.
     answer.catch(() => undefined);
     return answer;

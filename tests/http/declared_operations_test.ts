@@ -154,5 +154,36 @@ Deno.test("OpenAPI has a unique ID and a tag for each declared operation, and de
 Deno.test("the operations without a declaration only get fewer", () => {
   const undeclared = createFixture().app.operations.filter(({ id }) => id === undefined);
   const advice = "Add a new operation with serve(). After converting one, lower this number.";
-  assert.equal(undeclared.length, 174, advice);
+  assert.equal(undeclared.length, 163, advice);
 });
+
+Deno.test("a restore with dry-run=true changes nothing, and one with dry-run=yes is refused", async () => {
+  const dryRuns: boolean[] = [];
+  const restore = (_records: unknown, { dryRun }: { dryRun: boolean }) => {
+    dryRuns.push(dryRun);
+    return Promise.resolve([]);
+  };
+  const { ask } = createFixture({}, { poolRecords: { restore, needMax: () => 1 } as never });
+  const post = {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: '{"items":[]}',
+  };
+  const statuses = [];
+  for (const query of ["dry-run=true", "dry-run=yes", "dryrun=1", "dry-run=false"]) {
+    statuses.push((await ask(`/api/backup/records?${query}&replace=1`, post)).status);
+  }
+  assert.deepEqual([statuses, dryRuns], [[200, 422, 422, 200], [true, false]]);
+});
+
+Deno.test("a folder that is deleted with detach=true loses its link", () =>
+  withTeam(async ({ admin }) => {
+    await admin("PUT /api/files/team/trip/a.txt", { body: "shared" });
+    const body = { kind: "folder", names: ["team/trip/"], expires: Date.now() + 3_600_000 };
+    assert.equal((await admin("POST /api/links", { body })).status, 201);
+    assert.equal((await admin("DELETE /api/folders?name=team/trip&detach=yes")).status, 422);
+    assert.equal((await admin("GET /api/files/team/trip/a.txt")).text, "shared");
+    const { json } = await admin("DELETE /api/folders?name=team/trip&detach=true");
+    assert.deepEqual(json.ended.map(({ kind }: { kind: string }) => kind), ["link"]);
+    assert.deepEqual((await admin("GET /api/links")).json.items, []);
+  }));

@@ -1,7 +1,9 @@
 // `backup`: copies a whole pool to a folder or an S3 store, and lists, prunes or restores its runs.
 
+import { backupApi } from "../../../../shared/api/endpoints/backup_endpoints.ts";
 import { backupIdOf } from "../../../../shared/backup/backup_report.ts";
 import { parseKeepRule } from "../../../../shared/backup/keep_rule.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import type { ExitCode } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -111,7 +113,7 @@ async function forgetBackup(command: Command): Promise<void> {
   if (cacheRoot !== undefined && !isReported) {
     await removeCacheFolder(cacheFolderOf(cacheRoot, placeOf(given, userFolder).name));
   }
-  await client.json("DELETE", `/api/backups/${backupIdOf(target)}`);
+  await client.json(...requestFor(backupApi.forgetBackup, { params: { id: backupIdOf(target) } }));
   terminal.report(`the pool no longer monitors the backup to ${target}; its data is kept`, {
     target,
   });

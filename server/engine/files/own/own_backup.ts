@@ -9,6 +9,7 @@ import { createHmac } from "node:crypto";
 import { managedNonce } from "@noble/ciphers/utils.js";
 import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
 import * as v from "valibot";
+import { plainShape, type savedRecordShape } from "../../../../shared/api/saved_records.ts";
 import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
@@ -37,7 +38,6 @@ import type { FileInfo } from "../pool.ts";
 import type { OwnRecords } from "./own_records.ts";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
 import { settingRecords } from "../../../../shared/upkeep/admin/pool_settings.ts";
-import { timeMax } from "../../../../shared/base/times.ts";
 
 /** A page ends after the record with which it has so many bytes. */
 const pageBytes = 4 * MiB;
@@ -54,19 +54,6 @@ const unsavedFolders = [
   addressFolder,
   revocationFolder,
 ];
-
-const plainShape = v.object({
-  name: v.string(),
-  madeAt: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(timeMax)),
-  headers: v.record(v.string(), v.string()),
-  content: v.pipe(v.string(), v.base64()),
-});
-
-/** A record in a backup. */
-export const savedRecordShape = v.union([
-  v.object({ ...plainShape.entries, keyCheck: v.optional(v.string()) }),
-  v.object({ name: v.literal(ownFolders.secret), sealed: v.string() }),
-]);
 
 /** A record in a backup. */
 export type SavedRecord = v.InferOutput<typeof savedRecordShape>;

@@ -5,7 +5,8 @@
 import { Buffer } from "node:buffer";
 import * as v from "valibot";
 import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
-import { type PoolKeys, poolKeysShape } from "../../../../shared/api/backup_answers.ts";
+import type { PoolKeys } from "../../../../shared/api/backup_answers.ts";
+import type { givenRecordShape } from "../../../../shared/api/saved_records.ts";
 import {
   isSecretName,
   linkFolder,
@@ -21,15 +22,8 @@ import {
   needsOtherKey,
   type OpenedRecord,
   openRecord,
-  savedRecordShape,
 } from "../../files/own/own_backup.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
-
-/** A record of a backup, with the keys of its pool if the backup has them. */
-export const givenRecordShape = v.union([
-  v.object({ ...savedRecordShape.options[0].entries, keys: v.optional(poolKeysShape) }),
-  v.object({ ...savedRecordShape.options[1].entries, keys: v.optional(poolKeysShape) }),
-]);
 
 interface RestorePorts {
   readonly own: OwnRecords;
