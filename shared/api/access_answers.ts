@@ -68,3 +68,6 @@ export const restoredRecordAnswer = answer(
 );
 
 export type RestoredRecord = v.InferOutput<typeof restoredRecordAnswer>;
+
+/** The order for a new token. */
+export const tokenBody = v.strictObject({ token: v.string() });

@@ -29,3 +29,6 @@ export const ticketAnswer = answer(
     nodes: v.array(v.object({ id: text, name: text, addresses: texts })),
   }),
 );
+
+/** Whom a ticket admits. */
+export const ticketBody = v.strictObject({ peer: v.pipe(v.string(), v.maxLength(128)) });

@@ -41,7 +41,7 @@ Deno.test("routes and pages plan, refuse and set a policy, and files say their c
     for (const [request, json, status] of refusals) {
       assert.equal((await send(request, json)).status, status, request);
     }
-    const dry = await send("PUT /api/policies/in?dry-run", code);
+    const dry = await send("PUT /api/policies/in?dry-run=true", code);
     assert.deepEqual([dry.status, dry.value.plan.after.cost], [200, 1.5]);
     const { value: { items, suggestion } } = await send("GET /api/policies");
     assert.deepEqual([items, suggestion.after.need], [[], 4]);

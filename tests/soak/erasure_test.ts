@@ -125,7 +125,7 @@ async function leave({ members }: Campaign, node: NodeChild): Promise<void> {
 }
 
 async function setPolicy(node: NodeChild, need: number): Promise<{ readonly name?: string }> {
-  const answer = await order(node, `PUT /api/policies/${folder}?force`, { need, replicas: 3 });
+  const answer = await order(node, `PUT /api/policies/${folder}?force=1`, { need, replicas: 3 });
   assert.ok(answer.job !== undefined, JSON.stringify(answer));
   return answer;
 }

@@ -50,7 +50,7 @@ for (const [nodes, need] of [[5, 1], [6, 4]] as const) {
   Deno.test(`${nodes} nodes with ${form} serve the SDK while two are away`, (test) =>
     NodePool.with({ nodes, flags }, async (pool) => {
       await setVoters(pool.nodes, 5);
-      await untilDone(pool.node(0), "PUT /api/policies?force", { need, replicas: 3 });
+      await untilDone(pool.node(0), "PUT /api/policies?force=1", { need, replicas: 3 });
       const key = await post(pool.node(0), "/api/access", {});
       const clientOf = ({ url }: NodeChild) => sdkClient({ ...key, endpoint: url });
       await clientOf(pool.node(0)).send(new CreateBucketCommand({ Bucket }));

@@ -11,6 +11,9 @@ import type { Ask, Connection } from "./connection.ts";
 /** The values of an operation, and the options of its request. */
 export type ApiCall<Of> = Input<Of> & Omit<Ask, "json">;
 
+/** The arguments of a method that sends any request, such as `client.json()`. */
+export type ApiRequest = [method: string, path: string, ask: Ask];
+
 /** The argument is optional if the operation requires no value. */
 type Given<Of> = Record<never, never> extends Input<Of> ? [call?: ApiCall<Of>]
   : [call: ApiCall<Of>];
@@ -18,11 +21,11 @@ type Given<Of> = Record<never, never> extends Input<Of> ? [call?: ApiCall<Of>]
 type Values = Readonly<Record<string, string | number | boolean | undefined>>;
 type AnyCall = Ask & { readonly params?: Values; readonly query?: Values };
 
-/** The arguments for a method such as `client.json()`, for a caller that reads the response. */
+/** The request of an operation, for a caller that reads the response itself. */
 export function requestFor<Of extends Endpoint>(
   endpoint: Of,
   ...[call]: NoInfer<Given<Of>>
-): [method: string, path: string, ask: Ask] {
+): ApiRequest {
   return buildRequest(endpoint, call as AnyCall | undefined);
 }
 
@@ -51,7 +54,7 @@ export async function callApi<
 function buildRequest(
   endpoint: Endpoint,
   { params = {}, query = {}, ...ask }: AnyCall = {},
-): [method: string, path: string, ask: Ask] {
+): ApiRequest {
   const [method = "", route = ""] = endpoint.at.split(" ");
   const path = route.replace(
     /:(\w+)(?:\{[^}]*\})?|\*/g,

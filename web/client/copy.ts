@@ -42,7 +42,6 @@ export async function copyAtNode(
   job = await pollJob(connection, {
     ...call,
     job,
-    path: `/api/jobs/${job.id}`,
     read: (value) => readShape(jobShape, value),
     onAnswer: ({ id, blocks }) => onProgress?.({ id, ...blocks }),
   });

@@ -1,8 +1,10 @@
 // The members of the pool, and the node that answers.
 
+import { nodeApi } from "../../shared/api/endpoints/node_endpoints.ts";
 import { nodeAnswer, statusAnswer } from "../../shared/api/node_answers.ts";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { readShape } from "./answer_shape.ts";
+import { pathFor, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { pagesOf } from "./pages.ts";
 
@@ -46,7 +48,7 @@ export class Nodes {
   /** All members, also those that do not answer. */
   async list(options: CallOptions = {}): Promise<readonly NodeInfo[]> {
     const nodes: NodeInfo[] = [];
-    for await (const { items } of pagesOf(this.#connection, "/api/nodes", options)) {
+    for await (const { items } of pagesOf(this.#connection, pathFor(nodeApi.listNodes), options)) {
       nodes.push(...items.map((item) => readShape(nodeShape, item)));
     }
     return nodes;
@@ -54,8 +56,8 @@ export class Nodes {
 
   /** One member, by its name or id. */
   async get(node: string, options: CallOptions = {}): Promise<NodeInfo> {
-    const path = `/api/nodes/${encodeURIComponent(node)}`;
-    return readShape(nodeShape, (await this.#connection.askJson("GET", path, options)).value);
+    const request = requestFor(nodeApi.getNode, { ...options, params: { id: node } });
+    return readShape(nodeShape, (await this.#connection.askJson(...request)).value);
   }
 
   /** The node that this client talks to. */

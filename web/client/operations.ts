@@ -1,8 +1,10 @@
 // Waits for a job that changes a folder. The node answers within a second, and the client repeats
 // its request until the job is done.
 
+import { jobApi } from "../../shared/api/endpoints/job_endpoints.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
+import { requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 
 /** The job of an operation, with its progress in files. */
@@ -26,7 +28,7 @@ interface Answer {
 
 interface Polling<Job> extends CallOptions {
   readonly job: Job;
-  readonly path: string;
+
   readonly read: (value: unknown) => Job;
   /** Gets each state of the running job. */
   readonly onAnswer: (job: Job) => void;
@@ -38,16 +40,17 @@ const pollMs = 250;
 /** Long enough for the job's node to restart, or for another node to take the job over. */
 const silenceMsMax = 120_000;
 
-/** Polls a job at `path` until it has ended, and returns its last state. */
-export async function pollJob<Job extends { readonly state: string }>(
+/** Polls a job until it has ended, and returns its last state. */
+export async function pollJob<Job extends { readonly id: string; readonly state: string }>(
   connection: Connection,
-  { job, path, read, onAnswer, ...call }: Polling<Job>,
+  { job, read, onAnswer, ...call }: Polling<Job>,
 ): Promise<Job> {
   for (let heardAt = Date.now(); job.state === "running" || job.state === "waiting";) {
     onAnswer(job);
     await waitFor(pollMs, call.signal);
     try {
-      job = read((await connection.askJson("GET", path, call)).value);
+      const request = requestFor(jobApi.getJob, { ...call, params: { id: job.id } });
+      job = read((await connection.askJson(...request)).value);
       heardAt = Date.now();
     } catch (error) {
       const isAborted = call.signal?.aborted || connection.signal?.aborted;

@@ -1,13 +1,15 @@
 // Storage policies: whether the files of the pool or of a folder are copies, or shards of a code.
 
+import { policyApi } from "../../shared/api/endpoints/policy_endpoints.ts";
 import { allFieldsOf, fieldsOf } from "../../shared/api/fields.ts";
 import { startedJobAnswer } from "../../shared/api/job_answers.ts";
 import { policyListAnswer, policyPlanShape } from "../../shared/api/policy_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
-import { allowed, checkName, encodeName } from "../../shared/base/name.ts";
+import { allowed, checkName } from "../../shared/base/name.ts";
 import { type Form, parseForm } from "../../shared/upkeep/policies/form.ts";
 import type { PolicyPlan } from "../../shared/upkeep/policies/plan.ts";
 import { readShape } from "./answer_shape.ts";
+import { type ApiCall, type ApiRequest, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 
 const listShape = fieldsOf(policyListAnswer, ["items"]);
@@ -69,10 +71,6 @@ export class Policies {
     folder: string,
     { form, dryRun, force, ...call }: PolicyOptions & { readonly form?: Form },
   ): Promise<PolicyChange> {
-    const query = new URLSearchParams({
-      ...dryRun && { "dry-run": "1" },
-      ...force && { force: "1" },
-    });
     // A URL would drop the segments of `a/..`, and so name the pool.
     const checked = folder === "" || folder === "/"
       ? ""
@@ -82,11 +80,27 @@ export class Policies {
         "Cannot use a storage policy on a folder: nodes cannot read this client's encrypted names";
       throw new SkyringError("bad_request", text);
     }
-    const path = `/api/policies${checked && `/${encodeName(checked)}`}?${query}`;
-    const { value } = form === undefined
-      ? await this.#connection.askJson("DELETE", path, call)
-      : await this.#connection.askJson("PUT", path, { ...call, json: form });
+    const asked = { ...call, query: { "dry-run": dryRun, force } };
+    const { value } = await this.#connection.askJson(...changeRequest(checked, { asked, form }));
     const { plan } = readShape(planShape, value);
     return { plan, job: dryRun ? null : readShape(jobShape, value).id };
   }
+}
+
+function changeRequest(
+  folder: string,
+  { asked, form }: {
+    readonly asked: ApiCall<typeof policyApi.unsetPoolPolicy>;
+    readonly form: Form | undefined;
+  },
+): ApiRequest {
+  if (folder === "") {
+    return form
+      ? requestFor(policyApi.setPoolPolicy, { ...asked, json: form })
+      : requestFor(policyApi.unsetPoolPolicy, asked);
+  }
+  const ofFolder = { ...asked, params: { folder } };
+  return form
+    ? requestFor(policyApi.setFolderPolicy, { ...ofFolder, json: form })
+    : requestFor(policyApi.unsetFolderPolicy, ofFolder);
 }

@@ -230,7 +230,6 @@ export class Undo {
     job = await pollJob(this.#connection, {
       ...call,
       job,
-      path: `/api/jobs/${job.id}`,
       read,
       onAnswer: ({ blocks }) => onProgress?.(blocks),
     });

@@ -16,7 +16,7 @@ import {
   visitorAddress,
 } from "../../api/app/gateway_word.ts";
 import { ownPoolCa } from "../../api/app/shared_urls.ts";
-import { tokenFormPath } from "../../api/rest/token.ts";
+import { tokenFormPath } from "../../api/rest/pool/token.ts";
 import type { NodeSet } from "./node_set.ts";
 import { passTokenOrder } from "./token_order.ts";
 

@@ -1,7 +1,7 @@
 // An order for a new admin token, on its way through a gateway or an edge node, which follows it.
 // If the nodes have the new token already, the order still tells it to the gateway.
 
-import { tokenBody } from "../../api/rest/token.ts";
+import { tokenBody } from "../../../shared/api/access_answers.ts";
 import { readForm } from "../../api/app/form_fields.ts";
 import { readJson } from "../../api/http/requests.ts";
 import type { NodeSet } from "./node_set.ts";

@@ -14,7 +14,7 @@ import { createApp } from "./app.ts";
 import { guardedOrders } from "./guarded_orders.ts";
 import type { EventHub } from "../../api/app/event_hub.ts";
 import type { S3Handler } from "../../api/http/raw_request.ts";
-import { blockFamilies } from "../../api/rest/block_metrics.ts";
+import { blockFamilies } from "../../api/rest/pool/block_metrics.ts";
 import { createS3Face } from "../../api/s3/s3_face.ts";
 import { codesOfNode, type LoginCodes } from "../../api/http/login_codes.ts";
 import type { App } from "../../api/app/routes.ts";

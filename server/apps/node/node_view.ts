@@ -17,7 +17,7 @@ import type { Netmap } from "../../engine/cluster/membership/netmap.ts";
 import { createPhaseHolder, type PhaseFacts } from "../../engine/cluster/membership/phases.ts";
 import type { CopyCount } from "../../../shared/upkeep/replication/copy_count.ts";
 import type { Ready, RingSnapshot } from "../../api/app/services.ts";
-import { createTrafficLog, type TrafficLog } from "../../api/rest/traffic_log.ts";
+import { createTrafficLog, type TrafficLog } from "../../api/rest/pool/traffic_log.ts";
 import { httpForOthers } from "../../platform/net/http_address.ts";
 import {
   type OwnFacts,

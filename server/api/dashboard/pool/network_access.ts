@@ -20,7 +20,7 @@ import { seeOther } from "../../app/page_answer.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
-import { changeAddress } from "../../rest/address.ts";
+import { changeAddress } from "../../rest/pool/address.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { lanUrlOf, noPlan, routeOpenNetwork } from "./open_network.ts";

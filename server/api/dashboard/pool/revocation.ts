@@ -8,7 +8,7 @@ import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import { checkForm } from "../../http/requests.ts";
 import { sessionCookie } from "../../http/session.ts";
-import { applyDecision, readRevocation, revokeMachines } from "../../rest/revocation.ts";
+import { applyDecision, readRevocation, revokeMachines } from "../../rest/pool/revocation.ts";
 import { type Asked, fieldOf, type FormPage, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 

@@ -12,12 +12,12 @@ import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import { sessionCookie } from "../../http/session.ts";
-import { changeAddress } from "../../rest/address.ts";
-import { changeRepairLimit } from "../../rest/repair.ts";
-import { checkedToken, tokenFormPath } from "../../rest/token.ts";
+import { changeAddress } from "../../rest/pool/address.ts";
+import { changeRepairLimit } from "../../rest/pool/repair.ts";
+import { checkedToken, tokenFormPath } from "../../rest/pool/token.ts";
 import { fieldOf, type FormPage, formPage, isEdited } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
-import { changeSetting } from "../../rest/settings.ts";
+import { changeSetting } from "../../rest/pool/settings.ts";
 import {
   isUntouched,
   readSettingForm,

@@ -15,7 +15,7 @@ import { gatewayHeader, readWord } from "../../app/gateway_word.ts";
 import { bytesResponse } from "../../http/responses.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { nodesFor } from "../../rest/tab_api.ts";
+import { nodesFor } from "../../rest/pool/tab_api.ts";
 import {
   type BundleName,
   bundleNames,

@@ -11,7 +11,7 @@ import type { LanesView } from "../../../../web/pages/pool/lanes.tsx";
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { Services } from "../../app/services.ts";
 import { canSeed } from "../../app/tab_bundle.ts";
-import { sessionOf } from "../../rest/tab_api.ts";
+import { sessionOf } from "../../rest/pool/tab_api.ts";
 
 interface Mapped {
   readonly map: BlockMap | undefined;

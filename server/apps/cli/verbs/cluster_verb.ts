@@ -1,12 +1,14 @@
 // `cluster`: lists and changes the processes of `deno task cluster` through its gateway.
 
 import * as v from "valibot";
+import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { processShape } from "../../../../shared/api/cluster_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { planShape } from "../../../../shared/api/job_answers.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { agrees } from "../../../command/question.ts";
@@ -64,9 +66,12 @@ async function requireCopiesElsewhere(command: Command, name: string): Promise<v
 
 /** What the pool would miss without a node, in words; undefined: nothing. */
 async function missedWithout({ client }: Command, name: string): Promise<string | undefined> {
-  const path = `/api/nodes/${encodeURIComponent(name)}/leave?dry-run=1`;
+  const request = requestFor(nodeApi.leaveNode, {
+    params: { id: name },
+    query: { "dry-run": true },
+  });
   try {
-    const { plan: { lost, codeNeed } } = readShape(planSchema, await client.json("POST", path));
+    const { plan: { lost, codeNeed } } = readShape(planSchema, await client.json(...request));
     if (lost === 0) return undefined;
     if (codeNeed !== undefined) {
       return "too few shards would be left, so files would become unreadable";

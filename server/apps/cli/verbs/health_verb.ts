@@ -1,6 +1,7 @@
 // `health`, and the health report for the other verbs that give a verdict: `status`, `doctor` and
 // `heal`.
 
+import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { healthAnswer } from "../../../../shared/api/health_answers.ts";
 import { allFieldsOf, type Shaped } from "../../../../shared/api/fields.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -8,6 +9,7 @@ import { formWords } from "../../../../shared/upkeep/policies/form.ts";
 import { isFault } from "../../../../shared/upkeep/health/problem.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { describeScrubPeriods } from "../../../../shared/upkeep/health/schedule_problems.ts";
@@ -51,7 +53,8 @@ async function health(command: Command): Promise<ExitCode> {
 }
 
 async function accept({ client }: Command, isOn: boolean): Promise<Health> {
-  const answer = await client.json(isOn ? "PUT" : "DELETE", "/api/health/accepted");
+  const endpoint = isOn ? healthApi.dismissWarnings : healthApi.showWarnings;
+  const answer = await client.json(...requestFor(endpoint));
   return readShape(allFieldsOf(healthAnswer), answer);
 }
 

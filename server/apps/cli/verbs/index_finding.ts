@@ -1,10 +1,12 @@
 // The part of `doctor` that reports, checks or rebuilds a node's file index.
 
+import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { fileIndexAnswer } from "../../../../shared/api/node_answers.ts";
 import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import type { Command } from "../../../command/command.ts";
 
 const what = "file index";
@@ -16,13 +18,14 @@ const pollMs = 250;
  * @throws {SkyringError} if a request to the node fails
  */
 export async function aboutIndex({ client, args: { flags } }: Command): Promise<Finding[]> {
-  const ask = async (method: string, path = "") =>
-    readShape(allFieldsOf(fileIndexAnswer), await client.json(method, `/api/index${path}`));
+  const ask = async (request = requestFor(healthApi.getFileIndex)) =>
+    readShape(allFieldsOf(fileIndexAnswer), await client.json(...request));
   const action = ["rebuild", "check"].find((name) => flags.has(`${name}-index`));
-  let status = await (action ? ask("POST", `/${action}`) : ask("GET"));
+  const start = action === "check" ? healthApi.checkFileIndex : healthApi.rebuildFileIndex;
+  let status = await (action ? ask(requestFor(start)) : ask());
   while (action && (status.state === "building" || status.state === "checking")) {
     await waitFor(pollMs);
-    status = await ask("GET");
+    status = await ask();
   }
   const { state, problem } = status;
   if (state === "failed") {

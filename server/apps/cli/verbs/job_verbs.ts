@@ -1,6 +1,8 @@
 // `jobs`, `collect`, `lookup`: long work with its result, and short questions.
 
 import * as v from "valibot";
+import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
+import { jobApi } from "../../../../shared/api/endpoints/job_endpoints.ts";
 import { isFileJob } from "../../../../shared/upkeep/admin/pool_job.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
@@ -10,6 +12,7 @@ import { readShape } from "../../../../web/client/answer_shape.ts";
 import { lookupAnswer } from "../../../../shared/api/ring_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { jobAnswer, startedJobAnswer } from "../../../../shared/api/job_answers.ts";
+import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, type Verb } from "../../../command/command.ts";
 import { startProgress } from "../../../command/progress.ts";
@@ -53,14 +56,14 @@ async function jobs(command: Command): Promise<void> {
   const { client, terminal, args } = command;
   const [id] = args.operands;
   if (id !== undefined) {
-    const method = args.flags.has("cancel") ? "DELETE" : "GET";
-    const answer = await client.json(method, `/api/jobs/${encodeURIComponent(id)}`);
+    const endpoint = args.flags.has("cancel") ? jobApi.cancelJob : jobApi.getJob;
+    const answer = await client.json(...requestFor(endpoint, { params: { id } }));
     return terminal.table(rowsOf([readShape(jobSchema, answer)]), answer);
   }
   if (args.flags.has("cancel")) {
     throw misuse("Cannot cancel: usage is jobs --cancel ID");
   }
-  const items = await client.items("/api/jobs?ended=1");
+  const items = await client.items(pathFor(jobApi.listJobs, { query: { ended: true } }));
   terminal.table(rowsOf(readShape(v.array(jobSchema), items)), { items, next: null });
 }
 
@@ -75,8 +78,8 @@ export const collectVerb: Verb = {
 };
 
 async function collect(command: Command): Promise<void> {
-  const query = command.args.flags.has("force") ? "?force=1" : "";
-  const answer = await command.client.json("POST", `/api/collect${query}`);
+  const query = { force: command.args.flags.has("force") };
+  const answer = await command.client.json(...requestFor(jobApi.collect, { query }));
   return await followJob(command, readShape(fieldsOf(startedJobAnswer, ["id"]), answer).id);
 }
 
@@ -187,8 +190,8 @@ export const lookupVerb: Verb = {
 
 async function lookup(command: Command): Promise<void> {
   const { client, terminal, args } = command;
-  const query = new URLSearchParams({ key: args.operands[0] ?? "" });
-  const answer = await client.json("GET", `/api/ring/lookup?${query}`);
+  const query = { key: args.operands[0] ?? "" };
+  const answer = await client.json(...requestFor(healthApi.lookUpKey, { query }));
   const { slot, owners, content, kind, path } = readShape(placeSchema, answer);
   const names = await nodeNames(command);
   const shown = (ids: readonly string[]) => ids.map((id) => names.get(id) ?? id).join(" ");

@@ -3,6 +3,8 @@
 
 import { resolve } from "node:path";
 import * as v from "valibot";
+import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
+import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
 import { counted, listed, sinceText } from "../../../../shared/base/words.ts";
@@ -18,6 +20,7 @@ import {
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { addressesToInvite, encodeInvite } from "../../../../shared/peer/invite.ts";
 import { secondMachineAdvice } from "../../../../shared/upkeep/health/stale_advice.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { holderOf } from "../../../platform/disk/folder_lock.ts";
 import { readSecret } from "../../../platform/disk/secret_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
@@ -144,7 +147,7 @@ async function nodes(command: Command): Promise<void> {
 
 /** Walks from node to node. Fails where the ring is broken. */
 async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
-  const answer = await client.json("GET", "/api/ring?walk=1");
+  const answer = await client.json(...requestFor(healthApi.getRing, { query: { walk: true } }));
   const { steps, broken } = readShape(walkShape, answer);
   const rows = readShape(v.array(nodeSchema), await client.items("/api/nodes"));
   const nameOf = (id: string) => rows.find((row) => row.id === id)?.name ?? idEnding(id);
@@ -291,11 +294,11 @@ async function workers({ args, client, terminal }: Command): Promise<void> {
     );
     return terminal.remark(`These workers run on ${node.name}. Choose another node with --node.`);
   }
-  if (!["pause", "resume"].includes(action) || name === undefined) {
+  if (action !== "pause" && action !== "resume" || name === undefined) {
     throw misuse(`Cannot run workers: usage is ${workersVerb.usage}`);
   }
-  const path = `/api/workers/${encodeURIComponent(name)}/${action}`;
-  const response = await client.request("POST", path);
+  const params = { name, verb: action } as const;
+  const response = await client.request(...requestFor(nodeApi.controlWorker, { params }));
   await response.body?.cancel();
   terminal.say(`${name} ${action}d`);
   terminal.give({ name, state: `${action}d` });

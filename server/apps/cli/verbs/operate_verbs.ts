@@ -2,6 +2,8 @@
 // until its end. Ctrl-C stops only the command; `jobs --cancel ID` stops the job.
 
 import * as v from "valibot";
+import type { Input } from "../../../../shared/api/endpoint.ts";
+import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
 import {
   durationAdvice,
@@ -17,6 +19,7 @@ import { forgottenAnswer, planShape } from "../../../../shared/api/job_answers.t
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { agreeing, nounFor } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
+import { type ApiRequest, requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { followErasure } from "./erasure_wait.ts";
@@ -60,10 +63,12 @@ export const leaveVerb: Verb = {
 };
 
 async function leave(command: Command): Promise<void> {
-  if (!command.args.flags.has("erase")) return order(command, { method: "POST", verb: "leave" });
+  if (!command.args.flags.has("erase")) {
+    return order(command, requestFor(nodeApi.leaveNode, targetOf(command)));
+  }
   const { id: servedBy } = await command.client.json("GET", "/api/status");
   const follow = (leaveId: string): Promise<void> => followErasure(command, { leaveId, servedBy });
-  return order(command, { method: "POST", verb: "erase", follow });
+  return order(command, requestFor(nodeApi.eraseNode, targetOf(command)), follow);
 }
 
 /** The verb `stop`. */
@@ -74,7 +79,7 @@ export const stopVerb: Verb = {
   examples: ["stop node-3"],
   operands: [1, 1],
   flagHelp: { ...dryRunHelp, "--force": "stops the node even if it is the only relay" },
-  run: (command) => order(command, { method: "POST", verb: "stop" }),
+  run: (command) => order(command, requestFor(nodeApi.stopNode, targetOf(command))),
 };
 
 /** The verb `kill`. */
@@ -91,7 +96,7 @@ export const killVerb: Verb = {
   async run(command) {
     const downtime = command.args.flags.get("for");
     if (downtime !== undefined) return await killFor(command, downtime);
-    await order(command, { method: "POST", verb: "kill" });
+    await order(command, requestFor(nodeApi.killNode, targetOf(command)));
     if (command.args.flags.has("dry-run")) return;
     command.terminal.remark(
       "Watch the repair with `skyring health` on another node. To start the node again, restart " +
@@ -117,7 +122,8 @@ async function resize(command: Command): Promise<void> {
   if (bytes === undefined || bytes < 1) {
     throw misuse(`Cannot use size ${text}: ${sizeAdvice(text)}, at least 1 MiB`);
   }
-  await order(command, { method: "PUT", verb: "capacity", json: { bytes } }).catch((error) => {
+  const request = requestFor(nodeApi.resizeNode, { ...targetOf(command), json: { bytes } });
+  await order(command, request).catch((error) => {
     if (!hasCode(error, "full")) throw error;
     // The usual advice frees space in the pool, which does not make this node's disk larger.
     const { exitCode, problem } = failureOf(error);
@@ -161,7 +167,7 @@ export const forgetVerb: Verb = {
 
 async function forget(command: Command): Promise<void> {
   const { client, terminal } = command;
-  const request = client.json("POST", actionPath(command, "forget"));
+  const request = client.json(...requestFor(nodeApi.forgetNode, targetOf(command)));
   const answer = await showJobDuring(command, { kind: "forget", request }).catch((error) => {
     const { message, problem } = failureOf(error);
     const isLost = typeof problem?.["blocksLost"] === "number";
@@ -213,7 +219,8 @@ async function killFor(command: Command, time: string): Promise<void> {
   if (downtimeMs === undefined) throw misuse(`Cannot use --for: ${durationAdvice(time)}`);
   const [issue] = v.safeParse(downtimeShape, downtimeMs).issues ?? [];
   if (issue !== undefined) throw misuse(`Cannot use --for: it ${issue.message}`);
-  await order(command, { method: "POST", verb: "drill", json: { downtimeMs } });
+  const json = { downtimeMs };
+  await order(command, requestFor(nodeApi.drillNode, { ...targetOf(command), json }));
   if (command.args.flags.has("dry-run")) return;
   command.terminal.remark(
     `It starts again in ${formatDuration(downtimeMs)}. Watch the pool with \`skyring health\`.`,
@@ -222,24 +229,19 @@ async function killFor(command: Command, time: string): Promise<void> {
 
 async function order(
   command: Command,
-  given: {
-    readonly method: string;
-    readonly verb: string;
-    readonly json?: unknown;
-    readonly follow?: (job: string) => Promise<void>;
-  },
+  request: ApiRequest,
+  follow = (job: string): Promise<void> => followJob(command, job),
 ): Promise<void> {
   const { client, terminal, args } = command;
-  const { method, verb, json, follow = (id) => followJob(command, id) } = given;
-  const options = json === undefined ? {} : { json };
-  const answer = await client.json(method, actionPath(command, verb), options).catch((error) => {
+  const answer = await client.json(...request).catch((error) => {
     throw withForceAdvice(error);
   });
   const plan = v.safeParse(planSchema, answer["plan"]);
   if (plan.success) return terminal.table(rowsOf(plan.output), answer);
   const { job } = answer;
   if (typeof job === "string" && !args.flags.has("detach")) return await follow(job);
-  const outcome = ["kill", "drill"].includes(verb)
+  const [_method, path] = request;
+  const outcome = /\/(kill|drill)(\?|$)/.test(path)
     ? "is being killed, as if it had crashed"
     : "stops";
   terminal.say(typeof job === "string" ? job : `${args.operands[0]} ${outcome}`);
@@ -292,10 +294,9 @@ function rowsOf(plan: Plan): string[][] {
   return rows;
 }
 
-function actionPath({ args }: Command, verb: string): string {
-  const query = new URLSearchParams();
-  if (args.flags.has("dry-run")) query.set("dry-run", "1");
-  if (args.flags.has("force")) query.set("force", "1");
-  const node = encodeURIComponent(args.operands[0] ?? "");
-  return `/api/nodes/${node}/${verb}${query.size > 0 ? `?${query}` : ""}`;
+/** The node that a command names, and its switches. */
+function targetOf(
+  { args: { flags, operands: [id = ""] } }: Command,
+): Input<typeof nodeApi.stopNode> {
+  return { params: { id }, query: { "dry-run": flags.has("dry-run"), force: flags.has("force") } };
 }

@@ -27,7 +27,6 @@ import type { Terminal } from "../../../command/terminal.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 
-const path = "/api/revocation";
 const planFlags = ["dry-run", "yes", "force", "disk-only", "keep-access"];
 const followUpFlags = ["status", "keep", "discard", "done"] as const;
 const previewRowsMax = 10;
@@ -136,7 +135,7 @@ async function send(
     keepAccess: flags.has("keep-access"),
     ...step,
   };
-  const answer = await client.json("POST", path, { json, quietMs });
+  const answer = await client.json("POST", "/api/revocation", { json, quietMs });
   return readShape(revocationPlanAnswer, answer);
 }
 
@@ -176,7 +175,7 @@ function showPlan(terminal: Terminal, plan: RevocationPlan): void {
 }
 
 async function readStatus(client: SkyringClient): Promise<RevocationStatus> {
-  return readShape(revocationAnswer, await client.json("GET", path));
+  return readShape(revocationAnswer, await client.json("GET", "/api/revocation"));
 }
 
 async function showStatus({ client, terminal }: Command): Promise<void> {
@@ -203,7 +202,7 @@ async function showStatus({ client, terminal }: Command): Promise<void> {
 }
 
 async function decide({ client, terminal }: Command, json: RevocationDecision): Promise<void> {
-  await client.request("POST", `${path}/decisions`, { json });
+  await client.request("POST", "/api/revocation/decisions", { json });
   const lines = {
     keep: `${json.id} works again, even for whoever has the lost disk`,
     discard:

@@ -1,5 +1,6 @@
 // `settings`: shows and changes the settings that apply to all nodes.
 
+import { settingApi } from "../../../../shared/api/endpoints/setting_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { type PoolSetting, settingsAnswer } from "../../../../shared/api/setting_answers.ts";
 import {
@@ -9,6 +10,7 @@ import {
   trashLimitWords,
 } from "../../../../shared/words/setting_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 import { withForceAdvice } from "./operate_verbs.ts";
@@ -36,12 +38,15 @@ export const settingsVerb: Verb = {
 };
 
 async function change(command: Command, [flag = "", value]: readonly string[]): Promise<void> {
-  const query = command.args.flags.has("force") ? "?force=1" : "";
-  const path = `/api/settings/${encodeURIComponent(flag)}${query}`;
+  const request = requestFor(settingApi.changeSetting, {
+    params: { name: flag },
+    query: { force: command.args.flags.has("force") },
+    json: { value: value ?? null },
+  });
   const warning = minutesWarning(flag, value ?? "");
   if (warning !== undefined) command.terminal.warn(warning);
   try {
-    show(command, await command.client.json("PUT", path, { json: { value: value ?? null } }));
+    show(command, await command.client.json(...request));
   } catch (error) {
     throw withForceAdvice(error);
   }

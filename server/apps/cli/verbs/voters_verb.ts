@@ -1,11 +1,13 @@
 // `voters`: shows and changes how many nodes vote on each name, and so how many may fail while
 // writes go on. A change shows its plan, and waits until the new voters have read their names.
 
+import { settingApi } from "../../../../shared/api/endpoints/setting_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { votersAnswer, votersPlanAnswer } from "../../../../shared/api/policy_answers.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { votersRemarks, writingRows } from "../../../../shared/words/policy_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { tableLines } from "../../../command/terminal.ts";
@@ -33,7 +35,7 @@ export const votersVerb: Verb = {
 
 async function voters(command: Command): Promise<void> {
   const { operands: [count], flags } = command.args;
-  if (count === "3" || count === "5") return await change(command, Number(count));
+  if (count === "3" || count === "5") return await change(command, count === "3" ? 3 : 5);
   if (count !== undefined) throw misuse(`Cannot have ${count} voters: choose 3 or 5`);
   const flag = ["dry-run", "detach"].find((one) => flags.has(one));
   if (flag !== undefined) throw misuse(`Cannot use --${flag} without a number of voters (3 or 5)`);
@@ -46,11 +48,14 @@ async function stateOf({ client }: Command) {
   return readShape(stateShape, await client.json("GET", "/api/voters"));
 }
 
-async function change(command: Command, count: number): Promise<void> {
+async function change(command: Command, count: 3 | 5): Promise<void> {
   const { client, terminal, signal, args: { flags } } = command;
   const isDry = flags.has("dry-run");
-  const path = `/api/voters${isDry ? "?dry-run=1" : ""}`;
-  const { plan } = readShape(planShape, await client.json("PUT", path, { json: { count } }));
+  const request = requestFor(settingApi.setVoters, {
+    query: { "dry-run": isDry },
+    json: { count },
+  });
+  const { plan } = readShape(planShape, await client.json(...request));
   if (isDry || !terminal.quiet) {
     const heads = isDry ? ["", "now", "afterwards"] : ["", "before", "now"];
     const rows = [heads, ...writingRows([plan.before, plan.after])];

@@ -2,8 +2,8 @@
 // samples the connections' counters, at most once a second. When nobody reads it for some minutes,
 // the old samples are dropped.
 
-import type { PeerInfo } from "../../platform/net/network.ts";
-import type { Traffic } from "../../../web/pages/base/pool_view.ts";
+import type { PeerInfo } from "../../../platform/net/network.ts";
+import type { Traffic } from "../../../../web/pages/base/pool_view.ts";
 
 const pointsMax = 60;
 /** In a shorter step, a single frame would look like a high rate. */

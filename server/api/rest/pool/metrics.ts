@@ -1,45 +1,43 @@
 // /metrics: the node's status, the netmap and HTTP answers for Prometheus, with the metrics of the
 // engines.
 
-import type { Liveness, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { type App, route } from "../app/routes.ts";
-import { counter, gauge, type MetricFamily, metricsText } from "../app/metrics_text.ts";
-import { textResponse } from "../http/responses.ts";
-import type { Services } from "../app/services.ts";
+import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
+import type { Liveness, StatusSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import type { App } from "../../app/routes.ts";
+import { counter, gauge, type MetricFamily, metricsText } from "../../app/metrics_text.ts";
+import { serve } from "../../app/serve.ts";
+import { textResponse } from "../../http/responses.ts";
+import type { Services } from "../../app/services.ts";
 import {
   type HealthReport,
   healthStatuses,
   problemCodes,
   problemKinds,
-} from "../../../shared/upkeep/health/problem.ts";
-import { idEnding } from "../../../shared/base/ids.ts";
+} from "../../../../shared/upkeep/health/problem.ts";
+import { idEnding } from "../../../../shared/base/ids.ts";
 
 const states: readonly Liveness[] = ["alive", "suspect", "dead", "left"];
 
 /** Adds the route. */
 export function routeMetrics(app: App, services: Services): void {
-  route(app, "GET /metrics", {
-    summary: "Metrics as Prometheus text",
-    answers: "text/plain",
-    handle: () => {
-      const families: MetricFamily[] = [
-        ...statusFamilies(services.status()),
-        nodesFamily(services),
-        infoFamily(services),
-        roundTripFamily(services),
-        readyFamily(services),
-        ...healthFamilies(services.health.report()),
-        ...connectionFamilies(services),
-        ...crowdFamilies(services),
-        counter(
-          "skyring_http_requests_total",
-          "HTTP responses by method and status",
-          services.requests(),
-        ),
-        ...services.metrics(),
-      ];
-      return textResponse(metricsText(families), { type: "text/plain; version=0.0.4" });
-    },
+  serve(app, healthApi.getMetrics, () => {
+    const families: MetricFamily[] = [
+      ...statusFamilies(services.status()),
+      nodesFamily(services),
+      infoFamily(services),
+      roundTripFamily(services),
+      readyFamily(services),
+      ...healthFamilies(services.health.report()),
+      ...connectionFamilies(services),
+      ...crowdFamilies(services),
+      counter(
+        "skyring_http_requests_total",
+        "HTTP responses by method and status",
+        services.requests(),
+      ),
+      ...services.metrics(),
+    ];
+    return textResponse(metricsText(families), { type: "text/plain; version=0.0.4" });
   });
 }
 

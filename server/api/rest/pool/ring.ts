@@ -2,50 +2,37 @@
 // Graphviz. Slots, owners and the order of the nodes come from the roster. With `?walk=1`, the node
 // walks the Chord ring over the network, and answers with the successors that the nodes have.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
-import { keyBytesMax } from "../../../shared/base/limits.ts";
-import { allowed, checkOldName } from "../../../shared/base/name.ts";
-import { lookupAnswer, ringAnswer, type walkShape } from "../../../shared/api/ring_answers.ts";
-import { isOn, type Shaped, text } from "../../../shared/api/fields.ts";
-import { parseCid } from "../http/requests.ts";
-import type { Walk } from "../../engine/cluster/chord/ring_walk.ts";
-import { type App, route } from "../app/routes.ts";
-import { inOtherForm, jsonResponse, textResponse } from "../http/responses.ts";
-import type { RingSnapshot, Services } from "../app/services.ts";
+import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { keyBytesMax } from "../../../../shared/base/limits.ts";
+import { allowed, checkOldName } from "../../../../shared/base/name.ts";
+import type { walkShape } from "../../../../shared/api/ring_answers.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
+import { serve } from "../../app/serve.ts";
+import { parseCid } from "../../http/requests.ts";
+import type { Walk } from "../../../engine/cluster/chord/ring_walk.ts";
+import type { App } from "../../app/routes.ts";
+import { inOtherForm, jsonResponse, textResponse } from "../../http/responses.ts";
+import type { RingSnapshot, Services } from "../../app/services.ts";
 
 /** Adds the routes. */
 export function routeRing(app: App, services: Services): void {
   const { ring, lookup } = services;
-  route(app, "GET /api/ring/lookup", {
-    summary: "The nodes responsible for a key, and the hops of the lookup",
-    query: { key: text },
-    gives: lookupAnswer,
-    handle: async (context) => {
-      const key = context.req.query("key") ?? "";
-      if (key === "" || new TextEncoder().encode(key).length > keyBytesMax) {
-        const text = `Cannot look up key: the 'key' parameter must be 1 to ${keyBytesMax} bytes`;
-        throw new SkyringError("bad_setting", text, { data: { limit: keyBytesMax } });
-      }
-      return jsonResponse(await lookup(key, cidOf(key)));
-    },
+  serve(app, healthApi.lookUpKey, async ({ query }) => {
+    const { key } = query;
+    if (key === "" || new TextEncoder().encode(key).length > keyBytesMax) {
+      const text = `Cannot look up key: the 'key' parameter must be 1 to ${keyBytesMax} bytes`;
+      throw new SkyringError("bad_setting", text, { data: { limit: keyBytesMax } });
+    }
+    return jsonResponse(await lookup(key, cidOf(key)));
   });
-  route(app, "GET /api/ring", {
-    summary: "The hash ring and its slot owners; walk=1 traverses it node by node",
-    query: { walk: isOn },
-    gives: ringAnswer,
-    handle: async (context) => {
-      if (context.req.query("walk") !== "1") return jsonResponse(ring());
-      return inOtherForm(jsonResponse<Shaped<typeof walkShape>>(await walkOf(services)));
-    },
+  serve(app, healthApi.getRing, async ({ query }) => {
+    if (!query.walk) return jsonResponse(ring());
+    return inOtherForm(jsonResponse<Shaped<typeof walkShape>>(await walkOf(services)));
   });
-  route(app, "GET /api/ring.dot", {
-    summary: "The hash ring in Graphviz format; walk=1 traverses it node by node",
-    query: { walk: isOn },
-    answers: "text/vnd.graphviz",
-    handle: async (context) => {
-      const walk = context.req.query("walk") === "1" ? await walkOf(services) : null;
-      return textResponse(ringDot(ring(), walk), { type: "text/vnd.graphviz; charset=utf-8" });
-    },
+  serve(app, healthApi.getRingGraph, async ({ query }) => {
+    const walk = query.walk ? await walkOf(services) : null;
+    return textResponse(ringDot(ring(), walk), { type: "text/vnd.graphviz; charset=utf-8" });
   });
 }
 

@@ -1,7 +1,7 @@
 // The metrics of a node's damaged blocks, and of its last check of all blocks.
 
-import type { NodeReport } from "../../../shared/cluster/membership/node_report.ts";
-import { counter, gauge, type MetricFamily } from "../app/metrics_text.ts";
+import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
+import { counter, gauge, type MetricFamily } from "../../app/metrics_text.ts";
 
 /** The families for /metrics. */
 export function blockFamilies(

@@ -1,44 +1,33 @@
 // /api/revocation: shuts out lost machines, and manages the links and keys that this pauses. The
 // caller chooses the new admin token, so a lost response locks nobody out.
 
-import {
-  decisionBody,
-  revocationAnswer,
-  type RevocationDecision,
-  type RevocationPlan,
-  revocationPlanAnswer,
-  type RevocationStatus,
-  revokeBody,
-  type RevokeRequest,
-} from "../../../shared/api/revocation_answers.ts";
-import { withAudit } from "../../engine/access/people/pending_commands.ts";
-import { type App, route, routeAction } from "../app/routes.ts";
-import type { Services } from "../app/services.ts";
-import { readJson } from "../http/requests.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { securityApi } from "../../../../shared/api/endpoints/security_endpoints.ts";
+import type {
+  RevocationDecision,
+  RevocationPlan,
+  RevocationStatus,
+  RevokeRequest,
+} from "../../../../shared/api/revocation_answers.ts";
+import { withAudit } from "../../../engine/access/people/pending_commands.ts";
+import type { App } from "../../app/routes.ts";
+import { serve } from "../../app/serve.ts";
+import type { Services } from "../../app/services.ts";
+import { jsonResponse } from "../../http/responses.ts";
 import { checkedToken } from "./token.ts";
 
 /** Adds the routes. */
 export function routeRevocation(app: App, services: Services): void {
-  route(app, "POST /api/revocation", {
-    summary: "Shuts out machines, and replaces the pool secret and the admin token",
-    body: revokeBody,
-    gives: revocationPlanAnswer,
-    handle: async ({ req }) =>
-      jsonResponse(await revokeMachines(services, await readJson(req.raw, revokeBody))),
-  });
-  route(app, "GET /api/revocation", {
-    summary: "The paused links and keys, and the open steps, of the latest revocation",
-    access: "member",
-    gives: revocationAnswer,
-    handle: async () => jsonResponse(await readRevocation(services)),
-  });
-  routeAction(app, "POST /api/revocation/decisions", {
-    summary: "Keeps or discards a paused link or key, or marks a step as done",
-    access: "member",
-    body: decisionBody,
-    handle: async ({ req }) => await applyDecision(services, await readJson(req.raw, decisionBody)),
-  });
+  serve(
+    app,
+    securityApi.revokeMachines,
+    async ({ body }) => jsonResponse(await revokeMachines(services, body)),
+  );
+  serve(app, securityApi.getRevocation, async () => jsonResponse(await readRevocation(services)));
+  serve(
+    app,
+    securityApi.decideOnRevocation,
+    async ({ body }) => await applyDecision(services, body),
+  );
 }
 
 /** What remains for the caller, including decisions that were just made through other nodes. */
