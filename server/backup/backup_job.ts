@@ -3,6 +3,8 @@
 
 import { dirname } from "node:path";
 import * as v from "valibot";
+import { healthApi } from "../../shared/api/endpoints/health_endpoints.ts";
+import { nodeApi } from "../../shared/api/endpoints/node_endpoints.ts";
 import { parseKeepRule } from "../../shared/backup/keep_rule.ts";
 import {
   clockToleranceMs,
@@ -15,6 +17,7 @@ import type { Cid } from "../../shared/base/ids.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { counted, listed, sinceText } from "../../shared/base/words.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import {
   type BackupWriter,
   type RunTotals,
@@ -173,14 +176,15 @@ export function failureAt(
 
 /** The pool's clock minus this computer's, in ms; 0 if the pool does not tell. */
 export async function readSkewMs({ client }: BackupPorts): Promise<number> {
-  const status = await client.request("GET", "/api/status").catch(() => undefined);
+  const status = await client.request(...requestFor(nodeApi.getStatus)).catch(() => undefined);
   await status?.arrayBuffer();
   return status === undefined ? 0 : skewIn(status);
 }
 
 /** Identifies the pool. @throws as the client */
 export async function readLineage({ client }: BackupPorts): Promise<string> {
-  return readShape(lineageShape, await client.json("GET", "/api/status")).roster.lineage;
+  return readShape(lineageShape, await client.json(...requestFor(nodeApi.getStatus))).roster
+    .lineage;
 }
 
 function skewIn({ headers }: Pick<Response, "headers">): number {
@@ -189,8 +193,8 @@ function skewIn({ headers }: Pick<Response, "headers">): number {
 
 /** @throws {CliFailure} if this computer's clock is ahead, and as the client */
 async function readPoolFacts({ client, output }: BackupPorts): Promise<PoolFacts> {
-  const { room } = readShape(roomShape, await client.json("GET", "/api/health"));
-  const status = await client.request("GET", "/api/status");
+  const { room } = readShape(roomShape, await client.json(...requestFor(healthApi.getHealth)));
+  const status = await client.request(...requestFor(nodeApi.getStatus));
   const skewMs = skewIn(status);
   const { roster: { lineage } } = readShape(lineageShape, await status.json());
   if (skewMs > clockToleranceMs) {
@@ -367,7 +371,8 @@ export async function requireOwnRuns(
   { backup, reporter, now }: { backup: PackBackup; reporter: Reporter; now: number },
 ): Promise<void> {
   const { client } = ports;
-  const { lineage } = readShape(lineageShape, await client.json("GET", "/api/status")).roster;
+  const { lineage } =
+    readShape(lineageShape, await client.json(...requestFor(nodeApi.getStatus))).roster;
   const foreign = await foreignRun({ reporter, lineage, latestTime: now }, backup);
   if (foreign === undefined) return;
   await backup.loadIndex();

@@ -2,6 +2,7 @@
 // worth most when something has just gone wrong, so every doubt stops it.
 
 import * as v from "valibot";
+import { healthApi } from "../../shared/api/endpoints/health_endpoints.ts";
 import {
   doubtAbout,
   droppedOldRuns,
@@ -16,6 +17,7 @@ import { counted } from "../../shared/base/words.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { dayMs } from "../../shared/files/buckets/lifecycle.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import { unlessDamaged } from "../engine/upkeep/rescue/backup_port.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
@@ -51,7 +53,10 @@ export async function pruneBackup(
   const { backup, lock, keep, now, minAge, isForced = false, followsRun } = request;
   const refusal = (why: string) =>
     new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
-  const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
+  const { problems } = readShape(
+    healthShape,
+    await client.json(...requestFor(healthApi.getHealth)),
+  );
   if (!isForced && problems.some(({ code }) => code === "no_quorum")) {
     throw refusal("too few nodes are online to tell whether a folder is on hold");
   }

@@ -1,6 +1,7 @@
 // What the verbs say about folders: `stat FOLDER`, the question before a rename, and what stays
 // attached to a folder that was deleted.
 
+import type { FormerAccess } from "../../shared/api/people_answers.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { counted } from "../../shared/base/words.ts";
 import { formatSize } from "../../shared/base/units.ts";
@@ -125,7 +126,7 @@ export async function reportPaused(
 }
 
 /** The choice of --former-access, as a field of a request. */
-export function formerAccessOf({ args: { flags } }: Command): { formerAccess?: string } {
+export function formerAccessOf({ args: { flags } }: Command): { formerAccess?: FormerAccess } {
   const formerAccess = flags.get("former-access");
   if (formerAccess === undefined) return {};
   if (formerAccess === "keep" || formerAccess === "end") return { formerAccess };

@@ -1,8 +1,10 @@
 // Shows the progress of a job that changes a folder. Such a job belongs to the pool, so the user
 // must learn whether it continues when the command ends early.
 
+import { jobApi } from "../../shared/api/endpoints/job_endpoints.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { counted, countedOf, whole } from "../../shared/base/words.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import type { JobProgress, Stayed } from "../../web/client/operations.ts";
 import { within } from "../platform/work/until_aborted.ts";
 import { type ExitCode, exitCodes } from "./cli_failure.ts";
@@ -54,7 +56,7 @@ export async function withJobProgress<Result>(
 async function cancelJob({ client }: Command, id: string | undefined): Promise<string> {
   // The node cancels the job itself, unless its first response was already on the way.
   if (id === undefined) return "if a job has started, it should stop now; check with skyring jobs";
-  const request = client.json("DELETE", `/api/jobs/${id}`, { isCleanup: true });
+  const request = client.json(...requestFor(jobApi.cancelJob, { params: { id }, isCleanup: true }));
   return await within(request, cancelMsMax).catch(() => undefined)
     ? `cancelled job ${id}; its changes so far are not reverted`
     : `job ${id} may still be running; stop it with skyring jobs --cancel ${id}`;

@@ -1,6 +1,7 @@
 // The state of `sync` says that the pool got certain bytes. Where that is in doubt, the pool must
 // prove it. Without proof, the local file stays: its version is forgotten, or the user is asked.
 
+import { nodeApi } from "../../shared/api/endpoints/node_endpoints.ts";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { statusAnswer } from "../../shared/api/node_answers.ts";
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
@@ -12,6 +13,7 @@ import {
 } from "../../shared/sync/lost_versions.ts";
 import { isFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { someOf } from "../command/question.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -26,7 +28,7 @@ const statusShape = fieldsOf(statusAnswer, ["roster", "bootId"]);
 export async function statusOf(
   { client }: SyncContext,
 ): Promise<{ readonly roster: { readonly lineage: string }; readonly bootId: string }> {
-  return readShape(statusShape, await client.json("GET", "/api/status"));
+  return readShape(statusShape, await client.json(...requestFor(nodeApi.getStatus)));
 }
 
 /**

@@ -3,6 +3,7 @@
 // as it is on both sides.
 
 import { dirname, join } from "node:path";
+import { loginApi } from "../../shared/api/endpoints/login_endpoints.ts";
 import { messageOf, SkyringError } from "../../shared/base/errors.ts";
 import { checkMark, checkName, checkOldName } from "../../shared/base/name.ts";
 import { shellCommand } from "../../shared/base/shell.ts";
@@ -18,6 +19,7 @@ import {
   topOf,
 } from "../../shared/sync/sides.ts";
 import { type CheckedSides, contentChecks } from "../../shared/sync/sync_plan.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { isFailureOfPool } from "../command/command.ts";
@@ -277,7 +279,7 @@ export async function checkContents(context: SyncContext, listing: Listing): Pro
 export async function suggestOwnFolder(
   { context: { client, options }, folder }: Pass,
 ): Promise<void> {
-  const me = await client.json("GET", "/api/me");
+  const me = await client.json(...requestFor(loginApi.getCaller));
   if (typeof me["name"] !== "string" || me["isLimited"] || folder.includes("/")) return;
   const text = `Cannot sync ${folder}/: you have no access there. To sync to your home folder, ` +
     `run: ${shellCommand("sync", [options.typedRoot, `${me["name"]}/${folder}`])}`;

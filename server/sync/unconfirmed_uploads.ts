@@ -1,6 +1,7 @@
 // Finds the interrupted uploads whose outcome the pool no longer records. Such a file may never
 // have arrived, or may have been deleted or moved since. upload_question.ts asks the user.
 
+import { settingApi } from "../../shared/api/endpoints/setting_endpoints.ts";
 import { versionsShape } from "../../shared/api/file_answers.ts";
 import { settingsAnswer } from "../../shared/api/setting_answers.ts";
 import { hasCode, isRefusal } from "../../shared/base/errors.ts";
@@ -8,6 +9,7 @@ import { tombstoneAgeMs } from "../../shared/base/limits.ts";
 import { parseDuration } from "../../shared/base/units.ts";
 import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import type { PastVersions } from "../../web/client/past_files.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
@@ -128,7 +130,7 @@ async function readPast(client: SyncContext["client"], name: string): Promise<Pa
 
 /** How long the trash lasts. For a caller who may not read the settings, it assumes the default. */
 async function trashPeriodMs(client: SyncContext["client"]): Promise<number> {
-  const answer = await client.json("GET", "/api/settings").catch((error) => {
+  const answer = await client.json(...requestFor(settingApi.listSettings)).catch((error) => {
     if (!hasCode(error, "forbidden")) throw error;
   });
   const { items } = readShape(settingsAnswer, answer ?? { items: [] });

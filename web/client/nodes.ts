@@ -64,7 +64,7 @@ export class Nodes {
   async status(options: CallOptions = {}): Promise<NodeStatus> {
     return readShape(
       statusShape,
-      (await this.#connection.askJson("GET", "/api/status", options)).value,
+      (await this.#connection.askJson(...requestFor(nodeApi.getStatus, options))).value,
     );
   }
 }

@@ -53,7 +53,9 @@ export class Policies {
 
   /** All policies, in the order of their folders. */
   async list(options: CallOptions = {}): Promise<readonly PolicyInfo[]> {
-    const { value } = await this.#connection.askJson("GET", "/api/policies", options);
+    const { value } = await this.#connection.askJson(
+      ...requestFor(policyApi.listPolicies, options),
+    );
     return readShape(listShape, value).items;
   }
 

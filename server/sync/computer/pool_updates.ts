@@ -2,12 +2,14 @@
 // dashboard, and reports which pool folders have changed.
 
 import { changeWaitSecondsMax } from "../../../shared/api/change_answers.ts";
+import { loginApi } from "../../../shared/api/endpoints/login_endpoints.ts";
 import { allFieldsOf, type Shaped } from "../../../shared/api/fields.ts";
 import { callerAnswer } from "../../../shared/api/people_answers.ts";
 import { syncUpdateAnswer } from "../../../shared/api/sync_answers.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Caller } from "../../../shared/access/people/rights.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../web/client/api_call.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 
 /** The dashboard's instructions, and the pool's time when they were read. */
@@ -32,7 +34,7 @@ const emptyPollMsMin = 1_000;
 
 /** Fetches the identity and permissions of the client's user. */
 export async function fetchCaller(client: SkyringClient, signal: AbortSignal): Promise<Caller> {
-  const answer = await client.json("GET", "/api/me", { signal });
+  const answer = await client.json(...requestFor(loginApi.getCaller, { signal }));
   const { kind = "user", ...caller } = readShape(allFieldsOf(callerAnswer), answer);
   return { ...caller, kind };
 }

@@ -5,11 +5,13 @@ import { existsSync, readdirSync } from "node:fs";
 import { join, resolve, win32 } from "node:path";
 import { inflateRawSync } from "node:zlib";
 import * as v from "valibot";
+import { accessKeyApi } from "../../../shared/api/endpoints/access_key_endpoints.ts";
 import { hasCode, messageOf } from "../../../shared/base/errors.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { keysOfMinio, minioExportShape } from "../../../shared/files/buckets/minio_keys.ts";
 import { allowsChanges, asGrant } from "../../../shared/access/people/key_grants.ts";
 import { keyRightsText } from "../../../shared/words/key_words.ts";
+import { requestFor } from "../../../web/client/api_call.ts";
 import { decodeText } from "../../platform/disk/text_file.ts";
 import { CliFailure, exitCodes, misuse } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
@@ -35,7 +37,7 @@ export async function importKeys(command: Command, path: string): Promise<void> 
     }
     const { key, key: { id, buckets = null }, grants, differences } = outcome;
     try {
-      await client.json("POST", "/api/access", { json: key });
+      await client.json(...requestFor(accessKeyApi.createAccessKey, { json: key }));
       const rights = allowsChanges(grants) ? key.rights : "read";
       const named = key.grants?.map(({ prefix }) => prefix.split("/")[0] || "*");
       items.push({

@@ -4,10 +4,12 @@
 
 import { accessKeyAnswer } from "../../../shared/api/access_answers.ts";
 import { bucketListAnswer } from "../../../shared/api/bucket_answers.ts";
+import { accessKeyApi } from "../../../shared/api/endpoints/access_key_endpoints.ts";
 import { fieldsOf } from "../../../shared/api/fields.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
 import { attempt, type BucketImport, type BucketReport, needing } from "./bucket_import.ts";
@@ -34,8 +36,8 @@ export async function importStore(command: Command): Promise<void> {
     fieldsOf(bucketListAnswer, ["lockMsMax"]),
     await client.json("GET", "/api/buckets"),
   );
-  const wish = { rights: "admin", expires: Date.now() + keyMs };
-  const made = await client.json("POST", "/api/access", { json: wish });
+  const wish = { rights: "admin", expires: Date.now() + keyMs } as const;
+  const made = await client.json(...requestFor(accessKeyApi.createAccessKey, { json: wish }));
   const key = readShape(fieldsOf(accessKeyAnswer, ["id", "secret"]), made);
   const target = new S3Store({ ...key, origin: client.url, region: "us-east-1" }, signal);
   const isDry = flags.has("dry-run");
@@ -51,7 +53,7 @@ export async function importStore(command: Command): Promise<void> {
     }
   } finally {
     printLosses(command, reports);
-    await client.json("DELETE", `/api/access/${encodeURIComponent(key.id)}`);
+    await client.json(...requestFor(accessKeyApi.revokeAccessKey, { params: { id: key.id } }));
   }
   const failures = reports.reduce((sum, { failed }) => sum + failed.size, 0);
   if (failures === 0) return;

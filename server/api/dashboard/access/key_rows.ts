@@ -14,7 +14,7 @@ import { madeByOf, pausedInOf } from "../../../../shared/api/people_answers.ts";
 import { keyRightsText, pausedText } from "../../../../shared/words/key_words.ts";
 import { type ShownKey, shownUserKey } from "../../../../web/pages/access/key_parts.tsx";
 import type { Services } from "../../app/services.ts";
-import { keyPortsOf } from "../../rest/access.ts";
+import { keyPortsOf } from "../../rest/people/access.ts";
 
 /** A page of access keys. The first page has all other keys too. */
 export async function keyPage(

@@ -32,7 +32,7 @@ import { type SsoChange, ssoLinkShape } from "../../../../shared/api/sso_answers
 import { changeSso, removeSso, ssoView } from "../../../engine/team/sso/sso_setting.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import { checkForm, queryInteger } from "../../http/requests.ts";
-import { linkBySubject } from "../../rest/sso.ts";
+import { linkBySubject } from "../../rest/people/sso.ts";
 import type { App } from "../../app/routes.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import { linkAddress } from "../../app/shared_urls.ts";

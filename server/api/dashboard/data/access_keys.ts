@@ -11,7 +11,7 @@ import { timeAfter } from "../../../../shared/base/times.ts";
 import { accessRightsText } from "../access/key_rows.ts";
 import { readAccessKeys, readBucketList } from "./bucket_overview.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
-import { keyPortsOf } from "../../rest/access.ts";
+import { keyPortsOf } from "../../rest/people/access.ts";
 import type { App } from "../../app/routes.ts";
 import {
   grantsOfKey,

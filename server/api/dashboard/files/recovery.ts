@@ -26,7 +26,7 @@ import { readForm } from "../../app/form_fields.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { keyPortsOf } from "../../rest/access.ts";
+import { keyPortsOf } from "../../rest/people/access.ts";
 import { readAt } from "../../rest/asked_pool.ts";
 import { shownHold } from "../views/file_views.ts";
 import { page, type Ui } from "../base/page_routes.ts";

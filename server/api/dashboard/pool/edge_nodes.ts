@@ -8,7 +8,7 @@ import type { App } from "../../app/routes.ts";
 import { requireScript } from "../../app/tab_bundle.ts";
 import { checkForm } from "../../http/requests.ts";
 import { bytesResponse } from "../../http/responses.ts";
-import { createEdgeKey, revokeEdgeKey } from "../../rest/edge_keys.ts";
+import { createEdgeKey, revokeEdgeKey } from "../../rest/people/edge_keys.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 

@@ -6,7 +6,7 @@ import { restoreRecord } from "../../../engine/upkeep/rescue/own_restore.ts";
 import { serve } from "../../app/serve.ts";
 import { encodeCursor, pageIn } from "../../http/requests.ts";
 import { jsonResponse } from "../../http/responses.ts";
-import { keyPortsOf } from "../access.ts";
+import { keyPortsOf } from "../people/access.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { maySeeLineage } from "../../../../shared/access/people/rights.ts";

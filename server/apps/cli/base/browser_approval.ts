@@ -2,11 +2,13 @@
 
 import { spawn } from "node:child_process";
 import { hostname } from "node:os";
+import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
 import { deviceLoginAnswer, deviceStateAnswer } from "../../../../shared/api/login_answers.ts";
 import { isRefusal, isSkyringError, SkyringError } from "../../../../shared/base/errors.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 
@@ -16,9 +18,10 @@ const quietMs = 10_000;
 /** Waits for a user's approval at `origin`. @returns the key's secret @throws {CliFailure} */
 export async function obtainKey(command: Command, origin: string): Promise<string> {
   const { client, terminal, signal, now, args: { flags } } = command;
-  const post = (path: string, json: object) =>
-    client.json("POST", `/api/device-logins${path}`, { json, quietMs, isRepeatable: true });
-  const started = await post("", { computer: hostname().slice(0, 64) }).catch((error) => {
+  const asking = { quietMs, isRepeatable: true };
+  const json = { computer: hostname().slice(0, 64) };
+  const start = requestFor(loginApi.startDeviceLogin, { ...asking, json });
+  const started = await client.json(...start).catch((error) => {
     if (!isSkyringError(error) || "base" in error.data) throw error;
     const text = `Cannot connect to ${origin}. ${error.message}`;
     throw new SkyringError(error.code, text, { cause: error, data: error.data });
@@ -35,7 +38,9 @@ export async function obtainKey(command: Command, origin: string): Promise<strin
   if (!flags.has("no-browser")) openBrowser(href);
   for (const deadline = now() + expiresInMs; now() < deadline;) {
     await waitFor(pollMs, signal);
-    const answer = await post("/poll", { deviceCode }).catch((error) => {
+    const answer = await client.json(
+      ...requestFor(loginApi.pollDeviceLogin, { ...asking, json: { deviceCode } }),
+    ).catch((error) => {
       // A node may be restarting.
       const isTemporary = isRefusal(error) && error.retriable;
       if (isTemporary && now() < deadline) return { state: "pending" };

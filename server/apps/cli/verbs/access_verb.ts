@@ -3,6 +3,7 @@
 import { asGrant, checkedGrants } from "../../../../shared/access/people/key_grants.ts";
 import { resolve } from "node:path";
 import * as v from "valibot";
+import { accessKeyApi } from "../../../../shared/api/endpoints/access_key_endpoints.ts";
 import { durationAdvice, parseDuration } from "../../../../shared/base/units.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { linesToPaste, placeToShow } from "../../../../shared/words/access_lines.ts";
@@ -11,6 +12,7 @@ import {
   keyRightsText,
   pausedText,
 } from "../../../../shared/words/key_words.ts";
+import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../../shared/api/access_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
@@ -76,27 +78,28 @@ async function access(command: Command): Promise<void> {
   const { client, terminal, args: { flags, operands } } = command;
   const revoked = flags.get("revoke");
   if (revoked !== undefined) {
-    await client.json("DELETE", `/api/access/${encodeURIComponent(revoked)}`);
+    await client.json(...requestFor(accessKeyApi.revokeAccessKey, { params: { id: revoked } }));
     return terminal.report(`revoked ${revoked}`, { revoked });
   }
   const exported = flags.get("import");
   if (exported !== undefined) return await importKeys(command, exported);
   if (flags.has("list")) return await list(command);
   const [bucket = null, ...others] = operands;
-  const [asked, second] = ["read", "append-only", "write", "admin"].filter((right) =>
-    flags.has(right)
-  );
+  const levels = ["read", "append-only", "write", "admin"] as const;
+  const [asked, second] = levels.filter((right) => flags.has(right));
   if (second !== undefined) throw misuse(`Cannot use --${asked} together with --${second}`);
   const allowed = flags.get("allow") ?? "";
   const grants = grantsOfAccessChoice({ level: asked, places: operands, allowed });
-  const reach = grants ? { grants, rights: asked === "admin" ? "admin" : "write" } : {
+  // Append-only access is always expressed by grants.
+  const level = asked === "append-only" ? undefined : asked;
+  const reach = grants ? { grants, rights: asked === "admin" ? "admin" : "write" } as const : {
     bucket,
     ...(others.length > 0 && { buckets: others }),
-    rights: asked ?? (bucket === null ? "admin" : "write"),
-  };
+    rights: level ?? (bucket === null ? "admin" : "write"),
+  } as const;
   const expires = expiryOf(flags.get("expires"));
   const json = { ...reach, ...chosenKey(command), label: flags.get("label"), expires };
-  const made = await client.json("POST", "/api/access", { json });
+  const made = await client.json(...requestFor(accessKeyApi.createAccessKey, { json }));
   remarkOnExpiry(terminal, { asked: expires, got: made.expires });
   const key = {
     endpoint: client.url,
@@ -129,7 +132,7 @@ function chosenKey({ args: { flags }, userFolder }: Command): { id?: string; sec
 }
 
 async function list({ client, terminal }: Command): Promise<void> {
-  const keys = readShape(keyList, await client.items("/api/access"));
+  const keys = readShape(keyList, await client.items(pathFor(accessKeyApi.listAccessKeys)));
   const rows = keys.map(({ id, bucket, rights, admin, expires, grants, ...more }) => [
     id,
     admin ? "admin" : grants ? "limited" : rights,

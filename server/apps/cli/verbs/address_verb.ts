@@ -1,8 +1,10 @@
 // `address`: shows or sets the address at which people reach the pool.
 
 import { addressAnswer } from "../../../../shared/api/address_answers.ts";
+import { settingApi } from "../../../../shared/api/endpoints/setting_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { adviceRows } from "./health_verb.ts";
@@ -23,8 +25,8 @@ async function address({ args, client, terminal }: Command): Promise<void> {
   const [given, unsets] = [args.operands[0], args.flags.has("unset")];
   if (given !== undefined && unsets) throw misuse("Cannot use --unset with an address");
   const response = given === undefined && !unsets
-    ? client.json("GET", "/api/address")
-    : client.json("PUT", "/api/address", { json: { address: given ?? null } });
+    ? client.json(...requestFor(settingApi.getAddress))
+    : client.json(...requestFor(settingApi.setAddress, { json: { address: given ?? null } }));
   const status = readShape(allFieldsOf(addressAnswer), await response);
   const { customUrl, lanUrl, answering, standby, advice } = status;
   const rows = [

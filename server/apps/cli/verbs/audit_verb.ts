@@ -1,9 +1,11 @@
 // `audit`: who changed users, rights, keys and nodes.
 
 import * as v from "valibot";
+import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { auditListAnswer } from "../../../../shared/api/people_answers.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { timeText } from "../../../command/terminal.ts";
 
@@ -22,8 +24,8 @@ export const auditVerb: Verb = {
 
 async function audit({ client, terminal, args }: Command): Promise<void> {
   const page = args.flags.has("all")
-    ? { items: await client.items("/api/audit"), next: null }
-    : await client.json("GET", `/api/audit?limit=${shownMax}`);
+    ? { items: await client.items(pathFor(userApi.listAuditEntries)), next: null }
+    : await client.json(...requestFor(userApi.listAuditEntries, { query: { limit: shownMax } }));
   const items = readShape(entryList, page.items);
   if (items.length === 0) return terminal.report("the audit log is empty", { items });
   const rows = items.map((

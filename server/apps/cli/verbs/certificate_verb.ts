@@ -1,11 +1,16 @@
 // `certificate`: shows and replaces the certificates of --https, and the pool CA.
 
 import { orderMsMax } from "../../../../shared/access/https/renewal.ts";
-import { certificatesAnswer } from "../../../../shared/api/certificate_answers.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
+import {
+  certificateActionShape,
+  certificatesAnswer,
+} from "../../../../shared/api/certificate_answers.ts";
+import { securityApi } from "../../../../shared/api/endpoints/security_endpoints.ts";
+import { allFieldsOf, type Shaped } from "../../../../shared/api/fields.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { isoTime } from "../../../../shared/base/times.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 
@@ -25,9 +30,10 @@ export const certificateVerb: Verb = {
 };
 
 async function certificate(command: Command): Promise<void> {
-  const { terminal, signal, args: { operands: [action], flags } } = command;
-  if (action !== undefined && !["renew", "upgrade-ca", "replace-ca"].includes(action)) {
-    throw misuse(`Cannot run certificate ${action}: choose renew, upgrade-ca or replace-ca`);
+  const { terminal, signal, args: { operands: [word], flags } } = command;
+  const action = certificateActionShape.entries.action.options.find((one) => one === word);
+  if (action !== word) {
+    throw misuse(`Cannot run certificate ${word}: choose renew, upgrade-ca or replace-ca`);
   }
   if (action === "replace-ca" && !flags.has("yes")) {
     throw misuse(
@@ -70,9 +76,9 @@ async function certificate(command: Command): Promise<void> {
   throw new CliFailure(exitCodes.failed, `Cannot renew every name: ${failure}`);
 }
 
-async function send({ client }: Command, action?: string) {
+async function send({ client }: Command, action?: Shaped<typeof certificateActionShape>["action"]) {
   const request = action === undefined
-    ? client.json("GET", "/api/certificates")
-    : client.json("POST", "/api/certificates/actions", { json: { action } });
+    ? client.json(...requestFor(securityApi.listCertificates))
+    : client.json(...requestFor(securityApi.changeCertificates, { json: { action } }));
   return readShape(allFieldsOf(certificatesAnswer), await request);
 }

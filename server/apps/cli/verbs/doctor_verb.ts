@@ -5,12 +5,15 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
+import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
+import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { messageOf } from "../../../../shared/base/errors.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { nodeAnswer } from "../../../../shared/api/node_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
+import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import { examinePool } from "../../../engine/upkeep/health/findings.ts";
 import { foldersElsewhere, foldersIn } from "../../../platform/disk/folder_lock.ts";
 import { exposesSecrets, privacyAdvice } from "../../../platform/disk/secret_file.ts";
@@ -76,7 +79,7 @@ async function aboutNode(command: Command): Promise<Examined> {
   const askedAt = Date.now();
   let health: Response;
   try {
-    health = await client.request("GET", "/health");
+    health = await client.request(...requestFor(healthApi.checkAlive));
     await health.body?.cancel();
   } catch (error) {
     const todo = "start a node with `skyring node`, or specify one with --node URL";
@@ -86,8 +89,8 @@ async function aboutNode(command: Command): Promise<Examined> {
   const found = `${client.url} responds`;
   const isPassing = (code: string) => ["starting", "handover", "counting"].includes(code);
   const report = await awaitHealth(command, { isPassing, withinMs: startMsMax });
-  const items = readShape(v.array(member), await client.items("/api/nodes"));
-  const peers = readShape(v.array(peer), await client.items("/api/peers"));
+  const items = readShape(v.array(member), await client.items(pathFor(nodeApi.listNodes)));
+  const peers = readShape(v.array(peer), await client.items(pathFor(nodeApi.listPeers)));
   const findings: readonly Finding[] = [
     { what: "node", state: "good", found },
     clock,

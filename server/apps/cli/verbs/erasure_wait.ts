@@ -1,9 +1,11 @@
 // Waits until a node that has left with --erase reports the result. It deletes its data after it
 // has stopped, so the pool knows nothing about the erasure until that has ended.
 
+import { jobApi } from "../../../../shared/api/endpoints/job_endpoints.ts";
 import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { erasureJobId } from "../../../../shared/upkeep/admin/job.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { startProgress } from "../../../command/progress.ts";
@@ -44,7 +46,12 @@ async function waitForReport(
   const progress = startProgress({ label, total: undefined, terminal, now });
   try {
     for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += pollMs) {
-      if (await undefinedIf(isSkyringError, client.json("GET", `/api/jobs/${id}`))) return true;
+      if (
+        await undefinedIf(
+          isSkyringError,
+          client.json(...requestFor(jobApi.getJob, { params: { id } })),
+        )
+      ) return true;
       await waitFor(pollMs, signal);
       signal.throwIfAborted();
     }

@@ -1,10 +1,12 @@
 // `group`: groups of users, and the folders that they share.
 
 import * as v from "valibot";
+import { sharingApi } from "../../../../shared/api/endpoints/sharing_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { groupAnswer, type GroupRow } from "../../../../shared/api/people_answers.ts";
 import { grantsText } from "../../../../shared/words/people_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";
@@ -30,7 +32,7 @@ const orders: Orders = {
   delete: {
     takes: "GROUP",
     async run({ client, terminal }, [name = ""]) {
-      await client.request("DELETE", `/api/groups/${encodeURIComponent(name)}`);
+      await client.request(...requestFor(sharingApi.removeGroup, { params: { name } }));
       terminal.report(`deleted the group ${name}`, { deleted: name });
     },
   },
@@ -51,7 +53,7 @@ export const groupVerb: Verb = {
 };
 
 async function groupsOf({ client }: Command): Promise<GroupRow[]> {
-  return readShape(v.array(groupShape), await client.items("/api/groups"));
+  return readShape(v.array(groupShape), await client.items(pathFor(sharingApi.listGroups)));
 }
 
 async function list(command: Command): Promise<void> {
@@ -81,8 +83,10 @@ async function change(
   if (!creates && !(await groupsOf(command)).some((group) => group.name === name)) {
     throw new CliFailure(exitCodes.notFound, `Cannot find group ${name}`);
   }
-  const path = `/api/groups/${encodeURIComponent(name)}`;
-  const answer = await command.client.json("PATCH", path, { json });
+
+  const answer = await command.client.json(
+    ...requestFor(sharingApi.changeGroup, { params: { name }, json }),
+  );
   command.terminal.table([head, rowOf(readShape(groupShape, answer))], answer);
 }
 

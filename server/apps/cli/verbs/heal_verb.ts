@@ -1,6 +1,7 @@
 // `heal`: makes missing copies now. With --read, all nodes first read their blocks back.
 
 import * as v from "valibot";
+import { jobApi } from "../../../../shared/api/endpoints/job_endpoints.ts";
 import { fieldsOf, type Shaped } from "../../../../shared/api/fields.ts";
 import {
   healProgressShape,
@@ -9,6 +10,7 @@ import {
 } from "../../../../shared/api/job_answers.ts";
 import { formatDuration } from "../../../../shared/base/units.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { awaitHealth, exitCodeOf, healthRows, readHealth } from "./health_verb.ts";
@@ -64,14 +66,14 @@ async function heal(command: Command): Promise<ExitCode> {
 }
 
 async function readAll(command: Command): ReturnType<typeof awaitJob> {
-  const answer = await command.client.json("POST", "/api/heal/read");
+  const answer = await command.client.json(...requestFor(jobApi.verifyBlocks));
   const ended = await awaitJob(command, readShape(fieldsOf(startedJobAnswer, ["id"]), answer).id);
   if (ended.job.state !== "cancelled") return ended;
   throw new CliFailure(exitCodes.failed, "Cannot read all blocks: the job was cancelled");
 }
 
 async function repair({ client, terminal, now }: Command): Promise<Report> {
-  const response = await client.request("POST", "/api/heal");
+  const response = await client.request(...requestFor(jobApi.heal));
   const progress = startProgress({ label: "heals", total: undefined, terminal, now });
   try {
     for await (const text of linesOf(response)) {

@@ -81,7 +81,10 @@ export function exitCodeOf({ problems }: Health): ExitCode {
 
 /** The health of the pool. @throws {SkyringError} as the client */
 export async function readHealth({ client }: Pick<Command, "client">): Promise<Health> {
-  return readShape(allFieldsOf(healthAnswer), await client.json("GET", "/api/health"));
+  return readShape(
+    allFieldsOf(healthAnswer),
+    await client.json(...requestFor(healthApi.getHealth)),
+  );
 }
 
 /** The health once it is no longer `isPassing`, or after `withinMs`. @throws as readHealth() */

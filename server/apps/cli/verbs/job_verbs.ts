@@ -105,7 +105,7 @@ export async function awaitJob(
       let job: Job;
       let answer: Record<string, unknown>;
       try {
-        answer = await client.json("GET", `/api/jobs/${id}`);
+        answer = await client.json(...requestFor(jobApi.getJob, { params: { id } }));
         job = readShape(jobSchema, answer);
         misses = 0;
       } catch (error) {
@@ -147,7 +147,7 @@ export async function showJobDuring<Result>(
   let job: Job | undefined;
   try {
     while (await within(request, pollMs) === undefined) {
-      const items = await client.items("/api/jobs").catch(() => []);
+      const items = await client.items(pathFor(jobApi.listJobs)).catch(() => []);
       job = readShape(v.array(jobSchema), items)
         .findLast((one) => one.kind === kind && one.state === "running") ?? job;
       if (job !== undefined) progress.label(printable(`${job.what}: ${noteOf(job)}`));

@@ -1,9 +1,12 @@
 // Tells what ends together with a user or a key, since nobody named those in their command.
 
 import * as v from "valibot";
+import { accessKeyApi } from "../../../../shared/api/endpoints/access_key_endpoints.ts";
+import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
 import { madeByFields } from "../../../../shared/api/people_answers.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { pathFor } from "../../../../web/client/api_call.ts";
 import type { Command } from "../../../command/command.ts";
 import { timeText } from "../../../command/terminal.ts";
 
@@ -22,9 +25,9 @@ interface DependentKey {
 
 /** The user who has a key; undefined if nobody has it, or the caller is not an admin. */
 export async function keyOwner({ client }: Command, id: string): Promise<string | undefined> {
-  const all = await undefinedIf("forbidden", client.items("/api/users"));
+  const all = await undefinedIf("forbidden", client.items(pathFor(userApi.listUsers)));
   for (const { name } of readShape(users, all ?? [])) {
-    const keys = await client.items(`/api/users/${encodeURIComponent(name)}/keys`);
+    const keys = await client.items(pathFor(userApi.listUserKeys, { params: { name } }));
     if (readShape(madeKeys, keys).some((key) => key.id === id)) return name;
   }
   return undefined;
@@ -32,7 +35,7 @@ export async function keyOwner({ client }: Command, id: string): Promise<string 
 
 /** The keys that depend on a maker. A member learns only of their own. */
 async function dependentKeys({ client }: Command, user: string): Promise<DependentKey[]> {
-  const all = await undefinedIf("forbidden", client.items("/api/users"));
+  const all = await undefinedIf("forbidden", client.items(pathFor(userApi.listUsers)));
   const owners = all === undefined ? [user] : readShape(users, all).map(({ name }) => name);
   const found: DependentKey[] = [];
   const note = async (path: string, owner?: string) => {
@@ -41,9 +44,9 @@ async function dependentKeys({ client }: Command, user: string): Promise<Depende
       if (madeBy !== undefined) found.push({ id, line, owner, madeBy, madeWith });
     }
   };
-  if (all !== undefined) await note("/api/access");
+  if (all !== undefined) await note(pathFor(accessKeyApi.listAccessKeys));
   for (const name of owners) {
-    await note(`/api/users/${encodeURIComponent(name)}/keys`, name);
+    await note(pathFor(userApi.listUserKeys, { params: { name } }), name);
   }
   return found;
 }

@@ -3,6 +3,7 @@
 
 import { folderApi } from "../../../../shared/api/endpoints/folder_endpoints.ts";
 import { linkApi } from "../../../../shared/api/endpoints/link_endpoints.ts";
+import { sharingApi } from "../../../../shared/api/endpoints/sharing_endpoints.ts";
 import { encodeName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import {
@@ -118,8 +119,8 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
   const [name = "", ...others] = operands;
   if (others.length > 0) throw misuse("Cannot share several folders at once with a user or group");
   const access = flags.has("end") ? "none" : flags.has("write") ? "write" : "read";
-  const json = { folder: name.replace(/\/?$/, "/"), user, group, access };
-  await client.request("PUT", "/api/rights", { json });
+  const json = { folder: name.replace(/\/?$/, "/"), user, group, access } as const;
+  await client.request(...requestFor(sharingApi.changePermission, { json }));
   const holder = user ?? `the group ${group}`;
   if (access !== "none") {
     const line = `${holder} may ${access === "write" ? "read and write" : "read"} ${json.folder}`;

@@ -2,8 +2,10 @@
 // stored, so a wrong token or address never replaces one that works.
 
 import { existsSync } from "node:fs";
+import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { probeNode } from "../../../../web/client/node_probe.ts";
 import { type FollowState, SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { statusAnswer } from "../../../../shared/api/node_answers.ts";
@@ -140,7 +142,7 @@ async function tryTokens(
   const follow = { onChange: (learned: FollowState) => void (state = learned) };
   const client = new SkyringClient(url, { token, signal, patienceMs: 0, follow });
   try {
-    const status = await client.json("GET", "/api/status", { quietMs: answerMsMax });
+    const status = await client.json(...requestFor(nodeApi.getStatus, { quietMs: answerMsMax }));
     const pool = lineageBeginning(readShape(statusShape, status).roster.lineage);
     return { url, token, state, pool };
   } catch (error) {

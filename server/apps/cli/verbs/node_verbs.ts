@@ -20,7 +20,7 @@ import {
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { addressesToInvite, encodeInvite } from "../../../../shared/peer/invite.ts";
 import { secondMachineAdvice } from "../../../../shared/upkeep/health/stale_advice.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import { holderOf } from "../../../platform/disk/folder_lock.ts";
 import { readSecret } from "../../../platform/disk/secret_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
@@ -69,7 +69,7 @@ export const statusVerb: Verb = {
 
 async function status(command: Command): Promise<void> {
   const { client, terminal } = command;
-  const answer = await client.json("GET", "/api/status");
+  const answer = await client.json(...requestFor(nodeApi.getStatus));
   const node = readShape(statusSchema, answer);
   const health = await readHealth(command);
   const { features } = node.roster;
@@ -104,7 +104,7 @@ export const nodesVerb: Verb = {
 
 async function nodes(command: Command): Promise<void> {
   const { client, terminal } = command;
-  const items = await client.items("/api/nodes");
+  const items = await client.items(pathFor(nodeApi.listNodes));
   const rows = [[
     "name",
     "state",
@@ -149,7 +149,7 @@ async function nodes(command: Command): Promise<void> {
 async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
   const answer = await client.json(...requestFor(healthApi.getRing, { query: { walk: true } }));
   const { steps, broken } = readShape(walkShape, answer);
-  const rows = readShape(v.array(nodeSchema), await client.items("/api/nodes"));
+  const rows = readShape(v.array(nodeSchema), await client.items(pathFor(nodeApi.listNodes)));
   const nameOf = (id: string) => rows.find((row) => row.id === id)?.name ?? idEnding(id);
   const lines = steps.map(({ node, ms }, index) => [
     nameOf(node),
@@ -185,7 +185,7 @@ export const ringVerb: Verb = {
 async function ring(command: Command): Promise<ExitCode | void> {
   const { client, terminal } = command;
   if (command.args.flags.has("walk")) return await walk(command);
-  const answer = await client.json("GET", "/api/ring");
+  const answer = await client.json(...requestFor(healthApi.getRing));
   const { nodes: members } = readShape(ringSchema, answer);
   const nameOf = new Map(members.map(({ id, name }) => [id, name]));
   const rows = [["position", "name", "tokens", "successor"]];
@@ -233,7 +233,7 @@ async function invite(command: Command): Promise<void> {
   const { client, terminal } = command;
   const folder = command.args.flags.get("folder");
   const answer = folder === undefined
-    ? await client.json("POST", "/api/invites")
+    ? await client.json(...requestFor(nodeApi.createInvite))
     : { invite: await inviteFrom(resolve(command.userFolder, folder)) };
   const token = readShape(inviteAnswer, answer).invite;
   terminal.say(token);
@@ -279,7 +279,7 @@ export const workersVerb: Verb = {
 async function workers({ args, client, terminal }: Command): Promise<void> {
   const [action, name] = args.operands;
   if (action === undefined) {
-    const answer = await client.json("GET", "/api/workers");
+    const answer = await client.json(...requestFor(nodeApi.listWorkers));
     const { items } = readShape(fieldsOf(workerListAnswer, ["items"]), answer);
     const rows = [["name", "state", "progress", "last error", "up to date"]];
     for (const { name, state, progress, lastError, completedAt } of items) {
@@ -290,7 +290,7 @@ async function workers({ args, client, terminal }: Command): Promise<void> {
     if (terminal.json) return;
     const node = readShape(
       fieldsOf(statusAnswer, ["name"]),
-      await client.json("GET", "/api/status"),
+      await client.json(...requestFor(nodeApi.getStatus)),
     );
     return terminal.remark(`These workers run on ${node.name}. Choose another node with --node.`);
   }

@@ -3,6 +3,7 @@
 
 import * as v from "valibot";
 import type { Input } from "../../../../shared/api/endpoint.ts";
+import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
 import {
@@ -19,7 +20,7 @@ import { forgottenAnswer, planShape } from "../../../../shared/api/job_answers.t
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { agreeing, nounFor } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
-import { type ApiRequest, requestFor } from "../../../../web/client/api_call.ts";
+import { type ApiRequest, pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { followErasure } from "./erasure_wait.ts";
@@ -66,7 +67,7 @@ async function leave(command: Command): Promise<void> {
   if (!command.args.flags.has("erase")) {
     return order(command, requestFor(nodeApi.leaveNode, targetOf(command)));
   }
-  const { id: servedBy } = await command.client.json("GET", "/api/status");
+  const { id: servedBy } = await command.client.json(...requestFor(nodeApi.getStatus));
   const follow = (leaveId: string): Promise<void> => followErasure(command, { leaveId, servedBy });
   return order(command, requestFor(nodeApi.eraseNode, targetOf(command)), follow);
 }
@@ -140,10 +141,10 @@ async function resize(command: Command): Promise<void> {
 
 /** The pool's warning that its capacities put too many copies on one machine, if any. */
 async function placementWarning({ client }: Command): Promise<string | undefined> {
-  const members = readShape(zoneList, await client.items("/api/nodes"));
+  const members = readShape(zoneList, await client.items(pathFor(nodeApi.listNodes)));
   // If all nodes are in one zone, no capacity would separate the copies.
   if (new Set(members.map(({ zone }) => zone)).size < 2) return undefined;
-  const health = await client.json("GET", "/api/health");
+  const health = await client.json(...requestFor(healthApi.getHealth));
   const warning = [
     ...readShape(adviceList, health["advice"] ?? []),
     ...readShape(problemList, health["problems"]),

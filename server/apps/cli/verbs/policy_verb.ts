@@ -1,12 +1,14 @@
 // `policy`: shows and changes whether files are stored as copies or in an erasure code. A change
 // shows its plan first, and then the job that converts. Ctrl-C stops only the command.
 
+import { policyApi } from "../../../../shared/api/endpoints/policy_endpoints.ts";
 import { replicasMax } from "../../../../shared/base/limits.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { policyListAnswer } from "../../../../shared/api/policy_answers.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import type { PolicyInfo, PolicyOptions } from "../../../../web/client/policies.ts";
 import {
   gainWords,
@@ -72,7 +74,7 @@ function policy(command: Command): Promise<void> {
 
 /** Lists all policies, or those above and below a folder. */
 async function show({ client, terminal }: Command, text = "/"): Promise<void> {
-  const answer = await client.json("GET", "/api/policies");
+  const answer = await client.json(...requestFor(policyApi.listPolicies));
   const { items: all, usual, suggestion } = readShape(listShape, answer);
   const folder = text === "/" ? "" : text.normalize("NFC").replace(/\/?$/, "/");
   const holding = all.findLast((one) => folder.startsWith(one.folder) && !one.isUnset);

@@ -1,5 +1,6 @@
 // `revoke`: shuts lost machines out of the pool, and manages what remains to be replaced.
 
+import { securityApi } from "../../../../shared/api/endpoints/security_endpoints.ts";
 import {
   type CredentialRow,
   revocationAnswer,
@@ -17,6 +18,7 @@ import {
 } from "../../../../shared/words/revocation_words.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -135,7 +137,7 @@ async function send(
     keepAccess: flags.has("keep-access"),
     ...step,
   };
-  const answer = await client.json("POST", "/api/revocation", { json, quietMs });
+  const answer = await client.json(...requestFor(securityApi.revokeMachines, { json, quietMs }));
   return readShape(revocationPlanAnswer, answer);
 }
 
@@ -175,7 +177,7 @@ function showPlan(terminal: Terminal, plan: RevocationPlan): void {
 }
 
 async function readStatus(client: SkyringClient): Promise<RevocationStatus> {
-  return readShape(revocationAnswer, await client.json("GET", "/api/revocation"));
+  return readShape(revocationAnswer, await client.json(...requestFor(securityApi.getRevocation)));
 }
 
 async function showStatus({ client, terminal }: Command): Promise<void> {
@@ -202,7 +204,7 @@ async function showStatus({ client, terminal }: Command): Promise<void> {
 }
 
 async function decide({ client, terminal }: Command, json: RevocationDecision): Promise<void> {
-  await client.request("POST", "/api/revocation/decisions", { json });
+  await client.request(...requestFor(securityApi.decideOnRevocation, { json }));
   const lines = {
     keep: `${json.id} works again, even for whoever has the lost disk`,
     discard:

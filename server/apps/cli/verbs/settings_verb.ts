@@ -20,7 +20,8 @@ import { parseDuration } from "../../../../shared/base/units.ts";
 const orders: Orders = {
   list: {
     takes: "",
-    run: async (command) => show(command, await command.client.json("GET", "/api/settings")),
+    run: async (command) =>
+      show(command, await command.client.json(...requestFor(settingApi.listSettings))),
   },
   set: { takes: "SETTING VALUE", flags: ["force"], run: change },
   unset: { takes: "SETTING", flags: ["force"], run: change },

@@ -1,11 +1,14 @@
 // `sso`: the login with the team's own accounts, by OpenID Connect.
 
 import { resolve } from "node:path";
+import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
+import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { userListAnswer } from "../../../../shared/api/people_answers.ts";
 import { ssoAnswer, type SsoSetting } from "../../../../shared/api/sso_answers.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -29,13 +32,14 @@ const flagHelp = {
 const orders: Orders = {
   list: {
     takes: "",
-    run: async (command) => print(command, await command.client.json("GET", "/api/sso")),
+    run: async (command) =>
+      print(command, await command.client.json(...requestFor(loginApi.getSso))),
   },
   set: { takes: "ISSUER", flags: Object.keys(flagsOf({ flagHelp })), run: set },
   remove: {
     takes: "",
     async run({ client, terminal }) {
-      await client.request("DELETE", "/api/sso");
+      await client.request(...requestFor(loginApi.removeSso));
       terminal.report("turned off single sign-on; run `user invite` for users without a password", {
         removed: true,
       });
@@ -43,15 +47,17 @@ const orders: Orders = {
   },
   link: {
     takes: "USER SUBJECT",
-    async run({ client, terminal }, [name = "", subject]) {
-      await client.request("PUT", linkPath(name), { json: { subject } });
+    async run({ client, terminal }, [name = "", subject = ""]) {
+      await client.request(
+        ...requestFor(userApi.linkSsoAccount, { params: { name }, json: { subject } }),
+      );
       terminal.report(`linked ${name} to ${subject}`, { name, subject });
     },
   },
   unlink: {
     takes: "USER",
     async run({ client, terminal }, [name = ""]) {
-      await client.request("DELETE", linkPath(name));
+      await client.request(...requestFor(userApi.unlinkSsoAccount, { params: { name } }));
       terminal.report(`${name} is not linked to an account at the provider`, {
         name,
         subject: null,
@@ -77,10 +83,6 @@ export const ssoVerb: Verb = {
   flagHelp,
   run: (command) => runOrder(command, { verb: "sso", orders }),
 };
-
-function linkPath(name: string): string {
-  return `/api/users/${encodeURIComponent(name)}/sso`;
-}
 
 async function set(command: Command, [issuer]: readonly string[]): Promise<void> {
   const { client, terminal, userFolder, args: { flags } } = command;
@@ -108,10 +110,10 @@ async function set(command: Command, [issuer]: readonly string[]): Promise<void>
     adminGroups: groups("admin-group"),
     groupsClaim: flags.get("groups-claim"),
     scope: flags.get("scope"),
-    passwords: passwords && passwords === "on",
-    keyDays: days && Number(days),
+    passwords: passwords === undefined ? undefined : passwords === "on",
+    keyDays: days === undefined ? undefined : Number(days),
   };
-  const answer = await client.json("PUT", "/api/sso", { json });
+  const answer = await client.json(...requestFor(loginApi.configureSso, { json }));
   print(command, answer);
   // The name of a group from LDAP has commas of its own: cn=it,dc=example.
   for (const name of [...groups("allow-group") ?? [], ...groups("admin-group") ?? []]) {
@@ -133,7 +135,10 @@ async function warnOfUnlinked(
   { client, terminal }: Command,
   { passwords }: SsoSetting,
 ): Promise<void> {
-  const { items } = readShape(allFieldsOf(userListAnswer), await client.json("GET", "/api/users"));
+  const { items } = readShape(
+    allFieldsOf(userListAnswer),
+    await client.json(...requestFor(userApi.listUsers)),
+  );
   const names = items.filter(({ sso }) => sso === undefined).map(({ name }) => name);
   if (names.length === 0) return;
   const result = passwords

@@ -1,10 +1,13 @@
 // `token`: gives all nodes of the pool a new admin token.
 
 import { tokenChangeAnswer } from "../../../../shared/api/access_answers.ts";
+import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
+import { securityApi } from "../../../../shared/api/endpoints/security_endpoints.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { hasCode, messageOf } from "../../../../shared/base/errors.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { type FollowOptions, SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
@@ -35,7 +38,7 @@ async function changeToken(command: Command): Promise<void> {
     throw misuse("Cannot change the token: give --new for a random one, or --stdin for your own");
   }
   const token = flags.has("new") ? randomSecret() : checkedToken(await readInputText());
-  const answer = await client.json("PUT", "/api/token", { json: { token } });
+  const answer = await client.json(...requestFor(securityApi.changeToken, { json: { token } }));
   const { unconfirmed } = readShape(fieldsOf(tokenChangeAnswer, ["unconfirmed"]), answer);
   // A generated token is printed even with --quiet, since the user has no other copy.
   if (flags.has("new") || !terminal.quiet) terminal.say(token);
@@ -81,9 +84,9 @@ async function tellOthers(
     const call = { signal, patienceMs: 0, follow };
     try {
       await new SkyringClient(url, { ...call, tokens })
-        .json("PUT", "/api/token", { json: { token } }).catch((error) => {
+        .json(...requestFor(securityApi.changeToken, { json: { token } })).catch((error) => {
           if (!hasCode(error, "unauthorized")) throw error;
-          return new SkyringClient(url, { ...call, token }).json("GET", "/api/status");
+          return new SkyringClient(url, { ...call, token }).json(...requestFor(nodeApi.getStatus));
         });
     } catch (error) {
       if (hasCode(error, "forbidden")) return [url];

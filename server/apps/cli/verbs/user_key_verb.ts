@@ -1,6 +1,8 @@
 // `key`: the access keys of a user. One key serves S3, WebDAV, the API and `login`.
 
 import * as v from "valibot";
+import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
+import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
 import { allFieldsOf, fieldsOf } from "../../../../shared/api/fields.ts";
 import {
   callerAnswer,
@@ -11,6 +13,7 @@ import { durationAdvice, parseDuration } from "../../../../shared/base/units.ts"
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { linesToPaste, placeToShow } from "../../../../shared/words/access_lines.ts";
 import { keyRightsText, limitsOfChoice, pausedText } from "../../../../shared/words/key_words.ts";
+import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import { keyOwner, namingEndedKeys, remarkOnExpiry } from "./key_reports.ts";
 import { grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
 import { isNever, timeAfter } from "../../../../shared/base/times.ts";
@@ -52,10 +55,13 @@ export const userKeyVerb: Verb = {
 };
 
 /** @param id the key that is meant, if it exists already */
-async function ownerOf(command: Command, id?: string): Promise<{ name: string; path: string }> {
+async function ownerOf(command: Command, id?: string): Promise<string> {
   const { client, args } = command;
   const name = args.flags.get("user") ?? (id ? await keyOwner(command, id) : undefined) ??
-    readShape(fieldsOf(callerAnswer, ["name"]), await client.json("GET", "/api/me")).name;
+    readShape(
+      fieldsOf(callerAnswer, ["name"]),
+      await client.json(...requestFor(loginApi.getCaller)),
+    ).name;
   if (name === undefined && id !== undefined) {
     const text = `Cannot find key ${id}: no user has it; for an access key, use access --revoke`;
     throw new CliFailure(exitCodes.notFound, text);
@@ -63,12 +69,16 @@ async function ownerOf(command: Command, id?: string): Promise<{ name: string; p
   if (name === undefined) {
     throw misuse("The admin token does not belong to a user: specify the key owner with --user");
   }
-  return { name, path: `/api/users/${encodeURIComponent(name)}/keys` };
+  return name;
 }
 
 async function list(command: Command): Promise<void> {
   const { client, terminal } = command;
-  const items = readShape(keyList, await client.items((await ownerOf(command)).path));
+  const name = await ownerOf(command);
+  const items = readShape(
+    keyList,
+    await client.items(pathFor(userApi.listUserKeys, { params: { name } })),
+  );
   if (items.length === 0) return terminal.report("no keys", { items });
   const rows = items.map((key) => [
     key.id,
@@ -82,7 +92,7 @@ async function list(command: Command): Promise<void> {
   });
 }
 
-async function create(command: Command, [label]: readonly string[]): Promise<void> {
+async function create(command: Command, [label = ""]: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const [time, folder] = [flags.get("expires"), flags.get("folder")];
   const ms = time === undefined ? undefined : parseDuration(time);
@@ -91,13 +101,15 @@ async function create(command: Command, [label]: readonly string[]): Promise<voi
       `Cannot use --expires ${time}: ${durationAdvice(time)}. For no expiry, omit the flag`,
     );
   }
-  const { name, path } = await ownerOf(command);
+  const name = await ownerOf(command);
   const [level, second] = ["read", "append-only"].filter((flag) => flags.has(flag));
   if (second !== undefined) throw misuse(`Cannot use --${level} together with --${second}`);
   const places = folder === undefined ? [] : [folder];
   const limits = limitsOfChoice({ level, places, allowed: flags.get("allow") ?? "" });
   const json = { label, ...limits, expires: ms && timeAfter(Date.now(), ms) };
-  const answer = await client.json("POST", path, { json });
+  const answer = await client.json(
+    ...requestFor(userApi.createUserKey, { params: { name }, json }),
+  );
   const made = readShape(
     fieldsOf(userKeyAnswer, ["id", "secret", "access", "folder", "grants"]),
     answer,
@@ -111,8 +123,9 @@ async function create(command: Command, [label]: readonly string[]): Promise<voi
 }
 
 async function revoke(command: Command, [id = ""]: readonly string[]): Promise<void> {
-  const { name: user, path } = await ownerOf(command, id);
-  const end = () => command.client.request("DELETE", `${path}/${encodeURIComponent(id)}`);
+  const user = await ownerOf(command, id);
+  const end = () =>
+    command.client.request(...requestFor(userApi.revokeUserKey, { params: { name: user, id } }));
   await namingEndedKeys(command, { user, key: id, end });
   command.terminal.report(`revoked ${id} and the links that were created with it`, { revoked: id });
 }

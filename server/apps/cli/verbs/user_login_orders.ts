@@ -1,6 +1,8 @@
 // The subcommands of `user` that manage logins: passwords, second factors, suspension and policy.
 
 import { renderUnicodeCompact } from "uqr";
+import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
+import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import {
   factorSetupAnswer,
@@ -15,13 +17,12 @@ import {
 } from "../../../../shared/access/people/login_policy.ts";
 import { loginPolicyText } from "../../../../shared/words/people_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import { type Command, sharedLinkIn } from "../../../command/command.ts";
 import { newPassword } from "../base/new_password.ts";
 import { askHidden } from "../../../command/secrets.ts";
 import type { Orders } from "./orders.ts";
-
-const factorPath = "/api/me/second-factor";
 
 /** The subcommands, by name. */
 export const loginOrders: Orders = {
@@ -35,19 +36,14 @@ export const loginOrders: Orders = {
   "policy": { takes: "", flags: ["second-factor", "idle"], run: showOrSetPolicy },
 };
 
-/** The API path of a user. */
-export function userPath(name: string): string {
-  return `/api/users/${encodeURIComponent(name)}`;
-}
-
 async function invite(command: Command, [name = ""]: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const [revokeSessions, revokeKeys] = [flags.has("revoke-sessions"), flags.has("revoke-keys")];
-  const { hasPassword } = await client.json("GET", userPath(name));
+  const { hasPassword } = await client.json(...requestFor(userApi.getUser, { params: { name } }));
   const json = { revokeSessions, revokeKeys };
   const answer = revokeSessions || revokeKeys
-    ? await client.json("POST", `${userPath(name)}/password-reset`, { json })
-    : await client.json("POST", `${userPath(name)}/invitation`);
+    ? await client.json(...requestFor(userApi.resetPassword, { params: { name }, json }))
+    : await client.json(...requestFor(userApi.inviteUser, { params: { name } }));
   const link = sharedLinkIn(answer, command);
   terminal.say(link);
   terminal.give({ ...answer, link });
@@ -62,7 +58,9 @@ async function invite(command: Command, [name = ""]: readonly string[]): Promise
 }
 
 async function setSuspended(command: Command, name: string, suspended: boolean): Promise<void> {
-  const user = await command.client.json("PATCH", userPath(name), { json: { suspended } });
+  const user = await command.client.json(
+    ...requestFor(userApi.changeUser, { params: { name }, json: { suspended } }),
+  );
   const others = user["role"] === "admin" ? ", including keys that they created for others" : "";
   const line = suspended
     ? `suspended ${name}; their login, links and keys no longer work${others}`
@@ -76,22 +74,26 @@ async function logOut(command: Command, names: readonly string[]): Promise<void>
   if (all === (names.length > 0)) {
     throw misuse("Expected: user logout NAME... or user logout --all");
   }
-  if (all) await client.request("DELETE", "/api/logins?all=1");
-  for (const name of names) await client.request("DELETE", `${userPath(name)}/logins`);
+  if (all) await client.request(...requestFor(userApi.logOutEveryone, { query: { all: true } }));
+  for (const name of names) {
+    await client.request(...requestFor(userApi.logOutUser, { params: { name } }));
+  }
   terminal.report(`logged out ${all ? "all users" : names.join(", ")}`, { all, names });
 }
 
 async function resetFactor(command: Command, [name = ""]: readonly string[]): Promise<void> {
-  await command.client.request("DELETE", `${userPath(name)}/second-factor`);
+  await command.client.request(...requestFor(userApi.resetSecondFactor, { params: { name } }));
   command.terminal.report(`removed the second factor of ${name}, and logged them out`, { name });
 }
 
 async function changeOwnPassword(command: Command): Promise<void> {
   const old = askCurrentPassword();
   const revokeKeys = command.args.flags.has("revoke-keys") || undefined;
-  const json = { old, password: newPassword(command, "New password", true), revokeKeys };
+  const password = newPassword(command, "New password", true);
+  if (password === undefined) throw misuse("Expected a new password");
+  const json = { old, password, revokeKeys };
   await withCode((code) =>
-    command.client.request("PUT", "/api/me/password", { json: { ...json, code } })
+    command.client.request(...requestFor(loginApi.changePassword, { json: { ...json, code } }))
   );
   const line = `changed your password${revokeKeys ? ", and revoked your keys" : ""}`;
   command.terminal.report(line, { changed: true });
@@ -102,12 +104,15 @@ async function changeOwnFactor(command: Command, [word = ""]: readonly string[])
   if (!/^(on|off|codes)$/.test(word)) throw misuse("Expected: user second-factor on|off|codes");
   const password = askCurrentPassword();
   if (word === "off") {
-    const path = `${factorPath}/disable`;
-    await withCode((code) => client.request("POST", path, { json: { password, code } }));
+    await withCode((code) =>
+      client.request(...requestFor(loginApi.disableSecondFactor, { json: { password, code } }))
+    );
     return terminal.report("turned off your second factor", { isEnabled: false });
   }
-  const path = word === "on" ? factorPath : `${factorPath}/recovery-codes`;
-  const first = await withCode((code) => client.json("POST", path, { json: { password, code } }));
+  const endpoint = word === "on" ? loginApi.beginSecondFactor : loginApi.renewRecoveryCodes;
+  const first = await withCode((code) =>
+    client.json(...requestFor(endpoint, { json: { password, code } }))
+  );
   const answer = word === "on" ? await setUpApp(command, first) : first;
   const { recoveryCodes } = readShape(allFieldsOf(recoveryCodesAnswer), answer);
   terminal.report("your second factor is on. Save these recovery codes; each works once:", answer);
@@ -125,7 +130,9 @@ async function setUpApp({ client, terminal }: Command, setup: unknown): Promise<
   for (;;) {
     const code = askHidden("Code from the new app: ");
     try {
-      return await client.json("PUT", factorPath, { json: { challenge, code } });
+      return await client.json(
+        ...requestFor(loginApi.enableSecondFactor, { json: { challenge, code } }),
+      );
     } catch (error) {
       if (code === "" || !hasReason(error, "wrong_code")) throw error;
       terminal.warn("the code is wrong; try again");
@@ -134,14 +141,15 @@ async function setUpApp({ client, terminal }: Command, setup: unknown): Promise<
 }
 
 async function showOrSetPolicy({ client, terminal, args: { flags } }: Command): Promise<void> {
-  const [secondFactor, idle] = [flags.get("second-factor"), flags.get("idle")];
-  if (secondFactor !== undefined && !secondFactorRules.some((rule) => rule === secondFactor)) {
+  const [word, idle] = [flags.get("second-factor"), flags.get("idle")];
+  const secondFactor = secondFactorRules.find((rule) => rule === word);
+  if (secondFactor !== word) {
     throw misuse("Expected --second-factor optional, admins or all");
   }
   const json = { secondFactor, idleMinutes: idle === undefined ? undefined : parseIdle(idle) };
   const answer = (secondFactor ?? idle) === undefined
-    ? await client.json("GET", "/api/login-policy")
-    : await client.json("PATCH", "/api/login-policy", { json });
+    ? await client.json(...requestFor(loginApi.getLoginPolicy))
+    : await client.json(...requestFor(loginApi.changeLoginPolicy, { json }));
   terminal.report(loginPolicyText(readShape(allFieldsOf(loginPolicyAnswer), answer)), answer);
 }
 

@@ -1,6 +1,9 @@
 // `user`: creates, shows, changes and removes users, and changes one's own password.
 
 import * as v from "valibot";
+import { roles } from "../../../../shared/access/people/rights.ts";
+import { sharingApi } from "../../../../shared/api/endpoints/sharing_endpoints.ts";
+import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { userAnswer, type UserRemoval } from "../../../../shared/api/people_answers.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -16,6 +19,7 @@ import {
 } from "../../../../shared/words/people_words.ts";
 import { quotaNotice } from "../../../../shared/words/bucket_losses.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, sharedLinkIn, type Verb } from "../../../command/command.ts";
 import {
@@ -26,7 +30,7 @@ import {
 import { namingEndedKeys } from "./key_reports.ts";
 import { newPassword } from "../base/new_password.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";
-import { loginOrders, userPath } from "./user_login_orders.ts";
+import { loginOrders } from "./user_login_orders.ts";
 
 const userShape = allFieldsOf(userAnswer);
 const passwords = ["password", "password-file"];
@@ -95,7 +99,7 @@ export const userVerb: Verb = {
 };
 
 async function list({ client, terminal }: Command): Promise<void> {
-  const items = readShape(v.array(userShape), await client.items("/api/users"));
+  const items = readShape(v.array(userShape), await client.items(pathFor(userApi.listUsers)));
   if (items.length === 0) return terminal.report("no users", { items });
   const rows = items.map((
     user,
@@ -116,8 +120,8 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
     takesFolder: flags.has("take-folder"),
     ...formerAccessOf(command),
     ...quota,
-  };
-  const user = await client.json("POST", "/api/users", { json }).catch((error) => {
+  } as const;
+  const user = await client.json(...requestFor(userApi.createUser, { json })).catch((error) => {
     if (error?.data?.folder === undefined) throw withFormerAccessFlag(error);
     throw new CliFailure(exitCodes.failed, `${error.message} with --take-folder`);
   });
@@ -125,7 +129,7 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
   if (password !== undefined) return terminal.report(created, user);
   const invited = await undefinedIf(
     "conflict",
-    client.json("POST", `${userPath(name)}/invitation`),
+    client.json(...requestFor(userApi.inviteUser, { params: { name } })),
   );
   if (invited === undefined) {
     return terminal.report(
@@ -139,29 +143,27 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
 }
 
 async function show(command: Command, [name = ""]: readonly string[]): Promise<void> {
-  print(command, await command.client.json("GET", userPath(name)));
+  print(command, await command.client.json(...requestFor(userApi.getUser, { params: { name } })));
 }
 
 async function set(command: Command, [name = ""]: readonly string[]): Promise<void> {
   const { client, args: { flags } } = command;
-  const [role, seed] = [flags.get("role"), flags.get("seed")];
-  if (![undefined, "admin", "member"].includes(role)) {
-    throw misuse("Expected --role admin or member");
-  }
+  const [role, seed] = [roles.find((one) => one === flags.get("role")), flags.get("seed")];
+  if (role !== flags.get("role")) throw misuse("Expected --role admin or member");
   if (![undefined, "yes", "no"].includes(seed)) throw misuse("Expected --seed yes or no");
   const factor = flags.get("second-factor");
   if (![undefined, "required", "optional"].includes(factor)) {
     throw misuse("Expected --second-factor required or optional");
   }
   const password = newPassword(command, `Password for ${name}`);
-  const [displayName, maySeed] = [flags.get("name"), seed && seed === "yes"];
+  const [displayName, maySeed] = [flags.get("name"), seed ? seed === "yes" : undefined];
   const json = {
     role,
     password,
     displayName,
     maySeed,
     ...quotaOf(command),
-    requiresSecondFactor: factor && factor === "required",
+    requiresSecondFactor: factor ? factor === "required" : undefined,
     revokeKeys: flags.has("revoke-keys") || undefined,
   };
   if (Object.values(json).every((value) => value === undefined)) {
@@ -169,7 +171,11 @@ async function set(command: Command, [name = ""]: readonly string[]): Promise<vo
       "Nothing to change: give --name, --role, --quota, --seed, --second-factor or --password",
     );
   }
-  const change = async () => print(command, await client.json("PATCH", userPath(name), { json }));
+  const change = async () =>
+    print(
+      command,
+      await client.json(...requestFor(userApi.changeUser, { params: { name }, json })),
+    );
   await (role === "member"
     ? namingEndedKeys(command, { user: name, isDemotion: true, end: change })
     : change());
@@ -177,7 +183,12 @@ async function set(command: Command, [name = ""]: readonly string[]): Promise<vo
 }
 
 async function grant(command: Command, [name = "", ...right]: readonly string[]): Promise<void> {
-  print(command, await command.client.json("PATCH", userPath(name), { json: grantOf(right) }));
+  print(
+    command,
+    await command.client.json(
+      ...requestFor(userApi.changeUser, { params: { name }, json: grantOf(right) }),
+    ),
+  );
 }
 
 async function remove(command: Command, [name = ""]: readonly string[]): Promise<void> {
@@ -185,8 +196,8 @@ async function remove(command: Command, [name = ""]: readonly string[]): Promise
   const heir = flags.get("heir");
   const folder = await fateOfFolder(command, name);
   const before = folder === "trash" ? await lastingAttachments(command, `${name}/`, name) : [];
-  const query = new URLSearchParams({ folder, ...(heir && { heir }) });
-  const end = () => client.request("DELETE", `${userPath(name)}?${query}`);
+  const removal = { params: { name }, query: { folder, heir: heir || undefined } };
+  const end = () => client.request(...requestFor(userApi.removeUser, removal));
   await namingEndedKeys(command, { user: name, end });
   const fate = folder === "trash" ? "is in the trash" : heir ? `now belongs to ${heir}` : "stays";
   const line = `removed ${name} with their keys and links; ${name}/ ${fate}`;
@@ -207,7 +218,10 @@ async function fateOfFolder(
   ];
   if (keeps && trashes) throw misuse("Cannot use --keep-folder together with --trash-folder");
   if (keeps || trashes) return keeps ? "keep" : "trash";
-  const { used } = readShape(userShape, await client.json("GET", userPath(name)));
+  const { used } = readShape(
+    userShape,
+    await client.json(...requestFor(userApi.getUser, { params: { name } })),
+  );
   const question = `${name}/ contains ${formatSize(used)}. Keep it, or move it to the trash? `;
   const answer = (await terminal.ask(`${question}[keep/trash] `, signal))?.trim().toLowerCase();
   if (answer === "keep" || answer === "trash") return answer;
@@ -220,7 +234,7 @@ async function switchSharing(
 ): Promise<void> {
   if (word !== "on" && word !== "off") throw misuse("Expected: user sharing on|off");
   const json = { isOn: word === "on" };
-  await client.request("PUT", "/api/sharing", { json });
+  await client.request(...requestFor(sharingApi.setSharing, { json }));
   const line = json.isOn
     ? "members may share from their own folders"
     : "members can no longer share; existing shares are kept";

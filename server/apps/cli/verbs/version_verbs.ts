@@ -1,12 +1,14 @@
 // `versions`, `restore`, `trash`: files as they were. Nothing is lost by a restore: what it
 // replaces becomes an earlier version itself.
 
+import { jobApi } from "../../../../shared/api/endpoints/job_endpoints.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { foreignWords } from "../../../../shared/files/purge_rights.ts";
 import { heldWords, purgeHoldWords } from "../../../../shared/jobs/undo/hold.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import type { PastVersion, PastVersions } from "../../../../web/client/past_files.ts";
 import type { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import type { TrashOptions } from "../../../../web/client/trash.ts";
@@ -322,7 +324,7 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
   }
   const done = await withCount(command, (options) => client.files.trash.empty(folder, options));
   // Only admins may start the collector. For others, it frees the blocks at its next run.
-  await undefinedIf("forbidden", client.json("POST", "/api/collect"));
+  await undefinedIf("forbidden", client.json(...requestFor(jobApi.collect)));
   const what = `${counted(done.files, "file")}, ${formatSize(done.bytes)}`;
   terminal.report(`deleted ${what} permanently`, done);
   const describe = (files: number, names: readonly string[]): string =>

@@ -45,7 +45,7 @@ async function voters(command: Command): Promise<void> {
 }
 
 async function stateOf({ client }: Command) {
-  return readShape(stateShape, await client.json("GET", "/api/voters"));
+  return readShape(stateShape, await client.json(...requestFor(settingApi.getVoters)));
 }
 
 async function change(command: Command, count: 3 | 5): Promise<void> {
