@@ -7,8 +7,10 @@ import {
   changeWaitSecondsMax,
   unlessRenamedHeader,
 } from "../../shared/api/change_answers.ts";
+import { syncApi } from "../../shared/api/endpoints/sync_endpoints.ts";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { readShape } from "./answer_shape.ts";
+import { requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { doubtsOf, type KnownFile, readKnownFile } from "./file_info.ts";
 import type { NameCipher } from "./hidden_names.ts";
@@ -91,18 +93,22 @@ export async function fetchChanges(
   },
 ): Promise<ChangePage> {
   const wait = Math.min(changeWaitSecondsMax, Math.ceil(waitMs / 1_000));
-  const query = new URLSearchParams({
+  const query = {
     // Names are encrypted per path segment, so the node cannot match part of a segment. For the
     // prefix `a/b`, an encrypting client requests `a/`, and filters the names after decrypting
     // them.
     prefix: cipher?.hide(prefix.slice(0, prefix.lastIndexOf("/") + 1)) ?? prefix,
-    ...cursor !== undefined && { cursor, wait: String(wait) },
-    ...limit !== undefined && { limit: String(limit) },
-    ...checkpoint && { checkpoint: "1" },
-    ...replay !== undefined && { replay },
+    ...cursor !== undefined && { cursor, wait },
+    limit,
+    checkpoint,
+    replay,
+  };
+  const request = requestFor(syncApi.listChanges, {
+    ...call,
+    query,
+    quietMs: wait * 1_000 + responseMs,
   });
-  const request = { ...call, quietMs: wait * 1_000 + responseMs };
-  const { value, headers } = await connection.askJson("GET", `/api/changes?${query}`, request);
+  const { value, headers } = await connection.askJson(...request);
   const page = readShape(pageShape, value);
   const decrypt = (name: string | null): string | null =>
     cipher === undefined || name === null ? name : cipher.show(name) ?? null;

@@ -2,7 +2,9 @@
 // were lost, a `resync` tells the reader to read everything again.
 // Source: HTML Living Standard, 9.2.6 (interpreting an event stream)
 
+import { syncApi } from "../../shared/api/endpoints/sync_endpoints.ts";
 import { unreachable } from "./answer_error.ts";
+import { requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Liveness, livenessOf, readSoon } from "./quiet_watch.ts";
 
@@ -28,12 +30,12 @@ export async function* eventsOf(
   for (;;) {
     const headers: Record<string, string> = { accept: "text/event-stream" };
     if (last !== undefined) headers["last-event-id"] = last;
-    const answer = await connection.ask("GET", "/api/events", {
+    const answer = await connection.ask(...requestFor(syncApi.streamEvents, {
       ...call,
       headers,
       insists: broken !== undefined,
       except: broken === undefined ? [] : [broken],
-    });
+    }));
     broken = connection.baseOf(answer);
     const reader = answer.body?.getReader();
     if (reader === undefined) throw unreachable(broken, new Error("no events were received"));

@@ -2,22 +2,19 @@
 // client has a bounded queue.
 // Source: HTML Living Standard, 9.2 (server-sent events)
 
+import { syncApi } from "../../../shared/api/endpoints/sync_endpoints.ts";
 import { eventHeartbeatMs } from "../../../shared/base/limits.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import { type App, route } from "../app/routes.ts";
+import type { App } from "../app/routes.ts";
 import type { EventHub, SentEvent, Subscription } from "../app/event_hub.ts";
+import { serve } from "../app/serve.ts";
 import type { Services } from "../app/services.ts";
 
 /** Adds the route. */
 export function routeEvents(app: App, services: Services): void {
-  route(app, "GET /api/events", {
-    summary: "Server-Sent Events",
-    access: "member",
-    answers: "text/event-stream",
-    handle: (context) => {
-      const lastId = context.req.header("last-event-id");
-      return eventResponse(eventStream(services.events, lastId));
-    },
+  serve(app, syncApi.streamEvents, ({ request }) => {
+    const lastId = request.headers.get("last-event-id") ?? undefined;
+    return eventResponse(eventStream(services.events, lastId));
   });
 }
 

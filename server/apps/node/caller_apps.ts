@@ -15,7 +15,7 @@ import type { Services } from "../../api/app/services.ts";
 import { perCaller } from "../../engine/access/people/per_caller.ts";
 import { addressesHeader } from "../../../shared/api/pool_addresses.ts";
 import { offerAddresses } from "../../api/app/pool_addresses.ts";
-import { waitedHeader } from "../../api/rest/changes.ts";
+import { waitedHeader } from "../../api/rest/sync/changes.ts";
 
 /** All routes over some services, and the answer where none fits. */
 export type Routes = (services: Services) => {

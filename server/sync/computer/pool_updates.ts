@@ -3,6 +3,7 @@
 
 import { changeWaitSecondsMax } from "../../../shared/api/change_answers.ts";
 import { loginApi } from "../../../shared/api/endpoints/login_endpoints.ts";
+import { syncApi } from "../../../shared/api/endpoints/sync_endpoints.ts";
 import { allFieldsOf, type Shaped } from "../../../shared/api/fields.ts";
 import { callerAnswer } from "../../../shared/api/people_answers.ts";
 import { syncUpdateAnswer } from "../../../shared/api/sync_answers.ts";
@@ -59,13 +60,14 @@ export class PoolUpdates {
     const { id, watchesFolders, client, onChange } = this.#ports;
     const [tag, cursor, wait] = [this.#tag, this.#cursor, this.#mayWait ? changeWaitSecondsMax : 0];
     this.#mayWait = false;
-    const query = new URLSearchParams({
-      ...tag !== undefined && { tag, wait: String(wait) },
-      ...watchesFolders && { all: "1", ...cursor !== undefined && { cursor } },
-    });
+    const query = {
+      ...tag !== undefined && { tag, wait },
+      ...watchesFolders && { all: true, cursor },
+    };
     const quietMs = wait * 1_000 + responseMs;
     const startedAt = performance.now();
-    const answer = await client().json("GET", `/api/syncs/${id}?${query}`, { signal, quietMs });
+    const request = requestFor(syncApi.pollSync, { params: { id }, query, signal, quietMs });
+    const answer = await client().json(...request);
     const { instructions, changed, ...update } = readShape(allFieldsOf(syncUpdateAnswer), answer);
     [this.#tag, this.#cursor, this.#mayWait] = [update.tag, update.cursor, true];
     onChange(changed);
@@ -78,7 +80,7 @@ export class PoolUpdates {
   /** Fetches the dashboard's current instructions without waiting. */
   async fetch(signal: AbortSignal): Promise<Omit<Instructions, "now"> | undefined> {
     const { id, client } = this.#ports;
-    const answer = await client().json("GET", `/api/syncs/${id}`, { signal });
+    const answer = await client().json(...requestFor(syncApi.pollSync, { params: { id }, signal }));
     return readShape(allFieldsOf(syncUpdateAnswer), answer).instructions;
   }
 }

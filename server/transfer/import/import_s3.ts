@@ -5,6 +5,7 @@
 import { accessKeyAnswer } from "../../../shared/api/access_answers.ts";
 import { bucketListAnswer } from "../../../shared/api/bucket_answers.ts";
 import { accessKeyApi } from "../../../shared/api/endpoints/access_key_endpoints.ts";
+import { bucketApi } from "../../../shared/api/endpoints/bucket_endpoints.ts";
 import { fieldsOf } from "../../../shared/api/fields.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { formatSize } from "../../../shared/base/units.ts";
@@ -34,7 +35,7 @@ export async function importStore(command: Command): Promise<void> {
   const buckets = bucket === "" ? await allBuckets(source) : [bucket];
   const { lockMsMax = Infinity } = readShape(
     fieldsOf(bucketListAnswer, ["lockMsMax"]),
-    await client.json("GET", "/api/buckets"),
+    await client.json(...requestFor(bucketApi.listBuckets)),
   );
   const wish = { rights: "admin", expires: Date.now() + keyMs } as const;
   const made = await client.json(...requestFor(accessKeyApi.createAccessKey, { json: wish }));

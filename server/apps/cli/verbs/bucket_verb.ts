@@ -3,12 +3,14 @@
 import { resolve } from "node:path";
 import * as v from "valibot";
 import { bucketAnswer, bucketListAnswer } from "../../../../shared/api/bucket_answers.ts";
+import { bucketApi } from "../../../../shared/api/endpoints/bucket_endpoints.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { settingOptions } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { publicWords } from "../../../../shared/files/buckets/public_access.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { quotaNotice } from "../../../../shared/words/bucket_losses.ts";
 import { settingRows, settingsLine } from "../../../../shared/words/bucket_words.ts";
+import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import {
   formerAccessOf,
@@ -51,23 +53,22 @@ async function bucket(command: Command): Promise<void> {
     if (isChange || flags.has("delete")) throw misuse("Cannot change a bucket: specify its name");
     return await list(command);
   }
-  const path = `/api/buckets/${encodeURIComponent(name.replace(/\/$/, ""))}`;
+  const params = { bucket: name.replace(/\/$/, "") };
   if (flags.has("delete")) {
     if (isChange) throw misuse("Cannot use --delete together with flags that change settings");
     const before = await lastingAttachments(command, `${name.replace(/\/$/, "")}/`);
-    await client.json("DELETE", path);
+    await client.json(...requestFor(bucketApi.deleteBucket, { params }));
     const after = await lastingAttachments(command, `${name.replace(/\/$/, "")}/`);
     for (const one of before) {
       terminal.remark(`${after.includes(one) ? "still attached" : "removed"}: ${one}`);
     }
     return terminal.report(`deleted bucket ${name}`, { deleted: name });
   }
-  const former = String(new URLSearchParams(formerAccessOf(command)));
+  const endpoint = flags.has("create") ? bucketApi.putBucket : bucketApi.changeBucket;
+  const request = requestFor(endpoint, { params, query: formerAccessOf(command), json: change });
   const answer = isChange
-    ? await client.json(flags.has("create") ? "PUT" : "PATCH", path + (former && `?${former}`), {
-      json: change,
-    }).catch((error) => Promise.reject(withFormerAccessFlag(error)))
-    : await client.json("GET", path);
+    ? await client.json(...request).catch((error) => Promise.reject(withFormerAccessFlag(error)))
+    : await client.json(...requestFor(bucketApi.getBucket, { params }));
   const view = readShape(bucketAnswer, answer);
   terminal.table(
     [["bucket", view.name], ["size", formatSize(view.used)], ...settingRows(view)],
@@ -81,7 +82,7 @@ async function bucket(command: Command): Promise<void> {
 async function list({ client, terminal }: Command): Promise<void> {
   const items = readShape(
     v.array(bucketListAnswer.entries.items.item),
-    await client.items("/api/buckets"),
+    await client.items(pathFor(bucketApi.listBuckets)),
   );
   terminal.table(items.map((one) => [one.name, publicWords[one.public], settingsLine(one)]), {
     items,

@@ -1,0 +1,63 @@
+// The operations on buckets and their settings.
+
+import * as v from "valibot";
+import { bucketAnswer, bucketChangeShape, bucketListAnswer } from "../bucket_answers.ts";
+import { declareApi } from "../endpoint.ts";
+import { text } from "../fields.ts";
+import { optional, required } from "../parameters.ts";
+import { formerAccessField } from "../people_answers.ts";
+
+/** The longest policy fits, also with escapes. */
+const changeBytesMax = 64 * 1024;
+const params = { bucket: required(v.pipe(text, v.normalize("NFC")), "The bucket's name") };
+
+/** The operations, by their IDs. */
+export const bucketApi = declareApi("Buckets", {
+  listBuckets: {
+    at: "GET /api/buckets",
+    summary: "Buckets with their settings",
+    access: "admin",
+    gives: bucketListAnswer,
+  },
+  getBucket: {
+    at: "GET /api/buckets/:bucket",
+    summary: "A bucket with its settings and its size",
+    access: "admin",
+    params,
+    gives: bucketAnswer,
+  },
+  putBucket: {
+    at: "PUT /api/buckets/:bucket",
+    summary: "Creates a bucket if it is missing, and changes the given settings",
+    access: "admin",
+    params,
+    query: {
+      formerAccess: optional(
+        formerAccessField,
+        "Keeps or removes (`end`) existing access and expiry rules; required if there are any",
+      ),
+    },
+    body: bucketChangeShape,
+    bodyBytesMax: changeBytesMax,
+    gives: bucketAnswer,
+  },
+  changeBucket: {
+    at: "PATCH /api/buckets/:bucket",
+    summary: "Changes a bucket's settings; a null value removes that setting",
+    access: "admin",
+    params,
+    query: {
+      // `skyring bucket --former-access` of 0.10.0 sends it even without --create.
+      formerAccess: optional(formerAccessField, "Has no effect"),
+    },
+    body: bucketChangeShape,
+    bodyBytesMax: changeBytesMax,
+    gives: bucketAnswer,
+  },
+  deleteBucket: {
+    at: "DELETE /api/buckets/:bucket",
+    summary: "Deletes an empty bucket and its settings, and revokes its permissions and links",
+    access: "admin",
+    params,
+  },
+});
