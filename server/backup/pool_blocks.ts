@@ -3,6 +3,7 @@
 import { Buffer } from "node:buffer";
 import { blockBatch } from "../../shared/api/backup_answers.ts";
 import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
+import { blockApi } from "../../shared/api/endpoints/block_endpoints.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { requestFor } from "../../web/client/api_call.ts";
@@ -38,7 +39,9 @@ export class PoolBlocks {
     }
     // Only the request for one block tells why the pool cannot give it.
     return await this.#singles.run(async () => {
-      const answer = await this.#client.request("GET", `/api/blocks/${cid}`);
+      const answer = await this.#client.request(
+        ...requestFor(blockApi.getBlock, { params: { cid } }),
+      );
       const bytes = new Uint8Array(await answer.arrayBuffer());
       if (matches(cid, bytes)) return bytes;
       throw new SkyringError(

@@ -1,11 +1,13 @@
 // Sends one file, link or empty folder, or standard input. If the pool is found to have the
 // content, even under another name, it only gets the name.
 
+import { blockApi } from "../../shared/api/endpoints/block_endpoints.ts";
 import { joined } from "../../shared/base/bytes.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { chunkBytesLarge, MiB } from "../../shared/base/limits.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { printable } from "../../shared/base/visible.ts";
+import { pathFor } from "../../web/client/api_call.ts";
 import type { FileInfo } from "../../web/client/file_info.ts";
 import type { WriteOptions } from "../../web/client/files.ts";
 import type { Content } from "../../web/client/sent_body.ts";
@@ -188,7 +190,11 @@ async function knownCid(
   }
   try {
     const first = firstCidOfLocal(local.path, chunkBytesLarge);
-    await context.client.request("HEAD", `/api/blocks/${first}?quick=1`);
+    const path = pathFor(blockApi.getBlock, {
+      params: { cid: `${first}` },
+      query: { quick: true },
+    });
+    await context.client.request("HEAD", path);
     unaskedLeft.delete(context);
     return await hashOf(context, local, { chunkBytes: chunkBytesLarge, hashes });
   } catch {

@@ -90,3 +90,6 @@ export function declareApi<const All extends Readonly<Record<string, Declaration
   const named = Object.entries(declarations).map(([id, one]) => [id, { ...one, id, tag }]);
   return Object.fromEntries(named);
 }
+
+/** The media type of bytes. */
+export const bytesType = "application/octet-stream";

@@ -45,6 +45,12 @@ export const waitParameters = {
   wait: optional(whole(0, jobWaitMsMax), "How long to wait for the job, in ms"),
 };
 
+/** The opt-in of a read by name. Without it, the node's --stale-reads decides. */
+export const staleParameter = optional(
+  v.boolean(),
+  "Returns the last known version if a quorum does not respond",
+);
+
 /** A parameter that every request must have. */
 export function required<Shape extends v.GenericSchema>(
   shape: Shape,

@@ -53,3 +53,6 @@ export const partUploadAnswer = answer(
     ),
   }),
 );
+
+/** The longest list of parts: each CID has quotes and a comma, and room for spaces. */
+export const partsListBytesMax = partsMax * 80;

@@ -32,3 +32,10 @@ export const addedManyAnswer = answer(
   "AddedMany",
   v.object({ success: v.boolean(), added: count }),
 );
+
+/** Many members. Without an index, each follows the one before. */
+export const batchBody = v.array(v.object({
+  index: v.optional(v.number()),
+  content: v.string(),
+  setCount: v.optional(v.number()),
+}));

@@ -4,6 +4,7 @@
 
 import { SkyringError } from "../base/errors.ts";
 import { isOlderRelease } from "../base/version.ts";
+import { switchValue } from "./parameters.ts";
 
 /** The method and the path with its query. */
 interface Target {
@@ -32,7 +33,7 @@ export function staleRefusal(name: string): SkyringError {
 
 /** Whether a query opts in. If it has no `stale`, the node's --stale-reads decides. */
 export function asksStale(query: Fields, staleReads = false): boolean {
-  return (query.get("stale") ?? (staleReads ? "1" : "0")) === "1";
+  return switchValue(query.get("stale") ?? String(staleReads)) === true;
 }
 
 /** Whether a query names a version that cannot change. An upload can replace the version "null". */

@@ -5,7 +5,7 @@ import type { Walk } from "../../server/engine/cluster/chord/ring_walk.ts";
 import { asNodeId } from "../../shared/base/ids.ts";
 import { createApp } from "../../server/apps/node/app.ts";
 import { createEventHub } from "../../server/api/app/event_hub.ts";
-import { eventStream } from "../../server/api/rest/events.ts";
+import { eventStream } from "../../server/api/rest/sync/events.ts";
 import { challengeHeader, newChallenge, proofHeader } from "../../server/api/http/token_proof.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { createFixture, fixturePort, now } from "./app_fixture.ts";

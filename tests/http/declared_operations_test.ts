@@ -154,7 +154,7 @@ Deno.test("OpenAPI has a unique ID and a tag for each declared operation, and de
 Deno.test("the operations without a declaration only get fewer", () => {
   const undeclared = createFixture().app.operations.filter(({ id }) => id === undefined);
   const advice = "Add a new operation with serve(). After converting one, lower this number.";
-  assert.equal(undeclared.length, 49, advice);
+  assert.equal(undeclared.length, 15, advice);
 });
 
 Deno.test("a restore with dry-run=true changes nothing, and one with dry-run=yes is refused", async () => {

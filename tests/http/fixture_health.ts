@@ -1,6 +1,6 @@
 // The health of a fixture: the real function over its fixed snapshots.
 
-import { isSettled } from "../../server/api/rest/copies_known.ts";
+import { isSettled } from "../../server/api/rest/files/copies_known.ts";
 import type { Services } from "../../server/api/app/services.ts";
 import { asLineage, asNodeId } from "../../shared/base/ids.ts";
 import { replicasDefault } from "../../shared/base/limits.ts";

@@ -48,7 +48,10 @@ async function routeRows(team: Team, all: Awaited<ReturnType<typeof people>>["al
   ).filter((route) => route !== "POST /logout");
   for (const route of new Set(routes.sort())) {
     const name = route.startsWith("DELETE /api/users/:name") ? "nobody" : "anna";
-    const request = route.replace(/:\w+\{(\w+)[^}]*\}/, "$1").replace(/:\w+(\{.*\})?/g, name)
+    const request = route.replace(":number", "1").replace(/:\w+\{(\w+)[^}]*\}/, "$1").replace(
+      /:\w+(\{.*\})?/g,
+      name,
+    )
       .replace("*", "anna/file").replace(/ \/static\/.*/, "$&?v=0123456789abcdef")
       .replace("DELETE /api/holds", "$&?folder=team");
     const statuses = [];

@@ -1,6 +1,7 @@
 // Files: names and their content. Uploads and downloads are streams, so files may be larger than
 // the memory. When a node fails, another one continues.
 
+import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
 import { only } from "../../shared/base/bytes.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { namesAtOnceMax } from "../../shared/base/limits.ts";
@@ -8,6 +9,7 @@ import { allowed, checkMark, checkName, checkOldName, encodeName } from "../../s
 import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
 import { foldForSearch } from "../../shared/names/search_fold.ts";
 import { streamOf } from "../../shared/peer/byte_stream.ts";
+import { requestFor } from "./api_call.ts";
 import type { Ask, CallOptions, Connection } from "./connection.ts";
 import { changedDownload, type OldCopy } from "./changed_leaves.ts";
 import { checkedDownload, verifiedSize } from "./checked_download.ts";
@@ -308,7 +310,9 @@ export class Files {
         asked.set(await this.#hidden(name, checkOldName), name);
       }
       const ask = { ...options, json: { names: [...asked.keys()] }, isRepeatable: true };
-      const { value, headers } = await this.#connection.askJson("POST", "/api/files", ask);
+      const { value, headers } = await this.#connection.askJson(
+        ...requestFor(fileApi.findFiles, ask),
+      );
       onDoubts?.(doubtsOf(headers));
       const cause = value.unreadableBlocks;
       if (cause === "lost" || cause === "offline") onUnreadableBlocks?.(cause);

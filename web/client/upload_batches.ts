@@ -5,12 +5,14 @@
 // the same idempotency key there, so a file that the batch did store is not stored again.
 
 import * as v from "valibot";
+import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
 import { type BatchedFile, batchFilesMax } from "../../shared/api/upload_batch.ts";
 import { joined } from "../../shared/base/bytes.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { KiB } from "../../shared/base/limits.ts";
 import { errorOfAnswer } from "./answer_error.ts";
 import { readShape } from "./answer_shape.ts";
+import { requestFor } from "./api_call.ts";
 import { type Ask, type Connection, newRequestKey } from "./connection.ts";
 import { bodyOf } from "./sent_body.ts";
 
@@ -144,11 +146,11 @@ export class UploadBatches {
     ));
     const list = new TextEncoder().encode(`${JSON.stringify({ files })}\n`);
     const body = bodyOf(joined([list, ...uploads.map(({ bytes }) => bytes)]));
-    const { value } = await this.#connection.askJson("POST", "/api/uploads", {
+    const { value } = await this.#connection.askJson(...requestFor(fileApi.uploadFiles, {
       body,
       headers: { "content-type": "application/octet-stream" },
       patienceMs: 0,
-    });
+    }));
     return readShape(resultsShape, value);
   }
 

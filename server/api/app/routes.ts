@@ -56,9 +56,6 @@ export const pageQuery: Readonly<Record<"limit" | "cursor", v.GenericSchema>> = 
   cursor: text,
 };
 
-/** The media type of bytes. */
-export const bytesType = "application/octet-stream";
-
 /** An app without routes. A part of another app shares what that knows about its routes. */
 export function emptyApp(
   { caller = stranger, operations = [], access = new Map() }: Partial<App> = {},

@@ -7,7 +7,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { parseParameters, refuseUnknown } from "../http/parameter_values.ts";
 import { urlOf } from "../http/plain_request.ts";
-import { readJson, textFromPath } from "../http/requests.ts";
+import { plainSegments, readJson } from "../http/requests.ts";
 import type { JsonResponse } from "../http/responses.ts";
 import type { App } from "./routes.ts";
 
@@ -31,25 +31,17 @@ export function serve<Of extends Endpoint>(
   const { at, access, params = {}, query = {}, body, bodyBytesMax, takes } = endpoint;
   const [method = "", path = ""] = at.split(" ");
   const hasContent = (endpoint.gives ?? endpoint.answers) !== undefined;
-  const restName = path.endsWith("*") ? Object.keys(params).at(-1) : undefined;
-  const restSkip = path.split("/").length - 2;
   app.operations.push(hasContent ? endpoint : { ...endpoint, statuses: [204] });
   app.access.set(at, access);
   app.on(method, path, async ({ req, env: connection }) => {
     const refusal = endpoint.refusalOf?.(app.caller);
     if (refusal) throw new SkyringError("forbidden", refusal);
     const request = req.raw;
-    const inPath = Object.keys(params).map((name) =>
-      [
-        name,
-        name === restName ? textFromPath(request.url, restSkip) : req.param(name) ?? "",
-      ] as const
-    );
     const inQuery = urlOf(request).searchParams;
     // A change must not go ahead without a switch that was misspelled, or that this node lacks.
     if (method !== "GET") refuseUnknown(query, inQuery);
     const asked = {
-      params: parseParameters(params, inPath),
+      params: parseParameters(params, textsInPath(request.url, { path, params })),
       query: parseParameters(query, inQuery),
       body: body && !takes ? await readJson(request, body, bodyBytesMax) : undefined,
       request,
@@ -58,4 +50,18 @@ export function serve<Of extends Endpoint>(
     const reply = await handle(asked as Asked<Of>);
     return hasContent ? reply as Response : new Response(null, { status: 204 });
   });
+}
+
+/** The decoded text of each parameter of a path. @throws {SkyringError} bad_request */
+function textsInPath(
+  url: string,
+  { path, params }: { readonly path: string; readonly params: object },
+): (readonly [name: string, text: string])[] {
+  const names = Object.keys(params);
+  if (names.length === 0) return [];
+  const given = plainSegments(url, 0);
+  const texts = path.split("/").slice(1).flatMap((part, index) =>
+    part === "*" ? given.slice(index).join("/") : part.startsWith(":") ? given[index] ?? "" : []
+  );
+  return names.map((name, index) => [name, texts[index] ?? ""]);
 }

@@ -2,7 +2,7 @@
 // connections to one origin, and each stream holds one. So one address gets at most four streams.
 // Further pages get 204 and work by polls alone.
 
-import { eventResponse, eventStream } from "../rest/events.ts";
+import { eventResponse, eventStream } from "../rest/sync/events.ts";
 import { readWord } from "../app/gateway_word.ts";
 import { type App, openTo } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";

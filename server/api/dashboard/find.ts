@@ -6,7 +6,7 @@ import { FoundPart, type FoundView } from "../../../web/pages/base/find.tsx";
 import { filesHref } from "../../../web/pages/files/file_list.tsx";
 import { nodeHref } from "../../../web/pages/pool/node_sign.ts";
 import { type App, openTo } from "../app/routes.ts";
-import { wordsOf } from "../rest/file_views.ts";
+import { wordsOf } from "../rest/files/file_views.ts";
 import { part, type Ui } from "./base/page_routes.ts";
 
 const destinationsMax = 12;

@@ -19,7 +19,7 @@ import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { callerOf, contentLength, refuseServiceWorker } from "../http/requests.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
-import { datesOf, sendFile } from "../rest/file_pull.ts";
+import { datesOf, sendFile } from "../rest/files/file_pull.ts";
 import { mtimeHeader, uploadDate } from "./client_dates.ts";
 import { DavError } from "./dav_answers.ts";
 import type { DavPorts, DavRequest } from "./dav_request.ts";

@@ -12,7 +12,10 @@ type Texts = Iterable<readonly [name: string, text: string]>;
 const nameCharactersMax = 40;
 
 /** The value of each declared parameter. Ignores others. @throws {SkyringError} bad_setting */
-export function parseParameters(shapes: Shapes, given: Texts): Record<string, unknown> {
+export function parseParameters<Declared extends Shapes>(
+  shapes: Declared,
+  given: Texts,
+): v.InferOutput<v.ObjectSchema<Declared, undefined>> {
   const values: Record<string, unknown> = {};
   for (const [name, text] of given) {
     const shape = Object.hasOwn(shapes, name) ? shapes[name] : undefined;
@@ -30,7 +33,7 @@ export function parseParameters(shapes: Shapes, given: Texts): Record<string, un
     }
     values[name] = v.getDefault(shape);
   }
-  return values;
+  return values as v.InferOutput<v.ObjectSchema<Declared, undefined>>;
 }
 
 /** @throws {SkyringError} bad_setting if a parameter is not declared */

@@ -5,17 +5,17 @@ import { CID } from "multiformats/cid";
 import { fromString } from "uint8arrays/from-string";
 import { toString } from "uint8arrays/to-string";
 import * as v from "valibot";
-import { operationId, pageLimitDefault, pageLimitMax } from "../../../shared/api/parameters.ts";
+import { pageLimitDefault, pageLimitMax } from "../../../shared/api/parameters.ts";
 import { joined } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { httpJsonBytesMax, nameBytesMax } from "../../../shared/base/limits.ts";
-import { checkMark, checkName, checkOldName } from "../../../shared/base/name.ts";
+import { checkName, checkOldName } from "../../../shared/base/name.ts";
 import { jsonBytesPerValue, jsonValuesMin } from "../../../shared/base/request_limits.ts";
 import { timeMax } from "../../../shared/base/times.ts";
 import type { ChangeCaller } from "../../engine/files/pool.ts";
 import { assertJsonFits } from "./json_size.ts";
-import { chunksOf, urlOf } from "./plain_request.ts";
+import { chunksOf } from "./plain_request.ts";
 
 /** Identifies a change, so that a repeated request counts once. */
 export const requestKeyHeader = "idempotency-key";
@@ -35,11 +35,12 @@ export function decodeSegments(url: string, skip: number): readonly string[] {
 }
 
 /** The rest of a path, not checked as a name. @throws {SkyringError} bad_request */
-export function textFromPath(url: string, skip: number): string {
+function textFromPath(url: string, skip: number): string {
   return plainSegments(url, skip).join("/");
 }
 
-function plainSegments(url: string, skip: number): string[] {
+/** The decoded segments of a path, which may contain slashes. @throws {SkyringError} bad_request */
+export function plainSegments(url: string, skip: number): string[] {
   // The URL is checked already (target.ts), and the parser is slow. Its first parts name the host.
   return (url.split(/[?#]/, 1)[0] ?? "").split("/").slice(skip + 3).map(decodeSegment);
 }
@@ -55,21 +56,10 @@ function decodeSegment(segment: string): string {
 
 /**
  * The name of a file in a path such as /api/files/a/b. Generated clients write a%2Fb, which is the
- * same name. @throws as newNameFromPath()
+ * same name. @throws {SkyringError} bad_request, bad_name
  */
 export function nameFromPath(url: string, skip: number): string {
   return checkedName(textFromPath(url, skip), checkOldName);
-}
-
-/**
- * The same for a name that will be written, perhaps as the mark of a folder.
- * @throws {SkyringError} bad_request, bad_name
- */
-export function newNameFromPath(
-  url: string,
-  { skip, isMark = false }: { readonly skip: number; readonly isMark?: boolean },
-): string {
-  return checkedName(textFromPath(url, skip), isMark ? checkMark : checkName);
 }
 
 /** A name that obeys the rules, by default those for new files. @throws {SkyringError} bad_name */
@@ -192,8 +182,7 @@ export function invalidCursor(cause?: unknown): SkyringError {
 }
 
 /** The `prefix` parameter of a listing. @throws SkyringError `bad_name` if it is too long */
-export function prefixIn(request: Request, bytesMax: number): string {
-  const prefix = urlOf(request).searchParams.get("prefix") ?? "";
+export function checkedPrefix(prefix: string, bytesMax: number): string {
   if (new TextEncoder().encode(prefix).length <= bytesMax) return prefix;
   const data = { limit: bytesMax };
   throw new SkyringError("bad_name", `Cannot use prefix: it exceeds ${bytesMax} bytes`, { data });
@@ -292,13 +281,4 @@ export async function readSmall(
 export function refuseServiceWorker(headers: Headers): void {
   if (headers.get("service-worker") === null) return;
   throw new SkyringError("bad_request", "Cannot serve stored content as a service worker");
-}
-
-/**
- * Reads the `operation` query parameter: an ID that a client attaches to its changes, so that it
- * can recognize or undo them later. @throws {SkyringError} bad_setting
- */
-export function operationIn(request: Request): string | undefined {
-  const value = urlOf(request).searchParams.get("operation");
-  return value === null ? undefined : validate(operationId, { value, subject: "operation" });
 }

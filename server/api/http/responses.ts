@@ -161,3 +161,10 @@ export async function* jsonLines<Line>(lines: AsyncIterable<Line>): AsyncGenerat
   const encoder = new TextEncoder();
   for await (const line of lines) yield encoder.encode(`${jsonText(line)}\n`);
 }
+
+/** Headers that warn of a stale copy: a newer version may exist. @throws never */
+export function staleHeader(
+  { stale }: { readonly stale?: boolean | undefined },
+): Record<string, string> {
+  return stale ? { "skyring-stale": "1" } : {};
+}

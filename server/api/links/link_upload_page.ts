@@ -1,12 +1,14 @@
 // An upload link over HTTP: its page, one file by PUT, and the form of a browser without script.
 
 import page from "../../../web/static/link_upload.js" with { type: "text" };
+import { mtimeParameter } from "../../../shared/api/upload_parameters.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkUploadPage } from "../../../web/pages/access/link_upload.tsx";
 import type { LinkUploads } from "../../engine/access/links/link_uploads.ts";
 import { openLink } from "../../engine/access/links/open_link.ts";
 import { lastPart } from "../../engine/access/links/picked_files.ts";
 import { formParts } from "../http/form_parts.ts";
+import { parseParameters } from "../http/parameter_values.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { statusOf } from "../http/problems.ts";
 import { contentLength } from "../http/requests.ts";
@@ -14,14 +16,13 @@ import { jsonResponse } from "../http/responses.ts";
 import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { senderScript } from "../app/tab_bundle.ts";
-import { attributesIn } from "../rest/file_push.ts";
 
 /** Answers any request for an upload link. @throws {SkyringError} as LinkUploads.store() */
 export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Promise<Response> {
   const { request, link, name } = visit;
   const { method, signal, headers } = request;
   if (method === "PUT") {
-    const { mtime } = attributesIn(urlOf(request).searchParams);
+    const { mtime } = parseParameters({ mtime: mtimeParameter }, urlOf(request).searchParams);
     const file = { name, mtime, bytes: chunksOf(request), contentLength: contentLength(headers) };
     return jsonResponse({ size: await uploads.store({ link, signal, ...file }) }, { status: 201 });
   }

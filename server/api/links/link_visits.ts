@@ -1,6 +1,7 @@
 // /s/<grant>/<name>: all that visitors do with a link. People get pages, also when a link opens
 // nothing. Programs, and the pictures of a page, get bytes and problems from the same addresses.
 
+import { bytesType } from "../../../shared/api/endpoint.ts";
 import { staleRefusal } from "../../../shared/api/stale_reads.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { networkOf } from "../../../shared/base/places.ts";
@@ -20,7 +21,7 @@ import { routeLinkParts } from "./link_parts.ts";
 import { linkPortsOf } from "./link_ports.ts";
 import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { linkVisitorAddress } from "./link_address.ts";
-import { type App, bytesType, route } from "../app/routes.ts";
+import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { answerRead } from "./link_reads.ts";
 import { answerLocked } from "./link_unlock.ts";
@@ -54,9 +55,9 @@ export function routeLinkVisits(app: App, services: Services): void {
   };
   routeLinkParts(app, {
     uploads,
-    async open({ req, env: connection }) {
-      const address = { grant: req.param("grant") ?? "", name: "" };
-      const visit = await visitOf(req.raw, { services, connection, address });
+    async open({ params: { grant }, request, connection }) {
+      const address = { grant, name: "" };
+      const visit = await visitOf(request, { services, connection, address });
       if (await answerLocked(visit, passwords) === undefined) return visit.link;
       throw new SkyringError("unauthorized", "Cannot open link: it requires a password");
     },

@@ -4,8 +4,8 @@ import { counted } from "../../../shared/base/words.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import type { FileInfo, OpenFile } from "../../engine/files/pool.ts";
 import { chooseRange } from "../../../shared/files/byte_ranges.ts";
-import { piecesResponse } from "../http/responses.ts";
-import { sectionResponse, staleHeader } from "../rest/file_pull.ts";
+import { piecesResponse, staleHeader } from "../http/responses.ts";
+import { sectionResponse } from "../rest/files/file_pull.ts";
 import { objectHeaders } from "./object_headers.ts";
 import { partsOf, sumAnswer, sumOf } from "./object_sums.ts";
 import { lockHeaders, openVersion, versionHeader, versionPlaceOf } from "./object_versions.ts";
@@ -19,7 +19,7 @@ import {
   encodingHeader,
   rawContentParameter,
 } from "../../../shared/api/edge_protocol.ts";
-import { sendBlockList, wantsBlockList } from "../rest/block_list.ts";
+import { sendBlockList, wantsBlockList } from "../rest/files/block_list.ts";
 
 const read = {
   on: "object",

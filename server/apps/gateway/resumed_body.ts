@@ -17,10 +17,10 @@ import {
   type ContentCheck,
 } from "../../../shared/blocks/checked_content.ts";
 import { parseCid } from "../../../shared/blocks/cid.ts";
-import { formatOf } from "../../api/rest/ipfs.ts";
+import { formatOf } from "../../api/rest/ipfs/ipfs.ts";
 import { hashPieces } from "../../engine/blocks/block_hash.ts";
 import type { UpstreamAnswer } from "./upstream.ts";
-import { wantsBlockList } from "../../api/rest/block_list.ts";
+import { wantsBlockList } from "../../api/rest/files/block_list.ts";
 
 /** Bytes [start, end) of a content of `total` bytes. */
 export interface Pin extends Omit<CheckedPart, "cid" | "shows"> {

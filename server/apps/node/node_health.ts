@@ -20,7 +20,7 @@ import { followUnfinishedRenames } from "../../engine/jobs/folders/unfinished_re
 import { sortedById } from "../../engine/files/own/record_index.ts";
 import { HealthWatch, type PoolHealth } from "../../engine/upkeep/health/pool_health.ts";
 import { postNotice } from "../../engine/upkeep/health/webhook.ts";
-import { copiesKnown } from "../../api/rest/copies_known.ts";
+import { copiesKnown } from "../../api/rest/files/copies_known.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import type { NodeView } from "./node_view.ts";

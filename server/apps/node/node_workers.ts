@@ -6,7 +6,7 @@ import { asNodeId } from "../../../shared/base/ids.ts";
 import { poolSettingsFeature } from "../../../shared/base/version.ts";
 import { poolSpaceOf } from "../../../shared/files/version_ages.ts";
 import { nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
-import { copiesKnown } from "../../api/rest/copies_known.ts";
+import { copiesKnown } from "../../api/rest/files/copies_known.ts";
 import { createAccountWorker } from "../../engine/access/people/account_work.ts";
 import { createCredentialWorker } from "../../engine/access/revocation/credential_worker.ts";
 import { createOldSumsWorker } from "../../engine/blocks/store/old_sums.ts";

@@ -6,11 +6,13 @@
 
 import { Buffer } from "node:buffer";
 import type * as v from "valibot";
+import { fileApi } from "../../../shared/api/endpoints/file_endpoints.ts";
 import { importedHeader, type importedShape } from "../../../shared/api/version_answers.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { planImport } from "../../../shared/files/buckets/import_plan.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { requestFor } from "../../../web/client/api_call.ts";
 import { bodyOf, type Content } from "../../../web/client/sent_body.ts";
 import { summedBytes } from "../../api/s3/checked_body.ts";
 import { isSumName } from "../../api/s3/checksums.ts";
@@ -110,7 +112,9 @@ async function importVersion(run: Copying, version: Listed): Promise<void> {
       signal,
     };
     try {
-      if (!isDry) await (await client.request("PUT", "/api/imports", sent)).arrayBuffer();
+      if (!isDry) {
+        await (await client.request(...requestFor(fileApi.importVersion, sent))).arrayBuffer();
+      }
       break;
     } catch (error) {
       const pauseMs = error instanceof SkyringError && error.retriable

@@ -14,7 +14,7 @@ import { keepFolder } from "../../../engine/files/folder_marks.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { archiveFilesMax, filesUnder, titleOf } from "../../../engine/access/links/picked_files.ts";
 import { type App, openTo } from "../../app/routes.ts";
-import { archiveOf } from "../../rest/archive.ts";
+import { archiveOf } from "../../rest/files/archive.ts";
 import { linkByForm, linksToDeleted } from "../access/links.ts";
 import { formParts } from "../../http/form_parts.ts";
 import { readForm, requireNoSlash } from "../../app/form_fields.ts";

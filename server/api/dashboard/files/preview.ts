@@ -5,10 +5,10 @@
 //
 // Invariant: no answer has a type that can run scripts in the dashboard's origin.
 
-import { bytesResponse } from "../../http/responses.ts";
+import { bytesResponse, staleHeader } from "../../http/responses.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { poolAsked } from "../../rest/asked_pool.ts";
-import { sendFile, staleHeader } from "../../rest/file_pull.ts";
+import { poolAsked } from "../../rest/files/asked_pool.ts";
+import { sendFile } from "../../rest/files/file_pull.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { mayBeText, previewKind, readStart } from "../../http/previews.ts";
 import { decodeStored } from "../../http/stored_text.ts";

@@ -27,7 +27,7 @@ import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { keyPortsOf } from "../../rest/people/access.ts";
-import { readAt } from "../../rest/asked_pool.ts";
+import { readAt } from "../../rest/files/asked_pool.ts";
 import { shownHold } from "../views/file_views.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 

@@ -20,7 +20,7 @@ import { seeOther } from "../../app/page_answer.ts";
 import { nameIn, readForm } from "../../app/form_fields.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 import type { Services } from "../../app/services.ts";
-import { wordsOf } from "../../rest/file_views.ts";
+import { wordsOf } from "../../rest/files/file_views.ts";
 import { visitorOf } from "../views/file_views.ts";
 import { picksBytesMax, stillPausedWords } from "./picked.ts";
 import { askToConfirm, runOrShowJob } from "./jobs.ts";

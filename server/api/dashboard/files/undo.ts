@@ -19,7 +19,7 @@ import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { previewKind } from "../../http/previews.ts";
 import { queryInteger } from "../../http/requests.ts";
-import { readAt } from "../../rest/asked_pool.ts";
+import { readAt } from "../../rest/files/asked_pool.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
 import { mayBeOutdated } from "../views/file_views.ts";
 import { currentFolder } from "./file_pages.ts";

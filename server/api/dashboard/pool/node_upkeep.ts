@@ -10,7 +10,7 @@ import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { logLevels } from "../../../platform/work/log.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { wordsOf } from "../../rest/file_views.ts";
+import { wordsOf } from "../../rest/files/file_views.ts";
 import { formPage } from "../base/form_page.ts";
 import { refusalText, routeLive, type Ui } from "../base/page_routes.ts";
 import {

@@ -31,7 +31,7 @@ import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { withStale } from "../../../engine/files/pool_reads.ts";
 import { contentView } from "./content.ts";
 import { isAlbum } from "../../../../shared/files/file_kind.ts";
-import { wordsCharactersMax, wordsOf } from "../../rest/file_views.ts";
+import { wordsCharactersMax, wordsOf } from "../../rest/files/file_views.ts";
 import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
 import type { Services } from "../../app/services.ts";
 import { createSharedAnswers } from "./shared_answers.ts";

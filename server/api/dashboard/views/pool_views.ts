@@ -12,7 +12,7 @@ import { assetAddresses } from "../../app/static_files.ts";
 import { createRingReader, type RingReader } from "./ring_view.ts";
 import { canSeed } from "../../app/tab_bundle.ts";
 import { createTrafficLog } from "../../rest/pool/traffic_log.ts";
-import { copiesKnown, isSettled } from "../../rest/copies_known.ts";
+import { copiesKnown, isSettled } from "../../rest/files/copies_known.ts";
 import { homeOf } from "../../../../shared/access/people/rights.ts";
 import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
 import {

@@ -9,8 +9,7 @@ import type { Pool, VersionInfo, VersionQuery } from "../../../engine/files/pool
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { serve } from "../../app/serve.ts";
 import { callerOf, encodeCursor, invalidCursor, pageIn } from "../../http/requests.ts";
-import { jsonResponse } from "../../http/responses.ts";
-import { staleHeader } from "../file_pull.ts";
+import { jsonResponse, staleHeader } from "../../http/responses.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 

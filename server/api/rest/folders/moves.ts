@@ -9,7 +9,7 @@ import { serve } from "../../app/serve.ts";
 import { jsonResponse } from "../../http/responses.ts";
 import { checkedFolder } from "./folders.ts";
 import { progressFields, runOrFollow } from "./operation_answers.ts";
-import { renameCondition } from "../rename_condition.ts";
+import { renameCondition } from "../files/rename_condition.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 

@@ -15,8 +15,7 @@ import { RestoreAccess, WithheldFiles } from "../../../engine/jobs/folders/resto
 import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
 import { serve } from "../../app/serve.ts";
 import { encodeCursor, pageIn } from "../../http/requests.ts";
-import { jsonResponse } from "../../http/responses.ts";
-import { staleHeader } from "../file_pull.ts";
+import { jsonResponse, staleHeader } from "../../http/responses.ts";
 import { runOrFollow } from "./operation_answers.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";

@@ -7,7 +7,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { madeByOf, pausedInOf } from "../../../../shared/api/people_answers.ts";
 import { serve } from "../../app/serve.ts";
 import { encodeCursor, pageIn } from "../../http/requests.ts";
-import { jsonResponse } from "../../http/responses.ts";
+import { jsonResponse, staleHeader } from "../../http/responses.ts";
 import {
   type KeyPorts,
   type KeyWish,
@@ -15,7 +15,6 @@ import {
   makeKey,
   revokeKey,
 } from "../../../engine/access/auth/access_keys.ts";
-import { staleHeader } from "../file_pull.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";

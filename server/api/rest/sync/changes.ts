@@ -4,8 +4,7 @@ import { syncApi } from "../../../../shared/api/endpoints/sync_endpoints.ts";
 import type { App } from "../../app/routes.ts";
 import { serve } from "../../app/serve.ts";
 import type { Services } from "../../app/services.ts";
-import { jsonResponse } from "../../http/responses.ts";
-import { staleHeader } from "../file_pull.ts";
+import { jsonResponse, staleHeader } from "../../http/responses.ts";
 
 /**
  * The header that marks a long poll's response. The server authenticates the caller again before

@@ -1,10 +1,12 @@
 // `export` and `import`: files as CARs, the archives of IPFS programs. CIDs stay the same.
 
 import { basename, resolve } from "node:path";
+import { blockApi } from "../../../../shared/api/endpoints/block_endpoints.ts";
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
 import { lastSegment } from "../../../../shared/base/name.ts";
 import type { InnerBlock } from "../../../../shared/blocks/dag_builder.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
+import { requestFor } from "../../../../web/client/api_call.ts";
 import { bodyOf } from "../../../../web/client/sent_body.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { changesAtOnce, type Command, type Verb } from "../../../command/command.ts";
@@ -107,7 +109,9 @@ async function importCar(command: Command): Promise<void> {
     );
   }
   const body = bodyOf(await fileAt(resolve(command.userFolder, source)));
-  const stored = await client.request("POST", "/api/cars", { body, signal, isRepeatable: true });
+  const stored = await client.request(
+    ...requestFor(blockApi.storeCar, { body, signal, isRepeatable: true }),
+  );
   const files = (await stored.text()).split("\n").filter(Boolean).map((line) => {
     const { path, cid }: { path: string; cid: string } = JSON.parse(line);
     return { name: checkedNewName(path === "" ? name : `${name}/${path}`), cid: asCid(cid) };

@@ -1,13 +1,13 @@
 // JSON bodies that are damaged, or made to be costly.
 
 import assert from "node:assert/strict";
+import { batchBody } from "../../../../../shared/api/set_answers.ts";
 import { fc } from "../../../../property.ts";
 import * as v from "valibot";
 import { hasCode } from "../../../../../shared/base/errors.ts";
 import { setJsonBytesMax } from "../../../../../shared/base/limits.ts";
 import { jsonDepthMax } from "../../../../../shared/base/request_limits.ts";
 import { readJson } from "../../../../../server/api/http/requests.ts";
-import { batchBody } from "../../../../../server/api/rest/set_push.ts";
 import { damaged, seeded } from "../../../../hostile_input.ts";
 
 function requestOf(body: BodyInit): Request {

@@ -5,12 +5,12 @@
 // The file and the rename are in different registers, so the check cannot be atomic with the write.
 // docs/internals/sync.md describes the cases that remain.
 
-import { unlessRenamedHeader } from "../../../shared/api/change_answers.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
-import { may } from "../../../shared/access/people/rights.ts";
-import type { NameOptions } from "../../engine/files/pool.ts";
-import { renameFingerprinter } from "../../engine/jobs/folders/rename_records.ts";
-import type { Services } from "../app/services.ts";
+import { unlessRenamedHeader } from "../../../../shared/api/change_answers.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { may } from "../../../../shared/access/people/rights.ts";
+import type { NameOptions } from "../../../engine/files/pool.ts";
+import { renameFingerprinter } from "../../../engine/jobs/folders/rename_records.ts";
+import type { Services } from "../../app/services.ts";
 
 /**
  * How long a node relies on its last query to the other nodes about folder renames. A query for

@@ -1,16 +1,16 @@
 // The state of the pool that a read asks for: the current one, the last known one, or that of an
 // earlier time.
 
-import { writtenTime } from "../../../shared/api/parameters.ts";
-import { asksStale } from "../../../shared/api/stale_reads.ts";
-import type { Pool } from "../../engine/files/pool.ts";
-import { withStale } from "../../engine/files/pool_reads.ts";
-import type { Services } from "../app/services.ts";
-import { urlOf } from "../http/plain_request.ts";
-import { validate } from "../http/requests.ts";
+import { writtenTime } from "../../../../shared/api/parameters.ts";
+import { asksStale } from "../../../../shared/api/stale_reads.ts";
+import type { Pool } from "../../../engine/files/pool.ts";
+import { withStale } from "../../../engine/files/pool_reads.ts";
+import type { Services } from "../../app/services.ts";
+import { urlOf } from "../../http/plain_request.ts";
+import { validate } from "../../http/requests.ts";
 
 /** The time in a request's `at`; undefined without one. @throws {SkyringError} bad_setting */
-export function timeAsked(request: Request): number | undefined {
+function timeAsked(request: Request): number | undefined {
   const at = urlOf(request).searchParams.get("at");
   return at === null ? undefined : readAt(at);
 }

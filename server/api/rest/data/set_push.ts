@@ -1,32 +1,27 @@
 // Uploads to file sets: one member as hex in JSON or as bytes, or many in one request.
 
-import * as v from "valibot";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import type { Parsed } from "../../../../shared/api/endpoint.ts";
+import type { setApi } from "../../../../shared/api/endpoints/set_endpoints.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   setBatchBytesMax,
   setBatchMembersMax,
   setJsonBytesMax,
-  setMembersMax,
-} from "../../../shared/base/limits.ts";
-import type { addedAnswer, addedManyAnswer } from "../../../shared/api/set_answers.ts";
-import type { Shaped } from "../../../shared/api/fields.ts";
-import { smallBytesMax } from "../../engine/files/sets/member_store.ts";
-import type { Sets } from "../../engine/files/sets/set_service.ts";
-import type { WholeMember } from "../../engine/files/sets/sets.ts";
-import { formParts } from "../http/form_parts.ts";
-import { bytesOfHex, hexOf } from "../http/hex.ts";
-import { chunksOf } from "../http/plain_request.ts";
-import { contentLength, queryInteger, readJson, typeOf } from "../http/requests.ts";
-import { type JsonResponse, jsonResponse } from "../http/responses.ts";
-
-/** One member as hex. Unknown fields are ignored. */
-export const memberBody = v.object({ content: v.string(), setCount: v.number() });
-/** Many members. Without an index, each follows the one before. */
-export const batchBody = v.array(v.object({
-  index: v.optional(v.number()),
-  content: v.string(),
-  setCount: v.optional(v.number()),
-}));
+} from "../../../../shared/base/limits.ts";
+import {
+  type addedAnswer,
+  type addedManyAnswer,
+  batchBody,
+} from "../../../../shared/api/set_answers.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
+import { smallBytesMax } from "../../../engine/files/sets/member_store.ts";
+import type { Sets } from "../../../engine/files/sets/set_service.ts";
+import type { WholeMember } from "../../../engine/files/sets/sets.ts";
+import { formParts } from "../../http/form_parts.ts";
+import { bytesOfHex, hexOf } from "../../http/hex.ts";
+import { chunksOf } from "../../http/plain_request.ts";
+import { contentLength, readJson, typeOf } from "../../http/requests.ts";
+import { type JsonResponse, jsonResponse } from "../../http/responses.ts";
 
 type Added = JsonResponse<Shaped<typeof addedAnswer>>;
 
@@ -38,24 +33,24 @@ interface Upload {
 /** POST of {"content":"0x..","setCount":n}. @throws {SkyringError} bad_hex, and as Sets.add() */
 export async function pushHex(
   id: string,
-  index: string,
+  { index, content, setCount }: Parsed<typeof setApi.addHexMember>["body"] & {
+    readonly index: number;
+  },
   { request, sets }: Upload,
 ): Promise<Added> {
-  const { content, setCount } = await readJson(request, memberBody, setJsonBytesMax);
   const bytes = bytesOfHex(content);
-  const member = { index: indexOf(index), count: setCount, contentLength: bytes.length };
+  const member = { index, count: setCount, contentLength: bytes.length };
   return added(await sets.add(id, { ...member, body: only(bytes) }, request.signal));
 }
 
 /** PUT of the member's bytes with ?count=. @throws {SkyringError} as Sets.add() */
 export async function pushMember(
   id: string,
-  index: string,
+  place: { readonly index: number; readonly count: number },
   { request, sets }: Upload,
 ): Promise<Added> {
   const member = {
-    index: indexOf(index),
-    count: countIn(request),
+    ...place,
     body: chunksOf(request),
     contentLength: contentLength(request.headers),
   };
@@ -69,18 +64,23 @@ export async function pushMember(
  */
 export async function pushBatch(
   id: string,
-  request: Request,
-  sets: Sets,
+  count: number | undefined,
+  { request, sets }: Upload,
 ): Promise<JsonResponse<Shaped<typeof addedManyAnswer>>> {
   const batch = new Batch(id, { request, sets });
-  if (typeOf(request) === "multipart/form-data") await takeForm(batch, request);
-  else await takeJson(batch, request);
+  if (typeOf(request) === "multipart/form-data") await takeForm(batch, { request, count });
+  else await takeJson(batch, { request, count });
   await batch.flush();
   return jsonResponse({ success: true, added: batch.added });
 }
 
-async function takeJson(batch: Batch, request: Request): Promise<void> {
-  const given = new URL(request.url).searchParams.has("count") ? countIn(request) : undefined;
+/** A request with many members, and the `count` of its query. */
+interface Members {
+  readonly request: Request;
+  readonly count: number | undefined;
+}
+
+async function takeJson(batch: Batch, { request, count: given }: Members): Promise<void> {
   for (const member of await readJson(request, batchBody, setJsonBytesMax)) {
     const count = member.setCount ?? given;
     if (count === undefined) {
@@ -91,8 +91,10 @@ async function takeJson(batch: Batch, request: Request): Promise<void> {
   }
 }
 
-async function takeForm(batch: Batch, request: Request): Promise<void> {
-  const count = countIn(request);
+async function takeForm(batch: Batch, { request, count }: Members): Promise<void> {
+  if (count === undefined) {
+    throw new SkyringError("bad_setting", "Cannot add members: ?count is missing");
+  }
   for await (const { name, bytes } of formParts(request)) {
     const index = /^\d{1,15}$/.test(name) ? Number(name) : batch.next;
     const head: Uint8Array[] = [];
@@ -153,17 +155,6 @@ class Batch {
 
 function added(leaf: Uint8Array): Added {
   return jsonResponse({ success: true, hash: hexOf(leaf) });
-}
-
-/** An index from a path. The set judges whether it has it. @throws {SkyringError} bad_request */
-export function indexOf(text: string): number {
-  if (/^-?\d{1,15}$/.test(text)) return Number(text);
-  throw new SkyringError("bad_request", "Cannot read index: expected a whole number");
-}
-
-function countIn(request: Request): number {
-  const text = new URL(request.url).searchParams.get("count") ?? "";
-  return queryInteger(text, { name: "count", min: 1, max: setMembersMax });
 }
 
 async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, void> {

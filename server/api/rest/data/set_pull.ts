@@ -3,21 +3,20 @@
 // Invariant: headers follow from the set's index alone. A body that fails breaks the connection, so
 // no client takes half a member for a whole one.
 
-import { streamOf } from "../../../shared/peer/byte_stream.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
-import { counted } from "../../../shared/base/words.ts";
-import type { memberAnswer } from "../../../shared/api/set_answers.ts";
-import type { Shaped } from "../../../shared/api/fields.ts";
-import type { Sets } from "../../engine/files/sets/set_service.ts";
-import type { OpenMember } from "../../engine/files/sets/sets.ts";
-import { etagOf, isNotModified, rangeApplies } from "../http/conditions.ts";
-import { hexOf, plainHexOf } from "../http/hex.ts";
-import { contentHeaders } from "../../../shared/files/media_types.ts";
-import { chooseRange } from "../../../shared/files/byte_ranges.ts";
-import { refuseServiceWorker } from "../http/requests.ts";
-import { staleHeader } from "./file_pull.ts";
-import { indexOf } from "./set_push.ts";
-import { bytesType } from "../app/routes.ts";
+import { bytesType } from "../../../../shared/api/endpoint.ts";
+import { streamOf } from "../../../../shared/peer/byte_stream.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import type { memberAnswer } from "../../../../shared/api/set_answers.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
+import type { Sets } from "../../../engine/files/sets/set_service.ts";
+import type { OpenMember } from "../../../engine/files/sets/sets.ts";
+import { etagOf, isNotModified, rangeApplies } from "../../http/conditions.ts";
+import { hexOf, plainHexOf } from "../../http/hex.ts";
+import { contentHeaders } from "../../../../shared/files/media_types.ts";
+import { chooseRange } from "../../../../shared/files/byte_ranges.ts";
+import { refuseServiceWorker } from "../../http/requests.ts";
+import { staleHeader } from "../../http/responses.ts";
 
 /** The proof of a member that is sent as bytes: the same JSON as in the other answer. */
 const proofHeader = "skyring-proof";
@@ -25,7 +24,7 @@ const proofHeader = "skyring-proof";
 /** Answers with a member. @throws {SkyringError} as Sets.open() */
 export async function pullMember(
   id: string,
-  index: string,
+  index: number,
   { request, sets, stale }: {
     readonly request: Request;
     readonly sets: Sets;
@@ -33,7 +32,7 @@ export async function pullMember(
   },
 ): Promise<Response> {
   refuseServiceWorker(request.headers);
-  const member = await sets.open(id, indexOf(index), request.signal, { stale });
+  const member = await sets.open(id, index, request.signal, { stale });
   const asBytes = (request.headers.get("accept") ?? "").includes(bytesType);
   const headers = {
     ...staleHeader(member),

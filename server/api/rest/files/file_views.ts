@@ -1,19 +1,23 @@
 // Lists and views of files as JSON: names, one file's record, its block map.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
-import { nameBytesMax } from "../../../shared/base/limits.ts";
-import type { fileListAnswer, versionsShape } from "../../../shared/api/file_answers.ts";
-import { atHeader } from "../../../shared/api/undo_answers.ts";
-import type { Shaped } from "../../../shared/api/fields.ts";
-import type { FileInfo, Pool } from "../../engine/files/pool.ts";
-import { etagOf } from "../http/conditions.ts";
-import { requireVisibleVersion, staleHeader } from "./file_pull.ts";
-import { encodeCursor, pageOf, parseCid, prefixIn } from "../http/requests.ts";
-import { type JsonResponse, jsonResponse } from "../http/responses.ts";
-import type { PastPool } from "../../engine/jobs/undo/undo.ts";
-import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
-import { may } from "../../../shared/access/people/rights.ts";
-import type { Services } from "../app/services.ts";
+import type { Parsed } from "../../../../shared/api/endpoint.ts";
+import type { fileApi } from "../../../../shared/api/endpoints/file_endpoints.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { nameBytesMax } from "../../../../shared/base/limits.ts";
+import type { fileListAnswer, versionsShape } from "../../../../shared/api/file_answers.ts";
+import { atHeader } from "../../../../shared/api/undo_answers.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
+import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
+import { etagOf } from "../../http/conditions.ts";
+import { requireVisibleVersion } from "./file_pull.ts";
+import { checkedPrefix, encodeCursor, pageIn, parseCid } from "../../http/requests.ts";
+import { type JsonResponse, jsonResponse, staleHeader } from "../../http/responses.ts";
+import type { PastPool } from "../../../engine/jobs/undo/undo.ts";
+import { isSplit } from "../../../engine/jobs/folders/split_folders.ts";
+import { may } from "../../../../shared/access/people/rights.ts";
+import type { Services } from "../../app/services.ts";
+
+type ListQuery = Parsed<typeof fileApi.listFiles>["query"];
 
 /** Most words in one search. */
 const wordsMax = 8;
@@ -21,16 +25,16 @@ export const wordsCharactersMax = 256;
 
 /** GET /api/files. @throws {SkyringError} bad_setting, bad_request */
 export async function listFiles(
-  request: Request,
+  query: ListQuery,
   { pool, own, caller, known }: Pick<Services, "pool" | "own" | "caller"> & {
     readonly known: boolean;
   },
 ): Promise<JsonResponse<Shaped<typeof fileListAnswer>>> {
-  const { limit, after } = pageOf(request.url);
-  const prefix = prefixIn(request, nameBytesMax);
-  const words = wordsOf(request.url);
+  const { limit, after } = pageIn(query);
+  const prefix = checkedPrefix(query.prefix, nameBytesMax);
+  const words = wordsIn(query.words);
   // Only the first page waits for other nodes; later pages continue the same list.
-  const counted = new URL(request.url).searchParams.get("copies") !== "0";
+  const counted = query.copies !== "0";
   const fresh = after === undefined;
   const page = await pool.list({ prefix, words, after, limit, fresh, counted });
   const body = { items: page.items, next: encodeCursor(page.next) };
@@ -41,24 +45,28 @@ export async function listFiles(
 
 /** GET /api/files?at=... @throws {SkyringError} bad_setting, bad_request */
 export async function listPast(
-  { url }: Request,
+  query: ListQuery,
   { at, past }: { readonly at: number; readonly past: PastPool },
 ): Promise<JsonResponse<Shaped<typeof fileListAnswer>>> {
-  if (wordsOf(url).length > 0) {
+  if (wordsIn(query.words).length > 0) {
     throw new SkyringError(
       "bad_setting",
       "Cannot search a past state of a folder: omit 'at' or the search words",
     );
   }
-  const prefix = new URL(url).searchParams.get("prefix") ?? "";
-  const { items, unknown, withheld, next, stale } = await past.list({ prefix, ...pageOf(url) });
+  const { prefix } = query;
+  const { items, unknown, withheld, next, stale } = await past.list({ prefix, ...pageIn(query) });
   const headers = { ...doubtHeaders({ stale, known: false }), [atHeader]: String(at) };
   return jsonResponse({ items, next: encodeCursor(next), unknown, withheld }, { headers });
 }
 
 /** Words that names must hold: those of `words`, the first eight. @throws never */
 export function wordsOf(url: string, parameter = "words"): string[] {
-  const text = (new URL(url).searchParams.get(parameter) ?? "").slice(0, wordsCharactersMax);
+  return wordsIn(new URL(url).searchParams.get(parameter) ?? "");
+}
+
+function wordsIn(given: string): string[] {
+  const text = given.slice(0, wordsCharactersMax);
   return text.split(/\s+/).filter((word) => word !== "").slice(0, wordsMax);
 }
 
@@ -68,29 +76,21 @@ export async function viewFile(
   options: {
     readonly request: Request;
     readonly pool: Pool;
-    readonly view: string;
+    readonly query: Parsed<typeof fileApi.getFile>["query"];
     readonly known: boolean;
   },
 ): Promise<Response> {
-  const { request, pool, view } = options;
+  const { request, pool, query } = options;
+  const { view, version: cid, copies: asked } = query;
   if (view === "info") {
-    const query = new URL(request.url).searchParams;
-    const cid = query.get("version");
-    const version = cid === null ? undefined : parseCid(cid);
+    const version = cid === undefined ? undefined : parseCid(cid);
     if (version !== undefined) await requireVisibleVersion(name, { pool, cid: version });
-    const asked = query.get("copies");
     const copies = asked === "0" ? "none" : asked === "estimate" ? asked : "exact";
     const info = await pool.stat(name, { copies, version, signal: request.signal });
     return infoResponse(info, options.known && copies !== "none" && !info.replicas.uncertain);
   }
   if (view === "versions") return await versionsResponse(name, pool);
-  if (view !== "blocks") {
-    throw new SkyringError(
-      "bad_setting",
-      "Cannot use view: expected info, versions, blocks, thumbnail or preview",
-    );
-  }
-  const { limit, after } = pageOf(request.url);
+  const { limit, after } = pageIn(query);
   const start = after === undefined ? -1 : Number(after);
   if (after !== undefined && !/^\d{1,15}$/.test(after)) {
     throw new SkyringError("bad_request", "Cannot read cursor: it is from a different listing");

@@ -1,18 +1,18 @@
 // Answers with the thumbnail or preview of a picture, for a file's address and for links.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   previewSideFor,
   tileSide,
   versionMarkOf,
-} from "../../../shared/files/thumbnails/thumbnail_rules.ts";
-import type { OpenFile } from "../../engine/files/pool.ts";
-import type { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
-import { lasting } from "../http/caching.ts";
-import { etagOf, isNotModified } from "../http/conditions.ts";
-import { urlOf } from "../http/plain_request.ts";
-import { bytesResponse } from "../http/responses.ts";
-import { queryInteger } from "../http/requests.ts";
+} from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
+import type { OpenFile } from "../../../engine/files/pool.ts";
+import type { Thumbnails } from "../../../engine/files/thumbnails/thumbnails.ts";
+import { lasting } from "../../http/caching.ts";
+import { etagOf, isNotModified } from "../../http/conditions.ts";
+import { urlOf } from "../../http/plain_request.ts";
+import { bytesResponse } from "../../http/responses.ts";
+import { queryInteger } from "../../http/requests.ts";
 
 /** Whether thumbnailResponse() serves this value of the `view` parameter. */
 export function isThumbnailView(view: string | null): boolean {

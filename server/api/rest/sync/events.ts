@@ -2,13 +2,13 @@
 // client has a bounded queue.
 // Source: HTML Living Standard, 9.2 (server-sent events)
 
-import { syncApi } from "../../../shared/api/endpoints/sync_endpoints.ts";
-import { eventHeartbeatMs } from "../../../shared/base/limits.ts";
-import { waitFor } from "../../../shared/peer/wait.ts";
-import type { App } from "../app/routes.ts";
-import type { EventHub, SentEvent, Subscription } from "../app/event_hub.ts";
-import { serve } from "../app/serve.ts";
-import type { Services } from "../app/services.ts";
+import { syncApi } from "../../../../shared/api/endpoints/sync_endpoints.ts";
+import { eventHeartbeatMs } from "../../../../shared/base/limits.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
+import type { App } from "../../app/routes.ts";
+import type { EventHub, SentEvent, Subscription } from "../../app/event_hub.ts";
+import { serve } from "../../app/serve.ts";
+import type { Services } from "../../app/services.ts";
 
 /** Adds the route. */
 export function routeEvents(app: App, services: Services): void {

@@ -8,8 +8,8 @@
 //   (local header, blocks, data descriptor) for each file, central directory, end records
 
 import { crc32 } from "node:zlib";
-import { joined } from "../../../shared/base/bytes.ts";
-import { kindOf, modeOf } from "../../../shared/files/file_attributes.ts";
+import { joined } from "../../../../shared/base/bytes.ts";
+import { kindOf, modeOf } from "../../../../shared/files/file_attributes.ts";
 
 /** A file of the archive; a slash ends the name of a folder. `changedAt` in ms since the epoch. */
 export interface ZipEntry {

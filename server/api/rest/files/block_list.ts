@@ -1,11 +1,11 @@
 // `?view=block-hashes` at the URL of a download. Each route calls this after it has opened the
 // file, so exactly those who may download a file can list its blocks.
 
-import { blockListType, blockListView, cidHeader } from "../../../shared/api/edge_protocol.ts";
-import { listBlockPage } from "../../engine/blocks/block_page.ts";
-import type { OpenFile, Pool } from "../../engine/files/pool.ts";
-import { queryInteger } from "../http/requests.ts";
-import { textResponse } from "../http/responses.ts";
+import { blockListType, blockListView, cidHeader } from "../../../../shared/api/edge_protocol.ts";
+import { listBlockPage } from "../../../engine/blocks/block_page.ts";
+import type { OpenFile, Pool } from "../../../engine/files/pool.ts";
+import { queryInteger } from "../../http/requests.ts";
+import { textResponse } from "../../http/responses.ts";
 
 /** Whether a request asks for the block list instead of the content. */
 export function wantsBlockList(query: Pick<URLSearchParams, "get">): boolean {

@@ -1,9 +1,9 @@
 // Several files as one download.
 
-import { streamOf } from "../../../shared/peer/byte_stream.ts";
-import type { Pool } from "../../engine/files/pool.ts";
-import type { PickedFile } from "../../engine/access/links/picked_files.ts";
-import { dispositionOf } from "../../../shared/files/media_types.ts";
+import { streamOf } from "../../../../shared/peer/byte_stream.ts";
+import type { Pool } from "../../../engine/files/pool.ts";
+import type { PickedFile } from "../../../engine/access/links/picked_files.ts";
+import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { zipLength, zipOf } from "./zip.ts";
 
 /** Answers with an archive of these versions, whatever their names hold now. */

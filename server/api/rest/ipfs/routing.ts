@@ -2,14 +2,14 @@
 // the pool has the content, this node can serve it by /ipfs, so it names itself first.
 // Source: specs.ipfs.tech/routing/http-routing-v1, IPIP-484 (filters), IPIP-513 (empty lists)
 
-import { providersAnswer } from "../../../shared/api/ring_answers.ts";
-import { type Shaped, text } from "../../../shared/api/fields.ts";
-import { brief } from "../http/caching.ts";
-import { type App, route } from "../app/routes.ts";
-import { parseCid } from "../http/requests.ts";
-import { inOtherForm, jsonResponse, textResponse } from "../http/responses.ts";
-import type { Services } from "../app/services.ts";
-import { visitedOrigin } from "../app/gateway_word.ts";
+import { providersAnswer } from "../../../../shared/api/ring_answers.ts";
+import { type Shaped, text } from "../../../../shared/api/fields.ts";
+import { brief } from "../../http/caching.ts";
+import { type App, route } from "../../app/routes.ts";
+import { parseCid } from "../../http/requests.ts";
+import { inOtherForm, jsonResponse, textResponse } from "../../http/responses.ts";
+import type { Services } from "../../app/services.ts";
+import { visitedOrigin } from "../../app/gateway_word.ts";
 
 const keptSeconds = 15;
 

@@ -2,42 +2,33 @@
 // each. PUT /api/files/{name}?from= then gives them names. At most one block is read ahead.
 
 import { CarBlockIterator } from "@ipld/car/iterator";
-import { needMax } from "../../../shared/base/code_limits.ts";
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import { blockBytesMax, replicasMax } from "../../../shared/base/limits.ts";
-import { whole } from "../../../shared/api/fields.ts";
-import { streamOf } from "../../../shared/peer/byte_stream.ts";
-import type { GivenBlock } from "../../engine/blocks/store_blocks.ts";
-import { contentLength, parseCid } from "../http/requests.ts";
-import { chunksOf } from "../http/plain_request.ts";
-import { jsonLines } from "../http/responses.ts";
+import { blockApi } from "../../../../shared/api/endpoints/block_endpoints.ts";
+import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
+import { blockBytesMax } from "../../../../shared/base/limits.ts";
+import { streamOf } from "../../../../shared/peer/byte_stream.ts";
+import type { GivenBlock } from "../../../engine/blocks/store_blocks.ts";
+import { serve } from "../../app/serve.ts";
+import { contentLength, parseCid } from "../../http/requests.ts";
+import { chunksOf } from "../../http/plain_request.ts";
+import { jsonLines } from "../../http/responses.ts";
 import { filesOfCar } from "./car_files.ts";
-import { needIn, replicasIn } from "./file_push.ts";
-import { type App, route } from "../app/routes.ts";
-import type { Services } from "../app/services.ts";
+import type { App } from "../../app/routes.ts";
+import type { Services } from "../../app/services.ts";
 
 /** Adds the route. */
 export function routeCars(app: App, { pool }: Services): void {
-  route(app, "POST /api/cars", {
-    summary: "Stores the blocks of a CAR, and lists the files in it",
-    query: { replicas: whole(1, replicasMax), need: whole(1, needMax) },
-    takes: "application/vnd.ipld.car",
-    answers: "application/x-ndjson",
-    handle: async (context) => {
-      const request = context.req.raw;
-      const { signal } = request;
-      const query = new URL(request.url).searchParams;
-      const [replicas, need] = [replicasIn(query), needIn(query)];
-      const { roots, blocks } = await readCar(chunksOf(request));
-      await pool.storeBlocks(blocks, {
-        signal,
-        contentLength: contentLength(request.headers),
-        replicas,
-        need,
-      });
-      const lines = jsonLines(await filesOfCar(roots, (cid) => pool.block(cid, signal)));
-      return new Response(streamOf(lines), { headers: { "content-type": "application/x-ndjson" } });
-    },
+  serve(app, blockApi.storeCar, async ({ query, request }) => {
+    const { signal } = request;
+    const { replicas, need } = query;
+    const { roots, blocks } = await readCar(chunksOf(request));
+    await pool.storeBlocks(blocks, {
+      signal,
+      contentLength: contentLength(request.headers),
+      replicas,
+      need,
+    });
+    const lines = jsonLines(await filesOfCar(roots, (cid) => pool.block(cid, signal)));
+    return new Response(streamOf(lines), { headers: { "content-type": "application/x-ndjson" } });
   });
 }
 

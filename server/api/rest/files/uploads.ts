@@ -3,27 +3,30 @@
 //
 // Invariant: a body that is broken or short stores nothing. Else each file has a result of its own.
 
-import type { Shaped } from "../../../shared/api/fields.ts";
+import { fileApi } from "../../../../shared/api/endpoints/file_endpoints.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
 import {
   batchBytesMax,
   type BatchedFile,
   batchList,
-  uploadsAnswer,
-} from "../../../shared/api/upload_batch.ts";
-import { only } from "../../../shared/base/bytes.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
-import { MiB } from "../../../shared/base/limits.ts";
-import { encodeName } from "../../../shared/base/name.ts";
-import { createKeyedTurns } from "../../platform/work/keyed_turns.ts";
-import { Semaphore } from "../../platform/work/semaphore.ts";
-import { plainHeaders } from "../http/plain_headers.ts";
-import { plainRequest } from "../http/plain_request.ts";
-import { problemResponse } from "../http/problems.ts";
-import { contentLength, parsedJson, readSmall } from "../http/requests.ts";
-import { type JsonResponse, jsonResponse, wholeBodyOf } from "../http/responses.ts";
+  type uploadsAnswer,
+} from "../../../../shared/api/upload_batch.ts";
+import { only } from "../../../../shared/base/bytes.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { MiB } from "../../../../shared/base/limits.ts";
+import { encodeName } from "../../../../shared/base/name.ts";
+import { createKeyedTurns } from "../../../platform/work/keyed_turns.ts";
+import { Semaphore } from "../../../platform/work/semaphore.ts";
+import { serve } from "../../app/serve.ts";
+import { parseParameters, refuseUnknown } from "../../http/parameter_values.ts";
+import { plainHeaders } from "../../http/plain_headers.ts";
+import { plainRequest } from "../../http/plain_request.ts";
+import { problemResponse } from "../../http/problems.ts";
+import { contentLength, parsedJson, readSmall } from "../../http/requests.ts";
+import { type JsonResponse, jsonResponse, wholeBodyOf } from "../../http/responses.ts";
 import { pushFile } from "./file_push.ts";
-import { type App, bytesType, route } from "../app/routes.ts";
-import type { Services } from "../app/services.ts";
+import type { App } from "../../app/routes.ts";
+import type { Services } from "../../app/services.ts";
 
 type Results = Shaped<typeof uploadsAnswer>;
 type Upload = BatchedFile & { readonly bytes: Uint8Array };
@@ -36,15 +39,9 @@ const newline = 0x0a;
 /** Adds the route. */
 export function routeUploads(app: App, services: Services): void {
   const memory = new Semaphore(() => heldBytesMax);
-  route(app, "POST /api/uploads", {
-    summary: "Uploads several small files: a JSON line that lists them, followed by their contents",
-    access: "member",
-    takes: bytesType,
-    gives: uploadsAnswer,
-    handle: async ({ req: { raw } }) => {
-      const length = Math.min(batchBytesMax, contentLength(raw.headers) ?? Infinity);
-      return await memory.run(() => storeAll(raw, services), length);
-    },
+  serve(app, fileApi.uploadFiles, async ({ request }) => {
+    const length = Math.min(batchBytesMax, contentLength(request.headers) ?? Infinity);
+    return await memory.run(() => storeAll(request, services), length);
   });
 }
 
@@ -81,7 +78,11 @@ async function resultOf(
 ): Promise<Results["items"][number]> {
   let response: Response;
   try {
-    response = await pushFile(requestOf(upload, request), services);
+    const one = requestOf(upload, request);
+    const given = Object.entries(upload.query);
+    refuseUnknown(fileApi.uploadFile.query, given);
+    const query = parseParameters(fileApi.uploadFile.query, given);
+    response = await pushFile({ params: { name: upload.name }, query, request: one }, services);
   } catch (error) {
     if (!(error instanceof SkyringError)) throw error;
     response = problemResponse(error);
@@ -91,12 +92,12 @@ async function resultOf(
   return response.ok ? { status, file: value } : { status, problem: value };
 }
 
-function requestOf({ name, query, headers, bytes }: Upload, batch: Request): Request {
+function requestOf({ name, headers, bytes }: Upload, batch: Request): Request {
   if (!name.isWellFormed()) {
     throw new SkyringError("bad_name", "Cannot use name: it is not valid Unicode");
   }
   const fields = Object.entries(headers).map(([field, value]) => [field.toLowerCase(), value]);
-  const searchParams = new URLSearchParams(query);
+  const searchParams = new URLSearchParams();
   // The URL parser would resolve `..`, which the rules for names must see and refuse.
   const pathname = `/api/files/${encodeName(name)}`;
   const place = { protocol: "http:", host: "batch", pathname, search: "", searchParams };

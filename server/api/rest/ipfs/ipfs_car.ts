@@ -2,13 +2,13 @@
 // client checks them, so it need not trust this node.
 // Source: specs.ipfs.tech/http-gateways/trustless-gateway
 
-import { SkyringError } from "../../../shared/base/errors.ts";
-import type { Cid } from "../../../shared/base/ids.ts";
-import { encodeCarHeader, encodeCarSection } from "../../../shared/blocks/car.ts";
-import { streamOf } from "../../../shared/peer/byte_stream.ts";
-import { exportBlocks, type ExportOptions } from "../../engine/blocks/dag_export.ts";
-import { isNotModified } from "../http/conditions.ts";
-import { dispositionOf } from "../../../shared/files/media_types.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
+import { encodeCarHeader, encodeCarSection } from "../../../../shared/blocks/car.ts";
+import { streamOf } from "../../../../shared/peer/byte_stream.ts";
+import { exportBlocks, type ExportOptions } from "../../../engine/blocks/dag_export.ts";
+import { isNotModified } from "../../http/conditions.ts";
+import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import type { ResolvedPath } from "./ipfs_path.ts";
 
 export const carType = "application/vnd.ipld.car";

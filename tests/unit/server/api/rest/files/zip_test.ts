@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
-import { zipLength, zipOf } from "../../../../../server/api/rest/zip.ts";
-import { needing } from "../../../../gate/needs.ts";
-import { pieces, testBytes } from "../../engine/blocks/test_pool.ts";
+import { zipLength, zipOf } from "../../../../../../server/api/rest/files/zip.ts";
+import { needing } from "../../../../../gate/needs.ts";
+import { pieces, testBytes } from "../../../engine/blocks/test_pool.ts";
 
 const changedAt = Date.UTC(2026, 10, 21, 9, 14, 3);
 

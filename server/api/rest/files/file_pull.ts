@@ -3,31 +3,31 @@
 // Invariants: the headers follow from the record alone, so HEAD and failed conditions fetch no
 // block. A body that fails breaks the connection: no client takes half a file for a whole one.
 
-import { atHeader } from "../../../shared/api/undo_answers.ts";
-import { namesFixedVersion } from "../../../shared/api/stale_reads.ts";
-import { joined } from "../../../shared/base/bytes.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
-import type { Cid } from "../../../shared/base/ids.ts";
-import { KiB } from "../../../shared/base/limits.ts";
-import { counted } from "../../../shared/base/words.ts";
-import { requireCurrent } from "../../engine/files/pool_reads.ts";
-import { dateOf } from "../../../shared/files/file_attributes.ts";
-import type { FileInfo, OpenFile, Pool } from "../../engine/files/pool.ts";
+import { atHeader } from "../../../../shared/api/undo_answers.ts";
+import { namesFixedVersion } from "../../../../shared/api/stale_reads.ts";
+import { joined } from "../../../../shared/base/bytes.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
+import { KiB } from "../../../../shared/base/limits.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { requireCurrent } from "../../../engine/files/pool_reads.ts";
+import { dateOf } from "../../../../shared/files/file_attributes.ts";
+import type { FileInfo, OpenFile, Pool } from "../../../engine/files/pool.ts";
 import {
   etagOf,
   isNotModified,
   rangeApplies,
   secondOf,
   type VersionDates,
-} from "../http/conditions.ts";
-import { knownDigest } from "../http/digests.ts";
-import { contentHeaders } from "../../../shared/files/media_types.ts";
-import { urlOf } from "../http/plain_request.ts";
-import { problemResponse } from "../http/problems.ts";
-import { chooseRange } from "../../../shared/files/byte_ranges.ts";
-import { httpDate } from "../../../shared/base/times.ts";
-import { parseCid, refuseServiceWorker } from "../http/requests.ts";
-import { bytesResponse, piecesResponse } from "../http/responses.ts";
+} from "../../http/conditions.ts";
+import { knownDigest } from "../../http/digests.ts";
+import { contentHeaders } from "../../../../shared/files/media_types.ts";
+import { urlOf } from "../../http/plain_request.ts";
+import { problemResponse } from "../../http/problems.ts";
+import { chooseRange } from "../../../../shared/files/byte_ranges.ts";
+import { httpDate } from "../../../../shared/base/times.ts";
+import { parseCid, refuseServiceWorker } from "../../http/requests.ts";
+import { bytesResponse, piecesResponse, staleHeader } from "../../http/responses.ts";
 import { sendBlockList, wantsBlockList } from "./block_list.ts";
 
 /** Such a file is sent in one piece, because a stream would cost more than its bytes. */
@@ -180,13 +180,6 @@ export async function sectionResponse(
   const all: Uint8Array[] = [];
   for await (const piece of pieces) all.push(piece);
   return bytesResponse(all.length === 1 && all[0] ? all[0] : joined(all), { status, headers });
-}
-
-/** Headers that warn of a stale copy: a newer version may exist. @throws never */
-export function staleHeader(
-  { stale }: { readonly stale?: boolean | undefined },
-): Record<string, string> {
-  return stale ? { "skyring-stale": "1" } : {};
 }
 
 function unsatisfiable(info: Pick<FileInfo, "size">): Response {

@@ -1,8 +1,8 @@
 // Whether this node can count copies. Right after its start it knows only its own, and low counts
 // would look like lost files.
 
-import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
-import type { Services } from "../app/services.ts";
+import type { NodeSnapshot, StatusSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import type { Services } from "../../app/services.ts";
 
 /** After this time a node has heard from the others, or they are silent. */
 const settleMs = 15_000;

@@ -2,24 +2,25 @@
 // pages of folders. Other formats are refused with 406.
 // Source: specs.ipfs.tech/http-gateways (path and trustless gateway)
 
-import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import type { Cid } from "../../../shared/base/ids.ts";
-import { encodeCarProbe } from "../../../shared/blocks/car.ts";
-import type { FolderNode } from "../../../shared/blocks/folder_node.ts";
-import { FolderPage } from "../../../web/pages/files/ipfs_folder.tsx";
-import { text } from "../../../shared/api/fields.ts";
-import { type App, bytesType, route } from "../app/routes.ts";
-import { sendBlockList, wantsBlockList } from "./block_list.ts";
+import { bytesType } from "../../../../shared/api/endpoint.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
+import { encodeCarProbe } from "../../../../shared/blocks/car.ts";
+import type { FolderNode } from "../../../../shared/blocks/folder_node.ts";
+import { FolderPage } from "../../../../web/pages/files/ipfs_folder.tsx";
+import { text } from "../../../../shared/api/fields.ts";
+import { type App, route } from "../../app/routes.ts";
+import { sendBlockList, wantsBlockList } from "../files/block_list.ts";
 import { rawBlockType } from "./blocks.ts";
-import { lasting } from "../http/caching.ts";
-import { sendFile, type SentFile } from "./file_pull.ts";
+import { lasting } from "../../http/caching.ts";
+import { sendFile, type SentFile } from "../files/file_pull.ts";
 import { carType, sendCar } from "./ipfs_car.ts";
 import { indexOf, itemsOf, nodeAt, resolvePath } from "./ipfs_path.ts";
-import { contentHeaders, dispositionOf } from "../../../shared/files/media_types.ts";
-import { problemResponse } from "../http/problems.ts";
-import { decodeSegments, parseCid, refuseServiceWorker } from "../http/requests.ts";
-import { bytesResponse, textResponse } from "../http/responses.ts";
-import type { Services } from "../app/services.ts";
+import { contentHeaders, dispositionOf } from "../../../../shared/files/media_types.ts";
+import { problemResponse } from "../../http/problems.ts";
+import { decodeSegments, parseCid, refuseServiceWorker } from "../../http/requests.ts";
+import { bytesResponse, textResponse } from "../../http/responses.ts";
+import type { Services } from "../../app/services.ts";
 
 type Format = "raw" | "car" | "file" | "refused";
 

@@ -1,16 +1,16 @@
 // The files below the roots of an imported CAR. Folders may name the same folder again and again,
 // so the list is measured before it is made. Measuring visits each folder once.
 
-import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import type { Cid } from "../../../shared/base/ids.ts";
-import { folderDepthMax } from "../../../shared/base/limits.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
+import { folderDepthMax } from "../../../../shared/base/limits.ts";
 import {
   carEntriesFree,
   carFoldersMax,
   carPathCharactersMax,
   carRepeatsMax,
-} from "../../../shared/base/request_limits.ts";
-import type { FolderLink } from "../../../shared/blocks/folder_node.ts";
+} from "../../../../shared/base/request_limits.ts";
+import type { FolderLink } from "../../../../shared/blocks/folder_node.ts";
 import { itemsOf, nodeAt } from "./ipfs_path.ts";
 
 type LoadBlock = (cid: Cid) => Promise<Uint8Array>;
