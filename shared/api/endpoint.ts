@@ -25,16 +25,21 @@ export type Declaration = JsonBody & {
   readonly access: RouteAccess;
   /** The message that refuses a caller whom `access` admits, such as one with a restricted key. */
   readonly refusalOf?: (caller: Caller) => string | undefined;
-  /** The parameters of the path, in order. If it ends with `*`, the last one is that rest. */
+  /**
+   * Set for a page or a foreign protocol, whose handler reads the whole request and reports errors
+   * in its own form. The parameters and the body are then only described.
+   */
+  readonly isUnparsed?: true;
+  /** The parameters of the path, in order. The last ones stand for a final `*`. */
   readonly params?: Readonly<Record<string, Parameter>>;
   readonly query?: Readonly<Record<string, Parameter>>;
   /** The media type of a body that the handler reads itself. */
   readonly takes?: string;
   /** The shape of a JSON response. */
   readonly gives?: AnswerShape;
-  /** The media type of a response without a shape. Without either, the status is 204. */
+  /** The media type of a response without a shape. */
   readonly answers?: string;
-  /** Successful statuses; 200 by default. */
+  /** Successful statuses. By default 200, or 204 if there is neither `gives` nor `answers`. */
   readonly statuses?: readonly number[];
   /** Whether it supports HEAD, ranges and conditional reads. */
   readonly head?: boolean;

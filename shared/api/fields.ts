@@ -31,8 +31,6 @@ export const cid = v.pipe(text, v.description("CIDv1 in base32"));
 export const checkedCid = v.pipe(text, v.regex(/^[A-Za-z0-9]{1,128}$/));
 /** An object whose fields the API does not promise. */
 export const anyObject: v.GenericSchema<object> = v.looseObject({});
-/** A switch in a query. */
-export const isOn = v.literal("1");
 /** The fields of an address that people open. */
 export const link = {
   url: v.pipe(text, v.description("The URL path on the node that responded")),

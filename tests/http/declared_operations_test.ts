@@ -14,9 +14,10 @@ import { testToken } from "./token_fetch.ts";
 type Values = Record<string, string>;
 type Parameters = Endpoint["query"];
 
+/** The operations whose requests the node parses. */
 function declaredIn(app: App): Endpoint[] {
-  const declared = app.operations.filter(({ id }) => id !== undefined) as Endpoint[];
-  assert.ok(declared.length > 0);
+  const declared = app.operations.filter(({ isUnparsed }) => !isUnparsed);
+  assert.ok(declared.length > 150);
   return declared;
 }
 
@@ -135,26 +136,19 @@ Deno.test("every switch takes 1, true, 0 and false, and clients send 1", async (
   }
 });
 
-Deno.test("OpenAPI has a unique ID and a tag for each declared operation, and describes its parameters", async () => {
+Deno.test("OpenAPI has a unique ID and a tag for each operation, and describes its parameters", async () => {
   const { ask, app } = createFixture();
   const { paths } = await (await ask("/api/openapi.json")).json();
-  const described = Object.values(paths).flatMap((path) => Object.values(path as object))
-    .filter(({ operationId }) => operationId !== undefined);
+  const described = Object.values(paths).flatMap((path) => Object.values(path as object));
   const ids = described.map(({ operationId }) => operationId);
   assert.deepEqual(ids.filter((id, index) => ids.indexOf(id) !== index), []);
-  assert.deepEqual(declaredIn(app).filter(({ id }) => !ids.includes(id)), []);
+  assert.deepEqual(app.operations.filter(({ id }) => !ids.includes(id)), []);
   for (const { operationId, tags, parameters } of described) {
     assert.equal(tags.length, 1, operationId);
     for (const { name, description, schema } of parameters) {
       assert.ok(description && (schema.type ?? schema.anyOf), `${operationId}: ${name}`);
     }
   }
-});
-
-Deno.test("the operations without a declaration only get fewer", () => {
-  const undeclared = createFixture().app.operations.filter(({ id }) => id === undefined);
-  const advice = "Add a new operation with serve(). After converting one, lower this number.";
-  assert.equal(undeclared.length, 15, advice);
 });
 
 Deno.test("a restore with dry-run=true changes nothing, and one with dry-run=yes is refused", async () => {

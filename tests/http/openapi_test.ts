@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import * as v from "valibot";
 import { pathsOf } from "../../server/api/rest/openapi.ts";
 import { routeDetails } from "../../server/api/rest/route_details.ts";
-import type { Operation } from "../../server/api/app/routes.ts";
+import type { Endpoint } from "../../shared/api/endpoint.ts";
 import { openSetNodes } from "../unit/server/engine/files/sets/set_nodes.ts";
 import { ssoId, ssoRecords } from "../../server/engine/access/people/account_records.ts";
 import { createFixture, type Fixture, now } from "./app_fixture.ts";
@@ -221,7 +221,7 @@ async function* secondFactorAnswers(ask: Fixture["ask"]): AsyncGenerator<[string
 
 const oneByte = { body: "x", headers: { "content-length": "1" } };
 
-function nameOf(operation: Operation): string {
+function nameOf(operation: Endpoint): string {
   return `${operation.at.split(" ")[0]} ${Object.keys(pathsOf([operation]))[0]}`;
 }
 

@@ -3,20 +3,21 @@
 // use). The answer to such an address is a redirect, so no secret stays in the address bar.
 
 import * as v from "valibot";
+import { pageApi } from "../../../shared/api/endpoints/page_endpoints.ts";
 import { browserText } from "../../../shared/words/people_words.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import { isRefusal, undefinedIf } from "../../../shared/base/errors.ts";
 import { networkOf } from "../../../shared/base/places.ts";
 import { LoginPage, type LoginRefusal } from "../../../web/pages/access/login.tsx";
 import { UnsavedPage } from "../../../web/pages/files/edit.tsx";
-import { loginAnswer } from "../../../shared/api/node_answers.ts";
+import type { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import { adminTokens, isSecure, placeOf } from "../http/auth.ts";
 import type { PoolCodes } from "../http/login_codes.ts";
 import { parseBody, readSmall } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, textResponse } from "../http/responses.ts";
 import { allowHttpsProbe } from "./page_answer.ts";
-import { type App, route } from "./routes.ts";
+import type { App } from "./routes.ts";
 import type { HttpConfig } from "../http/auth.ts";
 import {
   deviceIn,
@@ -28,6 +29,7 @@ import {
   userCookies,
   userSessionsIn,
 } from "../http/session.ts";
+import { serve } from "./serve.ts";
 import { loginScriptHash, styleHash } from "./static_files.ts";
 import type { Login, LoginWish, Sessions, Visitors } from "../../engine/access/people/accounts.ts";
 import { statusOf } from "../http/problems.ts";
@@ -79,32 +81,15 @@ export function routeLogin(app: App, desk: LoginDesk): void {
     const address = addressOf(req.raw, { ...desk, connection });
     return await answerLogin(req.raw, { desk, address }) ?? await next();
   });
-  route(app, "GET /login", {
-    summary: "The login form",
-    answers: "text/html",
-    access: "public",
-    handle: ({ req }) => loginPage(200, req.raw, desk),
-  });
-  route(app, "POST /login", {
-    summary: "Logs in with `name`, `password` and any second factor's `code`, or with `token`",
-    takes: "application/x-www-form-urlencoded",
-    statuses: [303],
-    access: "public",
-    handle: ({ req, env }) =>
-      logInByForm(req.raw, { desk, address: addressOf(req.raw, { ...desk, connection: env }) }),
-  });
-  route(app, "POST /logout", {
-    summary: "Logs out this browser's session",
-    access: "public",
-    statuses: [303],
-    handle: ({ req }) => logOut(req.raw, desk),
-  });
-  route(app, "POST /api/logins", {
-    summary: "Creates a one-time dashboard login URL",
-    gives: loginAnswer,
-    statuses: [201],
-    handle: () => newLogin(desk),
-  });
+  serve(app, pageApi.getLoginForm, ({ request }) => loginPage(200, request, desk));
+  serve(
+    app,
+    pageApi.logIn,
+    ({ request, connection }) =>
+      logInByForm(request, { desk, address: addressOf(request, { ...desk, connection }) }),
+  );
+  serve(app, pageApi.logOut, ({ request }) => logOut(request, desk));
+  serve(app, pageApi.createLoginUrl, () => newLogin(desk));
 }
 
 /**

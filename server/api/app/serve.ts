@@ -12,14 +12,18 @@ import type { JsonResponse } from "../http/responses.ts";
 import type { App } from "./routes.ts";
 
 /** A request, with the checked values of its operation. */
-export interface Asked<Of> extends Parsed<Of> {
+export type Asked<Of> =
+  & Received
+  & (Of extends { readonly isUnparsed: true } ? unknown : Parsed<Of>);
+
+interface Received {
   readonly request: Request;
   readonly connection: Connection;
 }
 
 type Reply<Of> = Of extends { readonly gives: infer Shape extends AnswerShape }
   ? JsonResponse<Shaped<Shape>>
-  : Of extends { readonly answers: string } ? Response
+  : Of extends { readonly answers: string } | { readonly statuses: unknown } ? Response
   : unknown;
 
 /** Adds an operation to the app. Its handler must respond with the shape that it `gives`. */
@@ -30,13 +34,14 @@ export function serve<Of extends Endpoint>(
 ): void {
   const { at, access, params = {}, query = {}, body, bodyBytesMax, takes } = endpoint;
   const [method = "", path = ""] = at.split(" ");
-  const hasContent = (endpoint.gives ?? endpoint.answers) !== undefined;
-  app.operations.push(hasContent ? endpoint : { ...endpoint, statuses: [204] });
+  const isEmpty = (endpoint.gives ?? endpoint.answers ?? endpoint.statuses) === undefined;
+  app.operations.push(endpoint);
   app.access.set(at, access);
   app.on(method, path, async ({ req, env: connection }) => {
     const refusal = endpoint.refusalOf?.(app.caller);
     if (refusal) throw new SkyringError("forbidden", refusal);
     const request = req.raw;
+    if (endpoint.isUnparsed) return await handle({ request, connection } as Asked<Of>) as Response;
     const inQuery = urlOf(request).searchParams;
     // A change must not go ahead without a switch that was misspelled, or that this node lacks.
     if (method !== "GET") refuseUnknown(query, inQuery);
@@ -47,8 +52,8 @@ export function serve<Of extends Endpoint>(
       request,
       connection,
     };
-    const reply = await handle(asked as Asked<Of>);
-    return hasContent ? reply as Response : new Response(null, { status: 204 });
+    const reply = await handle(asked as unknown as Asked<Of>);
+    return isEmpty ? new Response(null, { status: 204 }) : reply as Response;
   });
 }
 

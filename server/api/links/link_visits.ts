@@ -1,17 +1,16 @@
 // /s/<grant>/<name>: all that visitors do with a link. People get pages, also when a link opens
 // nothing. Programs, and the pictures of a page, get bytes and problems from the same addresses.
 
-import { bytesType } from "../../../shared/api/endpoint.ts";
+import { visitApi } from "../../../shared/api/endpoints/visit_endpoints.ts";
 import { staleRefusal } from "../../../shared/api/stale_reads.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { networkOf } from "../../../shared/base/places.ts";
-import { text } from "../../../shared/api/fields.ts";
-import { linkUploadAnswer } from "../../../shared/api/link_answers.ts";
 import { type LinkFailure, LinkFailurePage } from "../../../web/pages/access/link_gate.tsx";
 import { linkIdIn, linkRefused, openGrant } from "../../engine/access/links/link_grant.ts";
 import { LinkPasswords } from "../../engine/access/links/link_passwords.ts";
 import { LinkUploads } from "../../engine/access/links/link_uploads.ts";
 import { assertRecorded, openLink } from "../../engine/access/links/open_link.ts";
+import { serve } from "../app/serve.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { statusOf } from "../http/problems.ts";
 import { decodeSegments, nameFromPath, refuseServiceWorker, typeOf } from "../http/requests.ts";
@@ -21,14 +20,12 @@ import { routeLinkParts } from "./link_parts.ts";
 import { linkPortsOf } from "./link_ports.ts";
 import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { linkVisitorAddress } from "./link_address.ts";
-import { type App, route } from "../app/routes.ts";
+import type { App } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { answerRead } from "./link_reads.ts";
 import { answerLocked } from "./link_unlock.ts";
 import { answerUpload } from "./link_upload_page.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
-
-const path = "/s/{grant}/{name}";
 
 /** Adds the routes. */
 export function routeLinkVisits(app: App, services: Services): void {
@@ -62,35 +59,13 @@ export function routeLinkVisits(app: App, services: Services): void {
       throw new SkyringError("unauthorized", "Cannot open link: it requires a password");
     },
   });
-  route(app, "GET /s/*", {
-    summary: "The file that a link opens, or its files as a ZIP archive",
-    path,
-    query: { download: text, cursor: text, view: text, page: text },
-    answers: bytesType,
-    statuses: [200, 206, 304],
-    head: true,
-    access: "public",
-    handle: ({ req, env }) => answer(req.raw, env),
-  });
-  route(app, "PUT /s/*", {
-    summary: "Stores a file through an upload link",
-    path,
-    query: { mtime: text },
-    takes: bytesType,
-    gives: linkUploadAnswer,
-    statuses: [201],
-    access: "public",
-    handle: async ({ req, env }) => inOtherForm(await answer(req.raw, env)),
-  });
-  route(app, "POST /s/*", {
-    summary: "Submits a form on a link's page; with view=crowd, reports a visitor's transfers",
-    path,
-    query: { view: text },
-    takes: "application/x-www-form-urlencoded",
-    statuses: [200, 303],
-    access: "public",
-    handle: ({ req, env }) => answer(req.raw, env),
-  });
+  serve(app, visitApi.visitLink, ({ request, connection }) => answer(request, connection));
+  serve(
+    app,
+    visitApi.uploadThroughLink,
+    async ({ request, connection }) => inOtherForm(await answer(request, connection)),
+  );
+  serve(app, visitApi.submitLinkForm, ({ request, connection }) => answer(request, connection));
 }
 
 async function visitOf(

@@ -3,25 +3,26 @@
 
 import { toJsonSchema } from "@valibot/to-json-schema";
 import type * as v from "valibot";
-import { descriptionAnswer } from "../../../shared/api/node_answers.ts";
+import type { Endpoint } from "../../../shared/api/endpoint.ts";
+import { pageApi } from "../../../shared/api/endpoints/page_endpoints.ts";
+import { serve } from "../app/serve.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { type App, type Operation, route } from "../app/routes.ts";
+import type { App } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { routeDetails } from "./route_details.ts";
 
 /** Adds the route. */
 export function routeOpenapi(app: App, services: Services): void {
-  route(app, "GET /api/openapi.json", {
-    summary: "This OpenAPI description",
-    access: "member",
-    gives: descriptionAnswer,
-    handle: () => jsonResponse(describe(app.operations, services.config.version)),
-  });
+  serve(
+    app,
+    pageApi.getOpenApi,
+    () => jsonResponse(describe(app.operations, services.config.version)),
+  );
 }
 
 /** The document for these operations. */
 export function describe(
-  operations: readonly Operation[],
+  operations: readonly Endpoint[],
   version: string,
 ): { readonly openapi: string; readonly [part: string]: unknown } {
   const shapes = operations.flatMap(({ gives }) => gives ?? []);
@@ -40,7 +41,7 @@ export function describe(
 
 /** The `paths` of a document for these operations. @throws never */
 export function pathsOf(
-  shown: readonly Operation[],
+  shown: readonly Endpoint[],
 ): Record<string, Record<string, unknown>> {
   const paths: Record<string, Record<string, unknown>> = {};
   for (const operation of shown) {
@@ -48,7 +49,7 @@ export function pathsOf(
     const path = paths[written] ??= {};
     path[method.toLowerCase()] = operationObject(operation);
     if (operation.head === true) {
-      path["head"] = operationObject(headOf(operation), {});
+      path["head"] = operationObject({ ...operation, id: `${operation.id}Head` }, {});
     }
   }
   return paths;
@@ -71,17 +72,12 @@ const problem = {
   content: { "application/problem+json": { schema: { $ref: "#/components/schemas/Problem" } } },
 };
 
-/** Each method of a path needs an ID of its own. */
-function headOf(operation: Operation): Operation {
-  return operation.id === undefined ? operation : { ...operation, id: `${operation.id}Head` };
-}
-
-function methodAndPath(
-  { at, path, id, params = {} }: Operation,
-): readonly [method: string, path: string] {
+function methodAndPath({ at, params = {} }: Endpoint): readonly [method: string, path: string] {
   const [method = "", route = ""] = at.split(" ");
-  const rest = id === undefined ? "name" : Object.keys(params).at(-1);
-  return [method, path ?? route.replace(/:(\w+)(\{[^}]*\})?/g, "{$1}").replace("*", `{${rest}}`)];
+  const rest = Object.keys(params).filter((name) => !route.includes(`:${name}`)).map((name) =>
+    `{${name}}`
+  );
+  return [method, route.replace(/:(\w+)(\{[^}]*\})?/g, "{$1}").replace("*", rest.join("/"))];
 }
 
 /** A schema without the line that names its dialect, which is that of the whole document. */
@@ -106,10 +102,10 @@ const bytesSchema = { type: "string", format: "binary" };
 const isText = /^(text\/|image\/svg|application\/x-)/;
 
 function operationObject(
-  operation: Operation,
+  operation: Endpoint,
   answer = answerOf(operation),
 ): Record<string, unknown> {
-  const { summary, statuses = [200] } = operation;
+  const { summary, gives, answers, statuses = [gives ?? answers ? 200 : 204] } = operation;
   const success = statuses.map((status) => [
     String(status),
     {
@@ -120,7 +116,7 @@ function operationObject(
   ]);
   return {
     operationId: operation.id,
-    tags: operation.tag && [operation.tag],
+    tags: [operation.tag],
     summary,
     description: routeDetails[operation.at]?.replace(/^ +/gm, ""),
     ...(operation.access === "public" ? { security: [] } : {}),
@@ -130,7 +126,7 @@ function operationObject(
   };
 }
 
-function answerOf({ gives, answers }: Operation): Record<string, unknown> {
+function answerOf({ gives, answers }: Endpoint): Record<string, unknown> {
   if (gives !== undefined) {
     const schema = { $ref: `#/components/schemas/${gives.title}` };
     return { content: { "application/json": { schema } } };
@@ -139,7 +135,7 @@ function answerOf({ gives, answers }: Operation): Record<string, unknown> {
   return { content: { [answers]: { schema: schemaOfType(answers) } } };
 }
 
-function requestBodyOf({ takes, body }: Operation): Record<string, unknown> {
+function requestBodyOf({ takes, body }: Endpoint): Record<string, unknown> {
   if (takes === undefined && body === undefined) return {};
   const content = {
     ...(takes === undefined ? {} : { [takes]: { schema: schemaOfType(takes) } }),
@@ -153,7 +149,7 @@ function schemaOfType(type: string): Record<string, unknown> {
   return isText.test(type) ? textSchema : bytesSchema;
 }
 
-function parametersOf(operation: Operation): readonly unknown[] {
+function parametersOf(operation: Endpoint): readonly unknown[] {
   const { query = {}, params, head } = operation;
   const [method, path] = methodAndPath(operation);
   const inPath = [...path.matchAll(/\{(\w+)\}/g)].map((match) => match[1] ?? "");
@@ -168,8 +164,8 @@ function parametersOf(operation: Operation): readonly unknown[] {
     names.map((name) => {
       const shape = query[name] ?? params?.[name];
       const schema = shape === undefined ? textSchema : schemaOf(shape);
-      const description = shape && "about" in shape ? shape.about : headerMeanings[name];
-      const isRequired = shape !== undefined && "about" in shape && shape.type !== "optional";
+      const description = shape?.about ?? headerMeanings[name];
+      const isRequired = shape !== undefined && shape.type !== "optional";
       return { name, in: place, required: place === "path" || isRequired, description, schema };
     })
   );

@@ -1,9 +1,9 @@
 // The protocol rules that a route's summary and schemas cannot express, for the API reference.
 
-import type { Operation } from "../app/routes.ts";
+import type { Endpoint } from "../../../shared/api/endpoint.ts";
 
 /** Plain text for each route that needs it. A blank line separates paragraphs. */
-export const routeDetails: Readonly<Record<Operation["at"], string>> = {
+export const routeDetails: Readonly<Record<Endpoint["at"], string>> = {
   "POST /api/uploads": `Stores up to 64 files in up to 4 MiB. The first line of the body is JSON
     such as {"files": [{"name": "a.txt", "size": 2}]}, and the concatenated contents follow. A
     file's optional "query" and "headers" are objects, and work as in PUT /api/files/NAME. Each file

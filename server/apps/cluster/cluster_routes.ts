@@ -2,12 +2,13 @@
 // dashboard's forms. The node behind the gateway makes the pages; gateway_word.ts tells it the
 // processes. The gateway has already checked the access.
 
+import type { Endpoint } from "../../../shared/api/endpoint.ts";
+import { required } from "../../../shared/api/parameters.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
-import type { Shaped } from "../../../shared/api/fields.ts";
+import { type Shaped, text } from "../../../shared/api/fields.ts";
 import type { processShape } from "../../../shared/api/cluster_answers.ts";
 import type { OwnRoutes } from "../gateway/gateway.ts";
 import { decodeSegments } from "../../api/http/requests.ts";
-import type { Operation } from "../../api/app/routes.ts";
 import { wrongMethod } from "../../api/http/problems.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import type { ClusterWord } from "../../api/app/gateway_word.ts";
@@ -21,16 +22,34 @@ const verbs = ["start", "stop", "kill", "pause", "resume"] as const;
 type Verb = (typeof verbs)[number];
 
 const answers = "application/json";
-const operations: readonly Operation[] = [
-  { at: `GET ${root}`, summary: "The processes of the cluster", answers },
-  { at: `POST ${root}`, summary: "Adds a node and starts it", answers, statuses: [201] },
-  { at: `GET ${root}/:name`, summary: "One process", answers },
+const all = { tag: "Cluster", access: "admin" } as const;
+const one = { ...all, params: { name: required(text, "The node's name") } };
+const operations: readonly Endpoint[] = [
   {
+    ...all,
+    id: "listProcesses",
+    at: `GET ${root}`,
+    summary: "The processes of the cluster",
+    answers,
+  },
+  {
+    ...all,
+    id: "addProcess",
+    at: `POST ${root}`,
+    summary: "Adds a node and starts it",
+    answers,
+    statuses: [201],
+  },
+  { ...one, id: "getProcess", at: `GET ${root}/:name`, summary: "One process", answers },
+  {
+    ...one,
+    id: "removeProcess",
     at: `DELETE ${root}/:name`,
     summary: "Stops a node and removes it from the cluster; its data is kept",
-    statuses: [204],
   },
-  ...verbs.map((verb): Operation => ({
+  ...verbs.map((verb): Endpoint => ({
+    ...one,
+    id: `${verb}Process`,
     at: `POST ${root}/:name/${verb}`,
     summary: `Tells a process to ${verb}`,
     answers,

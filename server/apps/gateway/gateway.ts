@@ -4,6 +4,7 @@
 
 import * as v from "valibot";
 import { isMember } from "../../../shared/access/people/rights.ts";
+import type { Endpoint } from "../../../shared/api/endpoint.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { checkAccess } from "../../api/http/auth.ts";
 import type { ClusterWord } from "../../api/app/gateway_word.ts";
@@ -13,7 +14,6 @@ import { createHttpServer } from "../../api/http/server.ts";
 import type { LoginDesk } from "../../api/app/login.ts";
 import { LoginCodes } from "../../api/http/login_codes.ts";
 import { pathsOf } from "../../api/rest/openapi.ts";
-import type { Operation } from "../../api/app/routes.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import type { HttpConfig } from "../../api/http/auth.ts";
@@ -46,7 +46,7 @@ import {
 export interface OwnRoutes {
   /** The answer; undefined when the path is not one of these routes. @throws {SkyringError} */
   answer(request: Request, url: URL): Promise<Response | undefined>;
-  readonly operations: readonly Operation[];
+  readonly operations: readonly Endpoint[];
   /** The processes that a page at `url` shows; null for other pages. */
   clusterAt(url: RequestUrl): ClusterWord | null;
 }

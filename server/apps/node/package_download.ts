@@ -5,10 +5,13 @@
 
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { pageApi } from "../../../shared/api/endpoints/page_endpoints.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type App, route } from "../../api/app/routes.ts";
+import type { App } from "../../api/app/routes.ts";
+import { serve } from "../../api/app/serve.ts";
 import type { Services } from "../../api/app/services.ts";
 import { packagePath } from "../../api/dashboard/access/devices.ts";
+import { urlOf } from "../../api/http/plain_request.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import { isManualPath } from "../../platform/program/manual_files.ts";
 import { isCheckout, programFolder } from "../../platform/program/program.ts";
@@ -21,19 +24,14 @@ const tarBlockBytes = 512;
 
 /** Adds the route. */
 export function routePackage(app: App, services: Services): void {
-  route(app, "GET /api/package/:signature/skyring.tgz", {
-    summary: "This node's program as an npm archive. “Connect a device” shows the address",
-    access: "public",
-    answers: "application/gzip",
-    handle: ({ req }) => {
-      if (!isSame(req.path, packagePath(services))) {
-        const text = "Cannot find that package: copy its address from “Connect a device”";
-        throw new SkyringError("not_found", text);
-      }
-      const body = ReadableStream.from(tarBlocks()).pipeThrough(new CompressionStream("gzip"));
-      const headers = { "content-type": "application/gzip" };
-      return new Response(body, { headers });
-    },
+  serve(app, pageApi.getPackage, ({ request }) => {
+    if (!isSame(urlOf(request).pathname, packagePath(services))) {
+      const text = "Cannot find that package: copy its address from “Connect a device”";
+      throw new SkyringError("not_found", text);
+    }
+    const body = ReadableStream.from(tarBlocks()).pipeThrough(new CompressionStream("gzip"));
+    const headers = { "content-type": "application/gzip" };
+    return new Response(body, { headers });
   });
 }
 

@@ -2,7 +2,8 @@
 // field, so a new route or field is covered without a change here, unless it needs an example.
 
 import { Buffer } from "node:buffer";
-import type { App, Operation } from "../../../server/api/app/routes.ts";
+import type { App } from "../../../server/api/app/routes.ts";
+import type { Endpoint } from "../../../shared/api/endpoint.ts";
 import { batchList } from "../../../shared/api/upload_batch.ts";
 import { importedHeader, importedShape } from "../../../shared/api/version_answers.ts";
 import type { Example } from "./boundaries.ts";
@@ -140,7 +141,7 @@ export function restWriters(app: App, variables: Variables): Writer[] {
 }
 
 function restWriter(
-  route: Operation,
+  route: Endpoint,
   { row, variables }: { readonly row: Examples; readonly variables: Variables },
 ): Writer {
   const [method = "", path = ""] = route.at.split(" ");

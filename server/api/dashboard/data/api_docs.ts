@@ -1,9 +1,11 @@
 // /api/docs: the page that people read, made from the same description as /api/openapi.json.
 
 import * as v from "valibot";
+import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
 import { ApiDocsPage, type DocsRow, type DocsView } from "../../../../web/pages/data/api_docs.tsx";
+import { serve } from "../../app/serve.ts";
 import { describe } from "../../rest/openapi.ts";
-import { type App, route } from "../../app/routes.ts";
+import type { App } from "../../app/routes.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 
@@ -33,7 +35,7 @@ const documentShape = v.object({
       v.object({
         summary: v.string(),
         description: v.optional(v.string()),
-        tags: v.optional(v.array(v.string()), []),
+        tags: v.tuple([v.string()]),
         parameters: v.array(
           v.object({
             name: v.string(),
@@ -52,21 +54,15 @@ const documentShape = v.object({
 
 /** The headings that come first. The other tags follow in alphabetical order. */
 const firstHeadings = ["Files", "Folders", "Trash", "Links"];
-/** The heading of operations without a tag. It comes last. */
-const otherHeading = "Other";
 
 /** Adds the page. */
 export function routeDocs(app: App, ui: Ui): void {
-  route(app, "GET /api/docs", {
-    summary: "This API reference as a web page",
-    answers: "text/html",
-    handle: ({ req }) =>
-      page(ui, req.raw, (frame) => {
-        const document = describe(app.operations, ui.services.config.version);
-        const base = visitedOrigin(req.raw, ui.services.config);
-        return ApiDocsPage({ groups: docsOf(document), base, frame });
-      }),
-  });
+  serve(app, pageApi.getApiReference, ({ request }) =>
+    page(ui, request, (frame) => {
+      const document = describe(app.operations, ui.services.config.version);
+      const base = visitedOrigin(request, ui.services.config);
+      return ApiDocsPage({ groups: docsOf(document), base, frame });
+    }));
 }
 
 /** The description in words. @throws {v.ValiError} when it is none */
@@ -76,8 +72,7 @@ export function docsOf(document: unknown): DocsView {
   for (const [path, methods] of Object.entries(paths)) {
     for (const [method, operation] of Object.entries(methods)) {
       if (method === "head") continue;
-      const { summary, tags: [heading = otherHeading], parameters, requestBody, responses } =
-        operation;
+      const { summary, tags: [heading], parameters, requestBody, responses } = operation;
       const rows = [
         ...parameters.map(({ in: place, name, description, schema }) => ({
           place,
@@ -92,8 +87,8 @@ export function docsOf(document: unknown): DocsView {
       groups.set(heading, [...groups.get(heading) ?? [], shown]);
     }
   }
-  const tags = [...groups.keys()].filter((name) => name !== otherHeading).sort();
-  return [...new Set([...firstHeadings, ...tags, otherHeading])]
+  const tags = [...groups.keys()].sort();
+  return [...new Set([...firstHeadings, ...tags])]
     .map((name) => ({ name, operations: groups.get(name) ?? [] }))
     .filter(({ operations }) => operations.length > 0);
 }

@@ -1,11 +1,12 @@
 // The first page of the dashboard.
 
+import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
 import { lastMinute } from "../../../../web/pages/pool/last_hour.tsx";
 import { OverviewPage, OverviewPart } from "../../../../web/pages/pool/overview.tsx";
+import { serve } from "../../app/serve.ts";
 import { originsFor } from "../../app/shared_urls.ts";
 import { queryInteger } from "../../http/requests.ts";
-import { type App, route } from "../../app/routes.ts";
-import { text } from "../../../../shared/api/fields.ts";
+import type { App } from "../../app/routes.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
 import { needsBackupReminder } from "../../../engine/files/own/backup_reports.ts";
 import { createLaneReader } from "../views/lane_views.ts";
@@ -39,15 +40,9 @@ export function routeOverview(app: App, ui: Ui): void {
       crowds,
     };
   };
-  route(app, "GET /", {
-    summary: "The dashboard",
-    query: { token: text },
-    answers: "text/html",
-    statuses: [200, 303],
-    handle: ({ req: { raw } }) => (
-      page(ui, raw, async (frame) => OverviewPage({ ...await overview(raw), frame }))
-    ),
-  });
+  serve(app, pageApi.getDashboard, ({ request }) => (
+    page(ui, request, async (frame) => OverviewPage({ ...await overview(request), frame }))
+  ));
   app.get(
     "/ui/part/overview",
     async ({ req }) => part(req.raw, OverviewPart(await overview(req.raw))),

@@ -2,14 +2,15 @@
 // pages of folders. Other formats are refused with 406.
 // Source: specs.ipfs.tech/http-gateways (path and trustless gateway)
 
-import { bytesType } from "../../../../shared/api/endpoint.ts";
+import { ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { encodeCarProbe } from "../../../../shared/blocks/car.ts";
 import type { FolderNode } from "../../../../shared/blocks/folder_node.ts";
 import { FolderPage } from "../../../../web/pages/files/ipfs_folder.tsx";
-import { text } from "../../../../shared/api/fields.ts";
-import { type App, route } from "../../app/routes.ts";
+
+import type { App } from "../../app/routes.ts";
+import { serve } from "../../app/serve.ts";
 import { sendBlockList, wantsBlockList } from "../files/block_list.ts";
 import { rawBlockType } from "./blocks.ts";
 import { lasting } from "../../http/caching.ts";
@@ -31,79 +32,53 @@ const itemsMax = 2_000;
 
 /** Adds the routes. */
 export function routeIpfs(app: App, services: Services): void {
-  route(app, "GET /ipns/*", {
-    summary: "Always refused: IPNS is not supported",
-    statuses: [501],
-    handle: () => {
-      const error = new SkyringError(
-        "bad_request",
-        "Cannot resolve IPNS names: only CIDs are served",
-      );
-      return problemResponse(error, 501);
-    },
+  serve(app, ipfsApi.resolveIpns, () => {
+    const error = new SkyringError(
+      "bad_request",
+      "Cannot resolve IPNS names: only CIDs are served",
+    );
+    return problemResponse(error, 501);
   });
-  route(app, "GET /ipfs/*", {
-    summary: "IPFS gateway: raw blocks, CARs, files with ranges, and folders",
-    access: "member",
-    path: "/ipfs/{path}",
-    query: {
-      format: text,
-      filename: text,
-      download: text,
-      view: text,
-      page: text,
-      "dag-scope": text,
-      "entity-bytes": text,
-      "car-version": text,
-      "car-order": text,
-      "car-dups": text,
-    },
-    answers: bytesType,
-    statuses: [200, 206, 304],
-    head: true,
-    handle: async (context) => {
-      const request = context.req.raw;
-      refuseServiceWorker(request.headers);
-      const format = formatOf(request);
-      if (format === "refused") {
-        const text =
-          "Cannot serve that format: expected raw or car; omit the format to get the file";
-        return problemResponse(new SkyringError("bad_request", text), 406);
-      }
-      const path = new URL(request.url).pathname;
-      const open = lasting({ open: services.config.isPublic });
-      if (path === probePath) return answerProbe(format, open);
-      const { root, segments } = pathBelowCid(request.url);
-      refuseUncached(request, { root, services });
-      const block = (cid: Cid) => orNotFound(cid, services.pool.block(cid, request.signal));
-      const resolved = await resolvePath(root, { segments, block });
-      const { cid, roots } = resolved;
-      refuseUncached(request, { root: cid, services });
-      const headers = {
-        ...open,
-        "x-ipfs-path": path,
-        "x-ipfs-roots": roots.join(","),
-        ...locationOf(request, format),
-      };
-      const options = { request, headers, block };
-      if (format === "raw") return await sendRaw(cid, options);
-      if (format === "car") {
-        return await sendCar(resolved, {
-          ...options,
-          name: fileNameOf(request) ?? `${cid}.car`,
-        });
-      }
-      const node = await nodeAt(cid, block);
-      const name = segments.at(-1) ?? cid;
-      if (node?.kind !== "folder" && node?.kind !== "shard") {
-        return await sendContent({ cid, node }, { ...options, services, name });
-      }
-      if (!path.endsWith("/")) return redirectTo(`${path}/`, request);
-      const index = await indexOf(cid, block);
-      if (index === undefined) return await sendFolder({ cid, node }, options);
-      const page = { cid: index, node: await nodeAt(index, block) };
-      return await sendContent(page, { ...options, services, name: "index.html" });
-    },
+  serve(app, ipfsApi.getIpfsPath, async ({ request }) => {
+    refuseServiceWorker(request.headers);
+    const format = formatOf(request);
+    if (format === "refused") {
+      const text = "Cannot serve that format: expected raw or car; omit the format to get the file";
+      return problemResponse(new SkyringError("bad_request", text), 406);
+    }
+    const path = new URL(request.url).pathname;
+    const open = lasting({ open: services.config.isPublic });
+    if (path === probePath) return answerProbe(format, open);
+    const { root, segments } = pathBelowCid(request.url);
+    refuseUncached(request, { root, services });
+    const block = (cid: Cid) => orNotFound(cid, services.pool.block(cid, request.signal));
+    const resolved = await resolvePath(root, { segments, block });
+    const { cid, roots } = resolved;
+    refuseUncached(request, { root: cid, services });
+    const headers = {
+      ...open,
+      "x-ipfs-path": path,
+      "x-ipfs-roots": roots.join(","),
+      ...locationOf(request, format),
+    };
+    const options = { request, headers, block };
+    if (format === "raw") return await sendRaw(cid, options);
+    if (format === "car") {
+      return await sendCar(resolved, {
+        ...options,
+        name: fileNameOf(request) ?? `${cid}.car`,
+      });
+    }
+    const node = await nodeAt(cid, block);
+    const name = segments.at(-1) ?? cid;
+    if (node?.kind !== "folder" && node?.kind !== "shard") {
+      return await sendContent({ cid, node }, { ...options, services, name });
+    }
+    if (!path.endsWith("/")) return redirectTo(`${path}/`, request);
+    const index = await indexOf(cid, block);
+    if (index === undefined) return await sendFolder({ cid, node }, options);
+    const page = { cid: index, node: await nodeAt(index, block) };
+    return await sendContent(page, { ...options, services, name: "index.html" });
   });
 }
 

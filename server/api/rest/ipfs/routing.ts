@@ -2,10 +2,12 @@
 // the pool has the content, this node can serve it by /ipfs, so it names itself first.
 // Source: specs.ipfs.tech/routing/http-routing-v1, IPIP-484 (filters), IPIP-513 (empty lists)
 
-import { providersAnswer } from "../../../../shared/api/ring_answers.ts";
-import { type Shaped, text } from "../../../../shared/api/fields.ts";
+import { ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
+import type { providersAnswer } from "../../../../shared/api/ring_answers.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
+import { serve } from "../../app/serve.ts";
 import { brief } from "../../http/caching.ts";
-import { type App, route } from "../../app/routes.ts";
+import type { App } from "../../app/routes.ts";
 import { parseCid } from "../../http/requests.ts";
 import { inOtherForm, jsonResponse, textResponse } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
@@ -19,28 +21,22 @@ type PeerRecord = Shaped<typeof providersAnswer>["Providers"][number];
 /** Adds the route. */
 export function routeRouting(app: App, services: Services): void {
   const { providers, holders } = services;
-  route(app, "GET /routing/v1/providers/:cid", {
-    summary: "Delegated Routing V1",
-    query: { "filter-addrs": text, "filter-protocols": text },
-    gives: providersAnswer,
-    handle: async (context) => {
-      const request = context.req.raw;
-      const cid = parseCid(context.req.param("cid"));
-      const url = new URL(request.url);
-      const [held = []] = await holders([cid]);
-      const visited = new URL(visitedOrigin(request, services.config));
-      const found = await providers(cid, request.signal);
-      const records = [
-        ...(held.length === 0 ? [] : [gatewayRecord(services.status().id, visited)]),
-        ...found.map(({ id, addresses }) => recordOf(id, addresses)),
-      ].flatMap((record) => filtered(record, url.searchParams));
-      const headers = brief(keptSeconds, { open: services.config.isPublic });
-      if (/application\/x-ndjson/i.test(request.headers.get("accept") ?? "")) {
-        const lines = records.map((record) => `${JSON.stringify(record)}\n`).join("");
-        return inOtherForm(textResponse(lines, { type: "application/x-ndjson", headers }));
-      }
-      return jsonResponse({ Providers: records }, { headers });
-    },
+  serve(app, ipfsApi.findProviders, async ({ params, request }) => {
+    const cid = parseCid(params.cid);
+    const url = new URL(request.url);
+    const [held = []] = await holders([cid]);
+    const visited = new URL(visitedOrigin(request, services.config));
+    const found = await providers(cid, request.signal);
+    const records = [
+      ...(held.length === 0 ? [] : [gatewayRecord(services.status().id, visited)]),
+      ...found.map(({ id, addresses }) => recordOf(id, addresses)),
+    ].flatMap((record) => filtered(record, url.searchParams));
+    const headers = brief(keptSeconds, { open: services.config.isPublic });
+    if (/application\/x-ndjson/i.test(request.headers.get("accept") ?? "")) {
+      const lines = records.map((record) => `${JSON.stringify(record)}\n`).join("");
+      return inOtherForm(textResponse(lines, { type: "application/x-ndjson", headers }));
+    }
+    return jsonResponse({ Providers: records }, { headers });
   });
 }
 

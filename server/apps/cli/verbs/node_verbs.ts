@@ -5,6 +5,7 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
+import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
 import { counted, listed, sinceText } from "../../../../shared/base/words.ts";
@@ -208,7 +209,7 @@ export const dashboardVerb: Verb = {
 
 /** Runs `dashboard`: prints an address that logs a browser in once. @throws {CliFailure} */
 async function dashboard({ client, terminal }: Command): Promise<void> {
-  const answer = await client.json("POST", "/api/logins");
+  const answer = await client.json(...requestFor(pageApi.createLoginUrl));
   const url = linkIn(answer, client);
   terminal.say(url);
   terminal.give({ url });

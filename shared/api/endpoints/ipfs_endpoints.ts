@@ -1,0 +1,51 @@
+// The IPFS gateway and Delegated Routing. Source: specs.ipfs.tech
+
+import { bytesType, declareApi } from "../endpoint.ts";
+import { text } from "../fields.ts";
+import { optional, required } from "../parameters.ts";
+import { providersAnswer } from "../ring_answers.ts";
+
+/** The operations, by their IDs. */
+export const ipfsApi = declareApi("IPFS", {
+  resolveIpns: {
+    at: "GET /ipns/*",
+    summary: "Always refused: IPNS is not supported",
+    access: "admin",
+    isUnparsed: true,
+    params: { name: required(text, "An IPNS name") },
+    statuses: [501],
+  },
+  getIpfsPath: {
+    at: "GET /ipfs/*",
+    summary: "IPFS gateway: raw blocks, CARs, files with ranges, and folders",
+    access: "member",
+    isUnparsed: true,
+    params: { path: required(text, "A CID, and optionally a path below it") },
+    query: {
+      format: optional(text, "`raw` for a block, or `car`"),
+      filename: optional(text, "The name under which browsers save the content"),
+      download: optional(text, "`true` asks browsers to save the content"),
+      view: optional(text, "Returns a block list for an edge node"),
+      page: optional(text, "The page of a block list, from 0"),
+      "dag-scope": optional(text, "For a CAR: `block`, `entity` or `all`"),
+      "entity-bytes": optional(text, "For a CAR: a range of the file, as FROM:TO"),
+      "car-version": optional(text, "For a CAR: 1"),
+      "car-order": optional(text, "For a CAR: the order of its blocks"),
+      "car-dups": optional(text, "For a CAR: `y` repeats duplicate blocks, and `n` does not"),
+    },
+    answers: bytesType,
+    statuses: [200, 206, 304],
+    head: true,
+  },
+  findProviders: {
+    at: "GET /routing/v1/providers/:cid",
+    summary: "Delegated Routing V1",
+    access: "admin",
+    params: { cid: required(text, "The content's CID") },
+    query: {
+      "filter-addrs": optional(text, "The address protocols to keep, separated by commas"),
+      "filter-protocols": optional(text, "The transfer protocols to keep, separated by commas"),
+    },
+    gives: providersAnswer,
+  },
+});
