@@ -187,7 +187,8 @@ Deno.test("joinedCrc() gives the CRC of the pieces in a row", async () => {
       return { digest: sum.digest(), size: bytes.length };
     };
     const { digest } = await of(Buffer.concat(pieces));
-    assert.deepEqual(joinedCrc(name, await Promise.all(pieces.map(of))), digest, name);
+    const joined = joinedCrc(name, await Promise.all(pieces.map(of)));
+    assert.deepEqual([...joined], [...digest], name);
   }
 });
 

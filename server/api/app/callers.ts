@@ -22,12 +22,11 @@ import { logInWithPassword } from "../../engine/access/people/password_login.ts"
 /** Adds the routes. */
 export function routeCallers(app: App, services: Services): void {
   const { accounts, caller, codes } = services;
-  serve(
-    app,
-    loginApi.getCaller,
-    async ({ request }) =>
-      jsonResponse(caller, { headers: await sessionHeaders(request, services) }),
-  );
+  serve(app, loginApi.getCaller, async ({ request }) => {
+    // `permissions` names all of the user's folders, which a restricted key must not learn.
+    const { permissions: _, ...shown } = caller;
+    return jsonResponse(shown, { headers: await sessionHeaders(request, services) });
+  });
   serve(app, loginApi.changeDisplayName, async ({ body: change }) => {
     if (caller.name === undefined) {
       throw new SkyringError(
