@@ -2,6 +2,7 @@
 // throw only what `open` throws, unless they say otherwise. Object lock is checked afterwards, for
 // every change alike (object_lock.ts).
 
+import { endOf } from "../access/people/past_rights.ts";
 import type { Cid } from "../base/ids.ts";
 import { SkyringError } from "../base/errors.ts";
 import { attributesOfVersion, knownAttributes } from "./file_attributes.ts";
@@ -16,11 +17,11 @@ import {
 import { findVersion, type Found, idOf, makeRoomFor, withoutVersion } from "./file_history.ts";
 import { isImplied, isPlaceholder, labelsOfContent } from "./file_labels.ts";
 import type { ExpiringVersion, FileRecord, VersionLock } from "./file_record.ts";
-import { asExpiring, type ChangeTime, expiringAfter, mergeVersions } from "./file_versions.ts";
+import { type ChangeTime, expiringAfter, mergeVersions, withoutName } from "./file_versions.ts";
 import { isLocked } from "./object_lock.ts";
 import type { DeleteMarker, KeptFile, OpenPage } from "./kept_list.ts";
 import type { TrustedTime } from "../base/trusted_time.ts";
-import { seesFound } from "./kept_sight.ts";
+import { endOfFound, seesFound } from "./kept_sight.ts";
 import type { MayRead } from "./lineage.ts";
 
 /** What a new version or delete marker needs to find its place. */
@@ -210,4 +211,22 @@ export function notFound(name: string, details: SkyringError["data"] = {}): Skyr
 export function noVersion(name: string, versionId: string): SkyringError {
   const text = `Cannot find version ${versionId} of ${name}`;
   return new SkyringError("not_found", text, { data: { name, versionId } });
+}
+
+/** A version that has left the history, as the trash lists it; a marker leaves nothing. */
+function asExpiring(
+  found: Found | undefined,
+  { entry, open, now }: {
+    readonly entry: FileEntry;
+    readonly open: OpenPage;
+    readonly now: number;
+  },
+): readonly ExpiringVersion[] {
+  if (found?.version.kind !== "file") return [];
+  const { version } = found;
+  // A record lists each content once, and this one may have been current again later.
+  const ends = entry.expiring.filter(({ cid }) => cid === version.cid).map(endOf);
+  const endedAt = Math.max(endOfFound(found, entry, open), ...ends);
+  const times = { writtenAt: version.writtenAt, replacedAt: now, ...endedAt < now && { endedAt } };
+  return [{ ...withoutName(version), ...times }];
 }

@@ -2,15 +2,11 @@
 // record itself. A tombstone lists them too, with the deleted file first: that is the trash. Nodes
 // keep the blocks of listed versions for a time (contents.ts).
 
-import { endOf } from "../access/people/past_rights.ts";
 import type { Cid } from "../base/ids.ts";
 import { fileVersionsMax } from "../base/limits.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { labelsOfContent } from "./file_labels.ts";
 import { contentAuthorOf, type ExpiringVersion, type FileRecord } from "./file_record.ts";
-import type { Found } from "./file_history.ts";
-import type { OpenPage } from "./kept_list.ts";
-import { endOfFound } from "./kept_sight.ts";
 import { retainedFrom } from "./linked_versions.ts";
 
 /** When a change is made, in ms since the epoch. */
@@ -45,26 +41,8 @@ export function expiringAfter(
     .filter((version) => version.cid !== next && retainedFrom(version) > since);
 }
 
-/** A version that has left the history, as the trash lists it; a marker leaves nothing. */
-export function asExpiring(
-  found: Found | undefined,
-  { entry, open, now }: {
-    readonly entry: FileEntry;
-    readonly open: OpenPage;
-    readonly now: number;
-  },
-): readonly ExpiringVersion[] {
-  if (found?.version.kind !== "file") return [];
-  const { version } = found;
-  // A record lists each content once, and this one may have been current again later.
-  const ends = entry.expiring.filter(({ cid }) => cid === version.cid).map(endOf);
-  const endedAt = Math.max(endOfFound(found, entry, open), ...ends);
-  const times = { writtenAt: version.writtenAt, replacedAt: now, ...endedAt < now && { endedAt } };
-  return [{ ...withoutName(version), ...times }];
-}
-
 /** A file without what belongs only to its name. The timeline tells who renamed it. */
-function withoutName(file: FileRecord): FileRecord {
+export function withoutName(file: FileRecord): FileRecord {
   const renamed = file.author !== undefined && { by: contentAuthorOf(file) };
   return { ...file, ...labelsOfContent(file), ...renamed };
 }
