@@ -59,10 +59,8 @@ Deno.test("a save by WebDAV keeps the file's ID, links and mode", () =>
 
 Deno.test("a file that takes a document's name in another way inherits nothing", () =>
   withOffice(async (office) => {
-    const drafts = ["other", "other.tmp", "doc2.tmp", "doc.pdf.tmp", "doc.part"];
+    const drafts = ["other", "doc.part"];
     const replacements = [
-      "DELETE doc, PUT doc",
-      "PUT doc.tmp, DELETE doc, COPY doc.tmp doc",
       "PUT doc.tmp, MOVE doc final, MOVE doc.tmp doc",
       ...drafts.map((draft) => `PUT ${draft}, DELETE doc, MOVE ${draft} doc`),
     ];
@@ -72,6 +70,27 @@ Deno.test("a file that takes a document's name in another way inherits nothing",
       assert.deepEqual(await inherited(), [], requests);
     }
   }));
+
+Deno.test("deleting a document and writing it again is a save only within seconds", async () => {
+  using clock = new MovedClock();
+  await withOffice(async (office) => {
+    const drafts = ["other.tmp", "doc2.tmp", "doc.pdf.tmp"];
+    const writes = [
+      ["doc.tmp", "PUT doc"],
+      ["doc.tmp", "COPY doc.tmp doc"],
+      ...drafts.map((draft) => [draft, `MOVE ${draft} doc`]),
+    ];
+    for (const [index, [draft, write]] of writes.entries()) {
+      for (const [waitMs, kept] of [[0, ["id", "link", "mode"]], [31_000, []]] as const) {
+        const { send, inherited } = await createDocument(office, `team/${index}-${waitMs}/`);
+        await send(office.bob, `PUT ${draft}, DELETE doc`);
+        clock.aheadMs += waitMs;
+        await send(office.bob, write);
+        assert.deepEqual(await inherited(), kept, `${write} after ${waitMs} ms`);
+      }
+    }
+  });
+});
 
 Deno.test("a save must finish in time, with the same key and in the same folder", async () => {
   using clock = new MovedClock();

@@ -101,12 +101,12 @@ Deno.test("Undo restores only the visitor's deletions, and reports what is missi
       await bob(`PUT /api/files/${folder}${name}`, { body: "second" });
       await bob(`DELETE /api/files/${folder}${name}`);
     }
-    assert.match(
-      await send(anna, "files/undo", undo),
-      /1 file was restored\. 1 file is no longer/,
-    );
-    assert.deepEqual(await inFolder(), [`${folder}y`]);
-    assert.match(await send(admin, "files/undo", await remove(admin)), /1 file was restored\.</);
+    assert.match(await send(anna, "files/undo", undo), /2 files were restored\.</);
+    assert.deepEqual(await inFolder(), [`${folder}x`, `${folder}y`]);
+    assert.equal((await anna(`GET /api/files/${folder}x`)).text, "first");
+    const partly = await remove(admin);
+    await send(admin, "trash-selection/delete", `pick=${folder}x`);
+    assert.match(await send(admin, "files/undo", partly), /1 file was restored\. 1 file is no l/);
     const purged = await remove(anna);
     await send(admin, "trash/empty", `prefix=${folder}`);
     assert.match(await send(anna, "files/undo", purged), /Nothing was restored\. 1 file is no/);
@@ -282,11 +282,12 @@ Deno.test("Undo of a move into a shared folder purges the files there, or says t
 
 Deno.test("a user who can only read is offered no restore", () =>
   withOffice(async ({ anna, carl }) => {
+    await send(anna, "files/folder", "folder=anna/&name=d");
+    await send(anna, "sharing", "name=anna/d/&holder=user:carl&access=read");
     for (const name of ["gone", "kept"]) {
       for (const body of "12") await anna(`PUT /api/files/anna/d/${name}`, { body });
     }
     await anna("DELETE /api/files/anna/d/gone");
-    await send(anna, "sharing", "name=anna/d/&holder=user:carl&access=read");
     for (const path of ["trash", "trash?prefix=anna/d/", "file?name=anna/d/kept"]) {
       assert.match((await anna(`GET /ui/${path}`)).text, />Restore</, path);
       const { text } = await carl(`GET /ui/${path}`);
