@@ -14,7 +14,7 @@ async function* slowly(chunks) {
 }
 
 Deno.test("a response with empty chunks arrives complete over TLS", async () => {
-  const certificate = { pair: await makeCertificate(), load() {} };
+  const certificate = { pair: await makeCertificate(), covers: () => true, load() {} };
   const [host, https] = ["127.0.0.1", { certificate, publicPorts: [] }];
   const log = { debug() {}, info() {}, warn() {} };
   let response;

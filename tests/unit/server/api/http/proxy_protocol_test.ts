@@ -54,7 +54,7 @@ async function upload(
   server.on("request", async (request, response) => {
     response.end(body.equals(await buffer(request)) ? request.socket.remoteAddress : "damaged");
   });
-  if (kind === "shared") acceptTls(server, { pair: () => pair, timeoutMs: 60_000 });
+  if (kind === "shared") acceptTls(server, { pairFor: () => pair, timeoutMs: 60_000 });
   await once(server.listen(0, host), "listening");
   const { port } = server.address();
   const publicPorts = isPublic ? [port] : [];

@@ -38,7 +38,7 @@ for (const [protocol, open] of [["HTTP", connect], ["TLS", connectTls]]) {
     await using server = createServer(async (request, response) => {
       response.end(hashOf(await buffer(request)));
     });
-    acceptTls(server, { pair: () => pair, timeoutMs: 60_000 });
+    acceptTls(server, { pairFor: () => pair, timeoutMs: 60_000 });
     await using relay = splittingRelay(server);
     for (const each of [server, relay]) await once(each.listen(0, host), "listening");
     for (const size of [1, KiB, 4 * MiB]) {
