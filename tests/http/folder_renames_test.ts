@@ -406,8 +406,9 @@ Deno.test("a folder gets its earlier name back, although that has deleted files"
 Deno.test("a rename asks before it takes a name on which an earlier folder has left access", () =>
   withOffice(async (office) => {
     const { bob, order } = office;
+    // The API keeps an emptied folder that is shared, but that of 0.10.0 did not.
     for (const name of ["a.txt", "sub/b.txt", ""]) {
-      await order(`DELETE /api/files/team/offers/${name}`);
+      await office.ports.pool.remove(`team/offers/${name}`);
     }
     await order("PUT /api/files/team/wages/a", "private");
     const pair = { from: "team/wages/", to: "team/offers/" };
