@@ -265,14 +265,14 @@ function lostRegisters(
   { alive, nameOf, ring }: Pick<LossesPorts, "alive" | "nameOf" | "ring">,
   { rosters, gone }: { readonly rosters: readonly Roster[]; readonly gone: ReadonlySet<NodeId> },
 ): Pick<Losses, "slotsUndecided" | "waitsFor"> {
-  const living = new Set(alive());
+  const unawaited = new Set([...alive(), ...departedIn(rosters)]);
   const awaited = new Set<NodeId>();
   const undecided = allSlots().filter((slot) => {
     let isLost = false;
     for (const roster of rosters) {
       const deciders = decidersOf(roster, slot);
       const left = deciders.filter((id) => !gone.has(id));
-      const dead = left.filter((id) => !living.has(id) && !ring.isSilent?.(id));
+      const dead = left.filter((id) => !unawaited.has(id) && !ring.isSilent?.(id));
       isLost ||= left.length < majority(deciders.length);
       // A handover reads a majority of the voters, or all remaining ones if the majority is lost.
       if (left.length - dead.length >= Math.min(left.length, majority(deciders.length))) continue;
@@ -281,6 +281,16 @@ function lostRegisters(
     return isLost;
   });
   return { slotsUndecided: undecided.length, waitsFor: [...awaited].map(nameOf).sort() };
+}
+
+/**
+ * The former members that left by request, and so handed over their records. A restarted node does
+ * not know which rosters were settled, so `rosters` may still include theirs.
+ */
+function departedIn(rosters: readonly Roster[]): NodeId[] {
+  const lastSeen = new Map(rosters.flatMap(({ members }) => members).map((one) => [one.id, one]));
+  for (const { id } of rosters.at(-1)?.members ?? []) lastSeen.delete(id);
+  return [...lastSeen.values()].filter(({ leaving }) => leaving).map(({ id }) => id);
 }
 
 async function* neededBlocks(

@@ -83,6 +83,17 @@ Deno.test("lossesOf() names files that nobody else holds, and slots without a ma
     const { signal } = new AbortController();
     const after = await lossesOf(ports, { rosters: [roster, next], gone, signal });
     assert.equal(after.slotsUndecided, two.slotsUndecided, "the next roster hides nothing");
+    const former = pool.node(2).id;
+    const without = { ...next, members: members.filter(({ id }) => id !== former) };
+    const leaving = {
+      ...roster,
+      members: members.map((one) => one.id === former ? { ...one, leaving: true as const } : one),
+    };
+    const awaitedUnder = async (...rosters: Roster[]) =>
+      (await lossesOf(ports, { rosters, gone: new Set([pool.node(3).id]), signal })).waitsFor;
+    assert.deepEqual(await awaitedUnder(roster, leaving, without), [], "it has left");
+    assert.deepEqual(await awaitedUnder(roster, leaving), [former], "it is still leaving");
+    assert.deepEqual(await awaitedUnder(roster, without), [former], "it was expelled");
     await assert.rejects(look([2, 3], AbortSignal.abort()), { name: "AbortError" });
   }));
 
