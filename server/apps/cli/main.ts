@@ -3,7 +3,6 @@
 // it.
 
 import { join } from "node:path";
-import { hasCode } from "../../../shared/base/errors.ts";
 import { version } from "../../../shared/base/version.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { type FollowOptions, SkyringClient } from "../../../web/client/skyring_client.ts";
@@ -16,7 +15,7 @@ import { orAborted } from "../../../shared/peer/wait.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { readLogin, savedCaPath } from "../../command/login_file.ts";
 import { followLogin, verifyLogin } from "../../command/login_proofs.ts";
-import { answeringFirst, chooseNode, waitForNode } from "./base/node_choice.ts";
+import { answeringFirst, chooseNode, waitForNode, withAdvice } from "./base/node_choice.ts";
 import { loadCommand } from "./command_loader.ts";
 import { readPassphrase } from "../../command/secrets.ts";
 import { createTerminal, ReaderGone } from "../../command/terminal.ts";
@@ -62,7 +61,8 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
   const usualWaitMs = isInNodeContainer() ? containerStartMs : 0;
   const waitMsMax = verb.waitsForNode?.(args) ? Infinity : usualWaitMs;
   const waiting = { warn: terminal.warn, signal, waitMsMax };
-  const { urls, tokens, advice, client } = await waitForNode(choose, waiting);
+  const chosen = await waitForNode(choose, waiting);
+  const { urls, tokens, client } = chosen;
   try {
     const code = await verb.run({
       args,
@@ -77,11 +77,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     });
     return code ?? exitCodes.done;
   } catch (error) {
-    const isGuessed = !verb.choosesNodes && advice !== undefined && hasCode(error, "unreachable") &&
-      !error.data["isStranger"];
-    throw isGuessed
-      ? new Error(`Cannot reach ${urls.join(", ")}: ${advice}`, { cause: error })
-      : error;
+    throw verb.choosesNodes ? error : withAdvice(error, chosen);
   }
 }
 

@@ -24,7 +24,7 @@ import {
   variableValue,
 } from "../../../platform/program/typed_values.ts";
 import { firstToPass, probeNode } from "../../../../web/client/node_probe.ts";
-import { misuse } from "../../../command/cli_failure.ts";
+import { CliFailure, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Login } from "../../../command/login_file.ts";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -90,6 +90,18 @@ export async function chooseNode(options: {
   if (login !== undefined) return { urls, tokens, login, advice: loginAdvice };
   if (running.length > 0) return { urls, tokens };
   return { urls, tokens, advice: `no node is running under ${dataRoot}; ${startAdvice}` };
+}
+
+/** A command's error, with the choice's advice if the command did not name the addresses. */
+export function withAdvice(error: unknown, { urls, advice, login }: NodeChoice): unknown {
+  if (advice === undefined) return error;
+  if (hasCode(error, "unreachable") && !error.data["isStranger"]) {
+    return new Error(`Cannot reach ${urls.join(", ")}: ${advice}`, { cause: error });
+  }
+  const { exitCode, problem } = failureOf(error);
+  if (login !== undefined || problem?.["code"] !== "unauthorized") return error;
+  const text = `Access denied by ${urls.join(", ")}, which is not a node of this home: ${advice}`;
+  return new CliFailure(exitCode, text, { problem, cause: error });
 }
 
 /**

@@ -5,7 +5,10 @@ import {
   answeringFirst,
   chooseNode,
   waitForNode,
+  withAdvice,
 } from "../../../../../../server/apps/cli/base/node_choice.ts";
+import { failureOf } from "../../../../../../server/command/cli_failure.ts";
+import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import { lockFolder } from "../../../../../../server/platform/disk/folder_lock.ts";
 import { writeSecret } from "../../../../../../server/platform/disk/secret_file.ts";
 import { tempFolder } from "../../../../../temp_folder.ts";
@@ -113,4 +116,29 @@ Deno.test("answeringFirst() passes over an address that is silent", async () => 
   await using server = Deno.serve(options, () => Response.json({ ok: true }));
   const urls = [silent, server].map(({ addr }) => `http://127.0.0.1:${addr.port}`);
   assert.deepEqual(await answeringFirst(urls, new AbortController().signal), urls.toReversed());
+});
+
+Deno.test("a stranger on a stopped node's port gets no token, and the error says so", async () => {
+  await using temp = await tempFolder();
+  const [dataRoot, url] = [temp.path, "http://127.0.0.1:8080"];
+  await (await holdIn(dataRoot, "node-1", url)).release();
+  const choice = await chooseNode({
+    node: undefined,
+    token: undefined,
+    environment: () => undefined,
+    dataRoot,
+    login: undefined,
+    places: { userFolder: dataRoot, tildeFolder: () => dataRoot, exists: () => false },
+  });
+  assert.deepEqual(choice.tokens, { [url]: undefined });
+  const denied = new SkyringError("unauthorized", "Access denied", { data: { status: 401 } });
+  const { exitCode, message } = failureOf(withAdvice(denied, choice));
+  assert.equal(exitCode, 5);
+  assert.match(message, /8080, which is not a node of this home: no node is running under/);
+  assert.equal(withAdvice(denied, { ...choice, login: choice }), denied);
+  const silence = new SkyringError("unreachable", "Cannot connect");
+  assert.match(
+    failureOf(withAdvice(silence, choice)).message,
+    /^Cannot reach .*no node is running/,
+  );
 });
