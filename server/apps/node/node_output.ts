@@ -56,6 +56,12 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
   const chosen = place.seat.secrets[0];
   const outdated = outdatedInvitationWarning(config, { folder: lock.folder, chosen });
   if (outdated !== undefined) log.warn("invitation_outdated", outdated);
+  if (place.seat.wasEmptied) {
+    log.warn("folder_emptied", {
+      folder: lock.folder,
+      why: "its node had left the pool, so its blocks and databases were deleted for a new node",
+    });
+  }
   const isAdvertised = config.advertise.length + config.https.length > 0;
   if (!isAdvertised && startOf(config).kind === "container") {
     log.warn("address_not_advertised", {

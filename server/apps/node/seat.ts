@@ -55,6 +55,8 @@ export interface Seat extends Omit<Peers, "source"> {
   readonly zone: string;
   /** The folder of the node whose pool this new node joins although nobody has named it. */
   readonly joinedFolder?: string | undefined;
+  /** This start deleted the data of the folder's former node, which had left its pool. */
+  readonly wasEmptied?: boolean;
   /** As configured, newest first, and at least one; a revocation overrides them. */
   readonly secrets: readonly string[];
   readonly token: string;
@@ -113,15 +115,18 @@ export async function takeSeat(
     };
     const zone = config.zone ?? machineZone(config.advertise);
     const { source, ...peers } = await choosePeers(config, { ...info, folder: lock.folder });
-    await emptyOutdatedFolder(lock.folder, { hasPool: peers.join.length > 0 || config.newPool });
+    const hasPool = peers.join.length > 0 || config.newPool;
+    const wasEmptied = await emptyOutdatedFolder(lock.folder, { hasPool });
     await recordGroup({ ...config, folder: lock.folder });
-    const isSurprise = config.join.length === 0 && peers.join.length > 0 && !source?.isBeside;
+    const isSurprise = config.join.length === 0 && peers.join.length > 0 &&
+      (wasEmptied || !source?.isBeside);
     return {
       name,
       lock,
       ...ports,
       zone,
       ...peers,
+      wasEmptied,
       joinedFolder: isSurprise ? source?.folder : undefined,
       secrets: await takePoolSecret(config, { folder: lock.folder, source: source?.folder }),
       ...await takeToken(config, { folder: lock.folder, source }),
@@ -139,7 +144,8 @@ export async function renewSeat(seat: Seat, config: Config): Promise<Seat> {
   const name = await nameIn(folder, config);
   const stored = await readSecret(folder, "secret");
   const secrets = config.secrets ?? (stored === undefined ? seat.secrets : [stored]);
-  return { ...seat, name, secrets, tokenMade: false, info: { ...seat.info, name } };
+  const info = { ...seat.info, name };
+  return { ...seat, name, secrets, tokenMade: false, wasEmptied: false, info };
 }
 
 /** `index`: how many nodes of this machine have taken their places before. */

@@ -147,7 +147,7 @@ export async function refuseDepartedFolder(folder: string): Promise<void> {
       "If a service starts it, uninstall that, or install it again without this folder.",
       `To copy files out of its folder, run: ${rescueCommand(folder)}`,
       `To empty the folder and join as a new node, delete the file ${mark}, and start with an ` +
-      "invitation",
+      "invitation, or beside a running node of the pool",
     ];
   throw new SkyringError("bad_setting", lines.join("\n  "), { data: { departedFolder: folder } });
 }
@@ -165,13 +165,14 @@ export async function hasOutdatedData(folder: string): Promise<boolean> {
 /**
  * Empties a folder with outdated data, whose mark an admin has deleted. The caller holds the lock,
  * and has opened nothing. `hasPool` says whether the new node has a pool to join or to found.
+ * @returns whether it had such data
  * @throws {SkyringError} bad_setting without `hasPool`; disk_failed
  */
 export async function emptyOutdatedFolder(
   folder: string,
   { hasPool }: { readonly hasPool: boolean },
-): Promise<void> {
-  if (!await hasOutdatedData(folder)) return;
+): Promise<boolean> {
+  if (!await hasOutdatedData(folder)) return false;
   if (!hasPool) {
     const lines = [
       `Cannot start: ${folder} has the data of a node that left its pool.`,
@@ -183,6 +184,7 @@ export async function emptyOutdatedFolder(
   await refuseBrokenLink(folder);
   // That file goes last, so a crash only repeats the work.
   for (const name of [...dataNames, outdatedFile]) await removeDurably(folder, name);
+  return true;
 }
 
 function rescueCommand(folder: string): string {

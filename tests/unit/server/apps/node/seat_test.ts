@@ -228,6 +228,20 @@ Deno.test("takeSeat() gives nodes of a group that lie beside each other the same
   });
 });
 
+Deno.test("takeSeat() reports that it emptied a folder, and which pool it joins", async () => {
+  await withCheckout(async (checkout) => {
+    const first = await takeSeat(configOf(checkout), () => 1);
+    await first.lock.publish({ ...first.info, p2p: ["/ip4/127.0.0.1/tcp/1/p2p/12D3KooWx"] });
+    const folder = join(checkout, "data/node-2");
+    await Deno.mkdir(folder, { mode: 0o700 });
+    await Deno.writeTextFile(join(folder, "outdated"), "");
+    const again = await takeSeat(configOf(checkout, [`--data=${folder}`]), () => 2);
+    assert.deepEqual([first.wasEmptied, again.wasEmptied], [false, true]);
+    assert.equal(again.joinedFolder, first.lock.folder);
+    for (const seat of [first, again]) await seat.lock.release();
+  });
+});
+
 Deno.test("isLoopback() knows names, addresses and brackets", () => {
   for (const host of ["localhost", "127.0.0.1", "127.9.9.9", "::1", "[::1]", "::ffff:127.0.0.1"]) {
     assert.ok(isLoopback(host), host);
