@@ -24,8 +24,9 @@ export function withStaleFlag(run: Verb["run"]): Verb["run"] {
 /** The warning for a single file that may have a newer version. */
 export const olderVersion = "too few voters responded, so this may be an older version";
 
-const fewNodes = "too few nodes respond, or this node is still loading the file list; try again";
-const renaming = "it is being renamed (`stat` shows an unfinished rename), ";
+// A stale listing does not say which of these causes applies.
+const fewNodes = "too few nodes respond, or this node is still loading the file list";
+const renaming = ", or the folder is being renamed (`stat` would show that)";
 
 /** The name of a file, as it was written. @throws {CliFailure} usage */
 export function checkedName(name: string): string {
@@ -89,7 +90,7 @@ export async function filesBelow(
     if (!stale) return;
     if (onStale === undefined) throw incompleteListing(`${bare}/`);
     isStale = true;
-    terminal.warn(`${bare}/ may have more files: ${renaming}${fewNodes}`);
+    terminal.warn(`${bare}/ may have more files: ${fewNodes}${renaming}`);
     onStale();
   };
   const files: KnownFile[] = [
@@ -112,6 +113,6 @@ export async function filesBelow(
 /** The error for a listing that the node marked as stale. */
 export function incompleteListing(folder: string, hint = ""): SkyringError {
   const rename = folder.endsWith("/") ? renaming : "";
-  const text = `Cannot list all files in ${folder}: ${rename}${fewNodes}${hint}`;
+  const text = `Cannot list all files in ${folder}: ${fewNodes}${rename}; try again${hint}`;
   return new SkyringError("no_quorum", text, { retriable: true });
 }

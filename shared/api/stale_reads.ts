@@ -21,10 +21,17 @@ interface Fields {
 export const staleHint =
   ". To read the last known version, use --stale, ?stale=1 or the library's `stale` option";
 
-/** The refusal of a read that its caller could repeat with an opt-in. */
-export function staleRefusal(name: string): SkyringError {
-  const text = `Cannot determine the current version of ${name}: too few of its voters responded` +
-    `${staleHint}. For drives, S3, links and websites, start the node with --stale-reads`;
+/** The same for a link, which ignores those opt-ins. */
+export const staleLinkHint =
+  ". To serve the last known version, an admin can start the node with --stale-reads";
+
+/** The refusal of a read that an opt-in would allow. */
+export function staleRefusal(
+  name: string,
+  hint = `${staleHint}. For drives, S3, links and websites, start the node with --stale-reads`,
+): SkyringError {
+  const text =
+    `Cannot determine the current version of ${name}: too few of its voters responded${hint}`;
   return new SkyringError("no_quorum", text, {
     data: { stale: true, status: 503 },
     retriable: true,

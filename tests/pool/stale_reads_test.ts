@@ -46,6 +46,7 @@ simulatedTest("without a quorum, a read by name fails unless it opts in", async 
   await test.step("drives, links and S3 need --stale-reads, which our clients ignore", async () => {
     for (const url of site.unasking) assert.match(await read(node, url), /^503 .*--stale-reads/s);
     assert.doesNotMatch(await read(node, site.unasking[1]), /docs/, "a link hides the folder");
+    assert.doesNotMatch(await read(node, site.unasking[1]), /stale=1/, "a link ignores that");
     for (const url of [site.unasking[1], site.folderLink]) {
       assert.match(await read(node, url, asPage), /^503 .*cannot be confirmed.*--stale-reads/s);
     }
@@ -135,6 +136,10 @@ async function readByCommands({ node, folder }: Site): Promise<void> {
     assert.equal(code, 0, `${line}: ${text}`);
   }
   assert.equal(await Deno.readTextFile(join(folder, name)), text);
+  const warned = (await run("download -r --stale docs")).text;
+  assert.match(warned, /may have more files: too few nodes respond(?!.*try again)/);
+  const whole = await run("download -r --stale / all");
+  assert.deepEqual([whole.code, /skyring rescue/.test(whole.text)], [2, true], whole.text);
   assert.match((await run("backup --list last")).text, /\b1\b.*\b8 B/);
   const upload = await run("upload -r docs");
   assert.notEqual(upload.code, 0, "an unconfirmed file does not count as stored");

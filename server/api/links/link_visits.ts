@@ -2,7 +2,7 @@
 // nothing. Programs, and the pictures of a page, get bytes and problems from the same addresses.
 
 import { visitApi } from "../../../shared/api/endpoints/visit_endpoints.ts";
-import { staleRefusal } from "../../../shared/api/stale_reads.ts";
+import { staleLinkHint, staleRefusal } from "../../../shared/api/stale_reads.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { networkOf } from "../../../shared/base/places.ts";
 import { type LinkFailure, LinkFailurePage } from "../../../web/pages/access/link_gate.tsx";
@@ -44,7 +44,7 @@ export function routeLinkVisits(app: App, services: Services): void {
     } catch (thrown) {
       // The pool's refusal has the file's full name, which a visitor must not learn.
       const isStale = hasCode(thrown, "no_quorum") && thrown.data["stale"] === true;
-      const error = isStale ? staleRefusal("this file") : thrown;
+      const error = isStale ? staleRefusal("this file", staleLinkHint) : thrown;
       const isForm = request.method === "GET" || typeOf(request).includes("form");
       if (!isRefusal(error) || !isForm || !wantsPage(request)) throw error;
       return failurePage(error, request);

@@ -9,7 +9,7 @@ import { printable } from "../../../../shared/base/visible.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { foldersAround } from "../../../../shared/sync/sides.ts";
 import type { Doubts, FileInfo, KnownFile } from "../../../../web/client/file_info.ts";
-import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import {
   type Command,
   type FailedFile,
@@ -110,11 +110,20 @@ function tellUnchanged({ terminal }: Command, pulled: readonly Pulled[]): void {
   if (keptBytes > 0) terminal.remark(unchangedWords({ keptBytes, bytes }));
 }
 
+function checkedFolder(typed: string): string {
+  const folder = typed.replace(/\/+$/, "");
+  if (folder !== "") return checkedName(folder);
+  throw misuse(
+    "Cannot download the whole pool: name a folder. To get every file, even without a quorum, " +
+      "run `skyring rescue DATA_FOLDER --to saved` on a node's machine",
+  );
+}
+
 async function pullFolder(command: Command): Promise<void> {
   const { args, terminal, userFolder } = command;
   const [operand = "", target] = args.operands;
   const past = await pastFolderOf(command, operand);
-  const folder = checkedName((past?.folder ?? operand).replace(/\/+$/, ""));
+  const folder = checkedFolder(past?.folder ?? operand);
   const { holes, ...onHoles } = newHoles();
   const doubted = new Set<string>();
   const onStale = () => doubted.add(`the list of ${folder}/`);

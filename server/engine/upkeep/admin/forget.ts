@@ -52,6 +52,8 @@ const resultKeptMs = 90_000;
 const rostersJudged = 8;
 /** Files that a refusal names. */
 const filesNamed = 3;
+const forceAdvice = ". Start them, or if they are permanently lost, use --force, " +
+  "which loses the changes that only they have";
 
 /** Registers the job. The returned function awaits a new job, or an identical running one. */
 export function registerForget(ports: ForgetPorts): (request: ForgetRequest) => Promise<Forgotten> {
@@ -184,7 +186,7 @@ function assertForgettable(
       `Cannot forget ${name}: this node is not a member of a pool`,
     );
   }
-  if (!dryRun && !force) assertDecidable({ readOnly }, `forget ${name}`);
+  if (!dryRun && !force) assertDecidable({ readOnly }, `forget ${name}`, forceAdvice);
   return roster;
 }
 

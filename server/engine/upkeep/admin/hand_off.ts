@@ -324,11 +324,12 @@ function show(
 export function assertDecidable(
   status: { readonly readOnly: boolean },
   doing: string,
+  advice = "",
 ): void {
   if (!status.readOnly) return;
   throw new SkyringError(
     "read_only",
-    `Cannot ${doing}: this node cannot reach enough of the other nodes`,
+    `Cannot ${doing}: this node cannot reach enough of the other nodes${advice}`,
     { retriable: true },
   );
 }

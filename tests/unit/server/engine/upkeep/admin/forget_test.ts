@@ -83,7 +83,7 @@ Deno.test("forget refuses itself and an online node, and needs force without a q
   consensus.status = () => ({ ...status, member: false });
   await assert.rejects(forget(plain), /not a member/);
   consensus.status = () => ({ ...status, readOnly: true });
-  await assert.rejects(forget(plain), { code: "read_only" });
+  await assert.rejects(forget(plain), { code: "read_only", message: /use --force/ });
   assert.deepEqual(checked, []);
   await forget({ ...plain, dryRun: true });
   assert.deepEqual(roster.lost, []);
