@@ -1,7 +1,7 @@
 // Gives the files of `pull -r` their local paths. Ignored files get none. A name that this disk
 // cannot have, or cannot tell from another one, fails alone.
 
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { messageOf } from "../../shared/base/errors.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { clashWith, foldCase } from "../../shared/sync/name_clashes.ts";
@@ -90,7 +90,7 @@ async function rulesOf(command: Command, { files, folder, root }: Folder): Promi
       decrypt: decryptionOf(command),
       at: file.at,
     });
-    rules.add(above.normalize("NFC"), await content.bytes());
+    rules.add(above.normalize("NFC"), await content.bytes(), join(root, above));
   };
   for (const above of ["", ...foldersAround(byInner.keys())].sort()) {
     await add(above).catch((error) => {

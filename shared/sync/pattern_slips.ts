@@ -16,6 +16,9 @@ interface Habit {
   readonly repair?: (pattern: string) => string[];
 }
 
+/** How to correct an absolute path. */
+export const absoluteAdvice = "use a path relative to this folder";
+
 /** Bounds the patterns that one line can turn into, since braces multiply. */
 const readingsMax = 64;
 
@@ -70,7 +73,7 @@ const habits: readonly Habit[] = [
     advice: "write / instead of ./ or //",
     repair: (pattern) => [`/${pattern}`.replace(/\/(?:\.?\/|\.$)+/g, "/")],
   },
-  { sign: absolute, advice: "use a path relative to this folder", repair: tailsOf },
+  { sign: absolute, advice: absoluteAdvice, repair: tailsOf },
   { sign: braces, advice: "write one pattern per alternative", repair: expandBraces },
   {
     sign: new RegExp(openBracket.source),
@@ -102,8 +105,8 @@ function isList(pattern: string): boolean {
 }
 
 /**
- * Each way to read an absolute path as a relative one. An ignore file reaches other computers, so
- * the part that names its own folder cannot be determined by comparing paths.
+ * Each way to read a path in a home folder or on a mounted disk as a relative one. It may have been
+ * written on another computer, where the folder of the ignore file has a different path.
  */
 function tailsOf(pattern: string): string[] {
   const path = `/${pattern.replace(absolute, "")}`;

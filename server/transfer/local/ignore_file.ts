@@ -2,8 +2,9 @@
 // and what its writer meant. If that cannot be determined, the line is *unusable*: any file in its
 // folder may be the one to keep private, so no new file is uploaded from there.
 
+import { resolve } from "node:path";
 import { printable } from "../../../shared/base/visible.ts";
-import { slipIn } from "../../../shared/sync/pattern_slips.ts";
+import { absoluteAdvice, type Slip, slipIn } from "../../../shared/sync/pattern_slips.ts";
 import { decodeLines } from "../../platform/disk/text_file.ts";
 
 /** One line that is neither empty nor a comment. */
@@ -35,8 +36,12 @@ const legacyEncodings = [
   "iso-8859-2", "macintosh", "ibm866", "koi8-r", "shift_jis", "gbk", "big5", "euc-kr",
 ];
 
-/** The lines of an ignore file, which messages call `name`. @throws never */
-export function patternLinesOf(bytes: Uint8Array, name: string): PatternLine[] {
+/** The lines of the ignore file `name`, which is in the local folder `path`. @throws never */
+export function patternLinesOf(
+  bytes: Uint8Array,
+  { name, path }: { readonly name: string; readonly path: string | undefined },
+): PatternLine[] {
+  const relativeOf = path === undefined ? undefined : relativeTo(path);
   const all = decodeLines(bytes.subarray(0, ignoreBytesMax));
   const lines: PatternLine[] = [];
   for (const [at, line] of all.entries()) {
@@ -48,13 +53,23 @@ export function patternLinesOf(bytes: Uint8Array, name: string): PatternLine[] {
     if (isCut || lines.length === linesMax) {
       return [{ place, patterns: [], fault: "the file is too long" }, ...lines];
     }
-    lines.push(patternLineOf(line, place));
+    lines.push(patternLineOf(line, place, relativeOf));
   }
   return lines;
 }
 
 /** One line of an ignore file, or of --exclude. @throws never */
-export function patternLineOf(line: string | Uint8Array, place: string): PatternLine {
+export function patternLineOf(
+  line: string | Uint8Array,
+  place: string,
+  relativeOf: (pattern: string) => string[] = () => [],
+): PatternLine {
+  const findSlip = (pattern: string): Slip | undefined => {
+    const slip = slipIn(pattern);
+    const inside = [pattern, ...slip?.meant ?? []].flatMap(relativeOf);
+    if (inside.length === 0 || slip && !slip.meant) return slip;
+    return { meant: [...new Set([...inside, ...slip?.meant ?? []])], advice: absoluteAdvice };
+  };
   const text = typeof line === "string" ? line : legacy(line);
   const isNegated = text.startsWith("!");
   // Without a `!` line, more files stay private, so its faults need only a warning.
@@ -64,12 +79,12 @@ export function patternLineOf(line: string | Uint8Array, place: string): Pattern
       : { place, patterns: [], fault: why };
   if (text.length > patternLengthMax) return unusable("it is too long to match any name");
   if (text.includes("\0")) return unusable("it is not text");
-  const slip = slipIn(text.replace(/^!/, ""));
+  const slip = findSlip(text.replace(/^!/, ""));
   if (slip !== undefined && slip.meant === undefined) return unusable(slip.advice);
   const written = typeof line === "string"
     ? [line]
     : legacyEncodings.map((encoding) => legacy(line, encoding));
-  const guessed = isNegated ? [] : written.flatMap((one) => slipIn(one)?.meant ?? []);
+  const guessed = isNegated ? [] : written.flatMap((one) => findSlip(one)?.meant ?? []);
   const all = [...written, ...guessed];
   if (all.some((one) => one.split(/(?:\*{2,}\/)+/).length - 1 > doubleStarsMax)) {
     return unusable(`it has ** more than ${doubleStarsMax} times`);
@@ -90,6 +105,35 @@ export function patternLineOf(line: string | Uint8Array, place: string): Pattern
 /** The warning for a pattern that does not do what it seems to. */
 export function noMatch(pattern: string, advice: string): string {
   return `${shown(pattern)} will not match: ${advice}`;
+}
+
+/**
+ * Makes a function that turns an absolute path inside `folder` into a pattern relative to it. Both
+ * paths may lead through symbolic links. The result is empty for any other pattern.
+ */
+function relativeTo(folder: string): (pattern: string) => string[] {
+  const real = realPathOf(folder);
+  const spelled = resolve(folder).replace(/[\\/]+/g, "/").normalize("NFC");
+  return (pattern) => {
+    if (!pattern.startsWith("/")) return [];
+    if (pattern.normalize("NFC").startsWith(`${spelled}/`)) {
+      return [pattern.normalize("NFC").slice(spelled.length)].filter((rest) => /[^ /]/.test(rest));
+    }
+    for (const { index } of pattern.matchAll(/(?<=.)\/(?=[^ /])/g)) {
+      const found = realPathOf(pattern.slice(0, index).replace(/\\(.)/g, "$1"));
+      if (found === undefined) break;
+      if (found === real) return [pattern.slice(index)];
+    }
+    return [];
+  };
+}
+
+function realPathOf(path: string): string | undefined {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    return undefined; // Most patterns are not paths on this computer.
+  }
 }
 
 function shown(text: string): string {

@@ -65,8 +65,11 @@ const cachedResultsMax = 10_000;
 
 /** The patterns for one folder and all below it. */
 export interface IgnoreRules {
-  /** Adds the file of a folder, "" or "a/b/". That of the folder above must be added first. */
-  add(folder: string, bytes: Uint8Array): void;
+  /**
+   * Adds the file of a folder, "" or "a/b/". That of the folder above must be added first. `path`
+   * is the folder's local path, with which absolute paths in the file are compared.
+   */
+  add(folder: string, bytes: Uint8Array, path?: string): void;
   /** Whether a name is left out. That of a folder ends in a slash. */
   ignores(name: string): boolean;
   /** Whether the files and the default litter match a name, whatever --exclude says. */
@@ -160,8 +163,8 @@ export function ignoreRulesOf(
     },
     sourceOf: (name) => excluded.ignores(name) ? undefined : listed.sourceOf(name),
     ignores: (name) => excluded.ignores(name.normalize("NFC")) || (lists(name) && !isSpared(name)),
-    add: (folder, bytes) => {
-      const lines = patternLinesOf(bytes, folder + ignoreFileName);
+    add: (folder, bytes, path) => {
+      const lines = patternLinesOf(bytes, { name: folder + ignoreFileName, path });
       listed.add(
         lines.flatMap(({ patterns, place }) =>
           patterns.map((line) => ({ pattern: below(folder, line), mark: place }))
@@ -187,7 +190,7 @@ export function subfolderRules(
 ): IgnoreRules {
   return {
     warnings: rules.warnings,
-    add: (inner, bytes) => rules.add(folder + inner, bytes),
+    add: (inner, bytes, path) => rules.add(folder + inner, bytes, path),
     // A default pattern of `own` must not overrule an ignore file.
     ignores: (name) => rules.ignores(folder + name) || own.ignores(name) && !own.lists(name),
     lists: (name) => rules.lists(folder + name),

@@ -150,7 +150,7 @@ export function addIgnoreFile(
   const info = infoAt(path);
   if (info === undefined) return false;
   try {
-    if (info.isFile || leadsToFile(path)) rules.add(above, readStart(path, ignoreBytesMax));
+    if (info.isFile || leadsToFile(path)) rules.add(above, readStart(path, ignoreBytesMax), folder);
     else rules.reject(above + ignoreFileName, "it is not a file");
     return true;
   } catch (cause) {

@@ -185,6 +185,24 @@ Deno.test("upload -r sends nothing from a folder whose patterns are unusable", a
   });
 });
 
+Deno.test("an ignore file takes an absolute path, wherever its folder is", async () => {
+  await withVerbs(async (bench) => {
+    const [dir, alias] = [join(bench.folder, "my dir"), join(bench.folder, "alias")];
+    const lines = [`${dir}/a`, `"${dir}/b/"`, `${alias}/*.pem`, `${dir.replace(" ", "\\ ")}/c`];
+    change(dir, ".skyringignore", [...lines, `${dir}2/kept`, `!${dir}/a`].join("\n"));
+    change(dir, "sub/.skyringignore", `${dir}/sub/d`);
+    for (const name of ["a", "b/x", "c", "d", "x.pem", "kept", "sub/a", "sub/d"]) {
+      change(dir, name, "");
+    }
+    Deno.symlinkSync(dir, alias);
+    const { complaints } = await bench.run("upload", "-r", "my dir");
+    const stored = [".skyringignore", "d", "kept", "sub/.skyringignore", "sub/a"];
+    assert.deepEqual(storedNames(bench), stored.map((name) => `my dir/${name}`));
+    assert.match(complaints, /line 1: .* is read as \/a: use a path relative to this folder/);
+    assert.match(complaints, /line 6: .* will not match/);
+  });
+});
+
 Deno.test("--exclude takes a path as the shell completes it, and a name with #", async () => {
   await withVerbs(async (bench) => {
     for (const name of ["a", "b", "c", "#d", "e/f.log", "sub/b"]) {
