@@ -223,7 +223,7 @@ Deno.test("a restore by one author keeps a colleague's rename, and undoes the au
     assert.deepEqual(texts, ["a.txt", "edit", "a", "b"]);
   }));
 
-Deno.test("a new colleague gets a count of deleted and moved names, and none of them", () =>
+Deno.test("a new colleague learns neither the names nor the number of removed files", () =>
   withOffice(async ({ bob, carl, ports }) => {
     const secrets = { "bob/p/secret-1": "1", "bob/p/secret-2": "2", "bob/p/secret-3": "" };
     await put(bob, { ...secrets, "bob/p/secret/4": "4", "bob/p/plan": "old" });
@@ -236,7 +236,9 @@ Deno.test("a new colleague gets a count of deleted and moved names, and none of 
     await share(bob, "bob/p/", "carl");
     const list = `GET /api/files?prefix=bob/p/&at=${at}`;
     const { json } = await carl(list);
-    assert.deepEqual([json.unknown, json.withheld], [["bob/p/plan"], 4]);
+    assert.deepEqual([json.unknown, json.withheld], [["bob/p/plan"], 0]);
+    const plan = async () => (await carl(`GET /api/undo?folder=bob/p/&at=${at}`)).json;
+    assert.equal((await plan()).unknown.files, 1);
     await bob("POST /ui/space/purge", { body: new URLSearchParams({ folder: "bob/p/" }) });
     assert.ok((await bob(list)).json.unknown.includes("bob/p/secret-2"));
     assert.equal((await carl("GET /api/trash?prefix=bob/p/&limit=1")).json.next, null);
@@ -250,6 +252,14 @@ Deno.test("a new colleague gets a count of deleted and moved names, and none of 
       );
     }
     assert.doesNotMatch((await carl(`GET /api/undo?${query}&by=anna`)).text, /secret/);
+    await put(carl, { "bob/p/secret-2": "mine", "bob/p/secret-3": "mine" });
+    const reused = (await carl(list)).json;
+    assert.deepEqual([reused.items, reused.unknown, reused.withheld], [[], ["bob/p/plan"], 0]);
+    const { newer, authors } = await plan();
+    assert.equal(newer.files, 2);
+    assert.deepEqual(authors.find(({ by }: { by: string }) => by === "bob").undone.names, [
+      "bob/p/plan",
+    ]);
   }));
 
 Deno.test("a member who moves a folder home cannot purge what others deleted in it", () =>

@@ -76,8 +76,10 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
   const timeline = timelineFor(entry, look);
   const place = timeline.findIndex((state) => !isUndone(state, look));
   const state = timeline[place];
-  if (state === undefined) return { kind: look.at > look.forgottenUntil ? "absent" : "unknown" };
-  if (!hasFile(state)) return { kind: state.content === noFile ? "absent" : "unknown" };
+  const isHidden = (state ? place : timeline.length - 1) >= seenStates(name, timeline, look).length;
+  const gap = { kind: isHidden ? "absent" : "unknown" } as const;
+  if (state === undefined) return look.at > look.forgottenUntil ? { kind: "absent" } : gap;
+  if (!hasFile(state)) return state.content === noFile ? { kind: "absent" } : gap;
   const { from, mtime, mode } = state;
   if (place === 0 && entry.current) {
     return { kind: "file", file: { ...entry.current, mtime }, from };
@@ -92,7 +94,7 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
       return { kind: "file", file, from, keptBy: one.name === name ? undefined : one };
     }
   }
-  if (state.content !== shortCid(emptyCid)) return { kind: "unknown" };
+  if (isHidden || state.content !== shortCid(emptyCid)) return gap;
   const empty = { cid: emptyCid, size: 0, blocks: 1, chunkBytes: 1, replicas: 1, writer: "" };
   return {
     kind: "file",
@@ -130,7 +132,8 @@ export function undoStep(named: Named, look: Look): UndoStep {
 /** The changes of a name since the time, and of its file under other names. The newest first. */
 export function changesSince(named: Named, look: Omit<Look, "open">): readonly NameState[] {
   const entry = beforeRenames(named, look);
-  return [...new Set([named.entry, entry])].flatMap((one) => timelineFor(one, look))
+  return [...new Set([named.entry, entry])]
+    .flatMap((one) => seenStates(named.name, timelineFor(one, look), look))
     .filter(({ from }) => from > look.at)
     .sort((one, other) => other.from - one.from);
 }
@@ -200,6 +203,25 @@ function* destinationsOf(
     }
     if (isDeparture(state) && from > look.at) yield other ?? name;
   }
+}
+
+/**
+ * The newest states of a timeline, without the files that had left the name before the caller's
+ * permission was given. Reporting a gap for those would reveal that they existed.
+ */
+function seenStates(
+  name: string,
+  timeline: readonly NameState[],
+  { mayRead }: Pick<Look, "mayRead">,
+): readonly NameState[] {
+  const end = timeline.findIndex(({ content, from }, place) => {
+    const before = timeline[place + 1];
+    if (content !== noFile || mayRead?.(name, { replacedAt: from }) !== false) return false;
+    // A save or a restore brings the same file back.
+    return before?.fileId === undefined ||
+      !timeline.slice(0, place).some((one) => hasFile(one) && one.fileId === before.fileId);
+  });
+  return end === -1 ? timeline : timeline.slice(0, end);
 }
 
 function isUndone(state: NameState, { at, author }: Pick<Look, "at" | "author">): boolean {
