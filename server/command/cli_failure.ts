@@ -98,10 +98,6 @@ function factsOf({ needed, have, limit, freeBytes }: ErrorData): string[] {
   return facts;
 }
 
-const fullAdvice =
-  "free some space (trash --empty), add a node, or wait: earlier versions are purged within 15 " +
-  "minutes";
-
 function adviceOf(status: number): string[] {
   if (status === 401) {
     return [
@@ -109,5 +105,5 @@ function adviceOf(status: number): string[] {
       "--token TOKEN",
     ];
   }
-  return status === 507 ? [fullAdvice] : [];
+  return status === 507 ? ["free some space or add a node"] : [];
 }

@@ -218,7 +218,7 @@ Deno.test("cli ends with the exit code of what went wrong, in words", async () =
     assert.equal(full.code, 4, full.err);
     assert.match(
       full.err,
-      /skyring: Cannot store file: no room \(5\.00 MB free\); free some space/,
+      /skyring: Cannot store file: no room \(5\.00 MB free\); free some space or add a node\n/,
     );
     for (const args of [["pul", "x"], ["push"], ["ls", "--jsno"], ["stat", "a/../b"], []]) {
       assert.equal((await cli(...args)).code, 2, args.join(" "));

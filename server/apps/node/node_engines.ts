@@ -145,6 +145,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
     leaseContent: repair.leaseContent,
+    measureUnused: repair.measureUnused,
     retention,
     now: network.clock.now,
     timings: options.timings,

@@ -95,6 +95,8 @@ export interface ChangePorts {
   readonly assertWritable: () => void;
   /** Throws full or metadata_full (507) when there is no space for new content. */
   readonly assertRoom: (contentLength: number | undefined) => void;
+  /** Measures the blocks that await deletion on this node. */
+  readonly measureUnused?: () => Promise<{ readonly bytes: number }>;
 }
 
 /** Identifies the request for a change. */

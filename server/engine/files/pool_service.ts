@@ -32,7 +32,7 @@ import { type FilePorts, Histories } from "./history_changes.ts";
 import { TrashMoves } from "./trash_moves.ts";
 import { createFileHeaders, createVersionChanges } from "./version_changes.ts";
 import { createVersionLists } from "./version_lists.ts";
-import type { HoldRules, PoolPorts } from "./pool_ports.ts";
+import type { PoolPorts } from "./pool_ports.ts";
 import { noSpace } from "../../../shared/files/space_usage.ts";
 
 /** Creates the pool on top of its engines. */
@@ -70,7 +70,7 @@ export function createPool(given: PoolPorts): Pool {
     ...createTrashViews(ports, trashMoves),
   };
   const refuse = async (error: unknown): Promise<never> => {
-    throw await withSpaceAdvice(error, { ...pastFiles, holds: ports.holds });
+    throw await withSpaceAdvice(error, { ...ports, space: pastFiles.space });
   };
   const lists = createFileLists(ports, copyCounts);
   const writes = createFileWrites(ports, { open, peek: lists.peek });
@@ -164,25 +164,33 @@ export function createPool(given: PoolPorts): Pool {
   };
 }
 
-/** Adds to a full pool's refusal how to free space: release a hold, or purge trash and versions. */
+/** Adds to a full pool's refusal what uses the space that can be freed, and how to free it. */
 async function withSpaceAdvice(
   error: unknown,
-  pool: Pick<Pool, "space"> & { readonly holds: Pick<HoldRules, "isAny"> },
+  pool: Pick<Pool, "space"> & Pick<PoolPorts, "holds" | "measureUnused">,
 ): Promise<unknown> {
   if (!hasCode(error, "full") || "quota" in error.data) return error;
-  if (pool.holds.isAny()) {
-    const data = { ...error.data, held: true };
-    return new SkyringError("full", `${error.message}; ${heldWords}`, { data, cause: error });
-  }
-  const { trash, versions } = (await undefinedIf(isRefusal, pool.space("")))?.bytes ?? noSpace;
-  if (trash + versions === 0) return error;
+  const space = await undefinedIf(isRefusal, pool.space(""));
+  const { trash, versions } = space?.bytes ?? noSpace;
+  const unused = (await pool.measureUnused?.().catch(() => undefined))?.bytes ?? 0;
+  const isHeld = (trash + versions > 0 || !space?.isWhole) && pool.holds.isAny();
+  if (trash + versions + unused === 0 && !isHeld) return error;
   const message = [
     error.message,
+    unused > 0 &&
+    `${formatSize(unused)} of unused blocks await deletion on this node, which an admin can ` +
+      "start with `skyring collect`",
     trash > 0 && `the trash holds ${formatSize(trash)}, which \`skyring trash --empty\` frees`,
     versions > 0 &&
     `earlier versions use ${formatSize(versions)}, which you can purge on the Space page`,
+    isHeld && heldWords,
   ].filter(Boolean).join("; ");
-  const data = { ...error.data, trashBytes: trash, versionBytes: versions };
+  const data = {
+    ...error.data,
+    trashBytes: trash,
+    versionBytes: versions,
+    ...isHeld && { held: true },
+  };
   return new SkyringError("full", message, { data, cause: error });
 }
 

@@ -31,6 +31,22 @@ Deno.test("push() names the size of the trash when a file finds no space", () =>
     await assert.rejects(refused("busy"), { message: "No space", code: "busy", data });
   }));
 
+Deno.test("a full pool blames a hold only while it has trash or versions, and names their size", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const pool = createPool(ports);
+    const holds = Object.assign(Object.create(ports.holds), { isAny: () => true });
+    const assertRoom = () => {
+      throw new SkyringError("full", "No space");
+    };
+    const refused = (bytes: number) =>
+      createPool({ ...ports, holds, assertRoom, measureUnused: () => Promise.resolve({ bytes }) })
+        .push(pieces(new Uint8Array(1)), { name: "b" });
+    await assert.rejects(refused(25e6), /No space; 25.0 MB of unused blocks await [^;]*$/);
+    await pool.push(pieces(new Uint8Array(3_000)), { name: "a" });
+    await pool.remove("a");
+    await assert.rejects(refused(0), /No space; the trash holds 3.00 kB.*held after a mass change/);
+  }));
+
 Deno.test("a deleted file is marked as displaced only once every node has the feature", () =>
   withPoolPorts(Date.now, async (ports) => {
     let [isOn, isKnown] = [false, false];
