@@ -47,7 +47,11 @@ function sharedTest(title: string, test): void {
 
 sharedTest("a new folder does not inherit the access of a deleted one", async (scene) => {
   const { anna, carl, put, access, order } = scene;
-  assert.match(await scene.remove(), /Paused until the folder is restored: user carl.*link/);
+  assert.match(
+    await scene.remove(),
+    /No access until the folder is restored: user carl \(\S+\), a link of anna \(\S+\)\./,
+  );
+  assert.match((await anna("GET /ui/links")).text, /<tr class="quiet" ?>.*<b>paused: the folder/s);
   assert.equal((await anna(`PROPFIND /dav/${folder}`, { headers: { depth: "0" } })).status, 404);
   assert.equal((await anna("GET /api/links")).json.items[0].isFolderDeleted, true);
   await put(`${folder}private`);

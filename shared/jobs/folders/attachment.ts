@@ -127,6 +127,20 @@ export function attachmentLine({ text, folder }: Pick<Attachment, "text" | "fold
   return `${text} (${folder === "" ? "all folders" : folder})`;
 }
 
+/** Who or what has the access, without saying what it allows. For access that is paused. */
+export function holderLine({ kind, id, users = [], folder }: Attachment): string {
+  const owner = users[0] === undefined ? "" : ` of ${users[0]}`;
+  const holders: Partial<Record<Attachment["kind"], string>> = {
+    "user-right": `user ${id}`,
+    "group-right": `group ${id}`,
+    "user-key": `a key${owner}`,
+    "link": `a link${owner}`,
+    "file-link": `a link${owner}`,
+    "setting": "anonymous visitors",
+  };
+  return attachmentLine({ text: holders[kind] ?? "an access key", folder });
+}
+
 /** The name that a name below `from` gets when that folder becomes `to`. */
 export function renamed(
   name: string,

@@ -155,14 +155,17 @@ function LinkTable(
         ]]}
       >
         {items.toSorted((one, other) => other.createdAt - one.createdAt).map((link) => (
-          <tr aria-current={link.id === view.shown?.id ? "true" : undefined}>
+          <tr
+            class={pauseOf(link) && "quiet"}
+            aria-current={link.id === view.shown?.id ? "true" : undefined}
+          >
             <td class="name clip">
               {link.url === ""
                 ? titleOf(link) +
                   (link.fileId ? ", since moved" : " and other users' files")
                 : <a href={`/ui/links?id=${link.id}`} title={titleOf(link)}>{titleOf(link)}</a>}
             </td>
-            <td>{givesOf(link)}</td>
+            <td>{pauseOf(link) ? <b>{givesOf(link)}</b> : givesOf(link)}</td>
             {showsMakers && (
               <td>
                 <span class="only-s">created by</span>

@@ -7,7 +7,7 @@ import { type ActionResult, FilesPage } from "../../../../web/pages/files/files.
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { ConfirmMovePage, TransferPage } from "../../../../web/pages/files/transfer.tsx";
 import { baseOf, counted } from "../../../../web/pages/base/words.ts";
-import { attachmentLine, parentOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { holderLine, parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { checkedFolder } from "../../rest/folders/folders.ts";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
@@ -168,7 +168,7 @@ function remove(ui: Ui, order: Order, { offersUndo = true } = {}): Promise<Respo
       left: { attached, hasHidden },
       links: files > 0 ? await linksToDeleted(ui, names) : [],
       told: `${what} deleted.${restWords(change, "deleted")}` +
-        sentence("Paused until the folder is restored", change.paused?.map(attachmentLine)),
+        sentence("No access until the folder is restored", change.paused?.map(holderLine)),
       ...offersUndo && (files > 0 || failed === 0) && undoOf(change, folder),
     });
   };
@@ -277,7 +277,7 @@ async function revert(ui: Ui, order: Order): Promise<Response> {
 export function stillPausedWords({ paused }: Outcome): string {
   return sentence(
     "Still paused, because the folder's name was reused",
-    paused?.map(attachmentLine),
+    paused?.map(holderLine),
   );
 }
 
