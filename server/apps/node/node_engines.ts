@@ -154,7 +154,6 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const own: OwnRecords = new OwnRecords(wholePool, { ...named, useFeature, isFeatureKnown });
   const accounts: Accounts = makeAccounts(options, { ...named, own });
   const pool = createPool({ ...files, ...accessRules(accounts) });
-  const channel = network.host.channel("sets", setChannelLimits);
   return {
     ...named,
     store: ports.store,
@@ -176,7 +175,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     accounts,
     links: makeLinks(files, wholePool),
     poolRecords: createPoolRecords({ ...files, pool, useFeature }),
-    sets: createSets({ ...service, channel }),
+    sets: createSets({ ...service, channel: network.host.channel("sets", setChannelLimits) }),
     keys: createKeys({ ...service, members: () => network.netmap.roster()?.members.length ?? 0 }),
     changes: await makeChangeFeed(options, { ...service, own }),
     presence: makePresence(options, named),
