@@ -127,3 +127,17 @@ Deno.test("the trash shows when a bucket's shorter retention ends", () =>
     const [{ keptUntil, deletedAt }] = (await order("GET /api/trash")).items;
     assert.ok(keptUntil >= deletedAt && keptUntil < deletedAt + 60_000);
   }));
+
+Deno.test("a deleted file's null version stays in the trash when a new file replaces it", () =>
+  withOffice(async ({ anna, order }) => {
+    await put(anna, { [name]: "the letter" });
+    await order("PUT /api/buckets/anna?formerAccess=keep", { versioning: "Enabled" });
+    await anna(`DELETE /api/files/${name}`);
+    await order("PATCH /api/buckets/anna", { versioning: "Suspended" });
+    await put(anna, { [name]: "new" });
+    await move(anna, name, "anna/moved");
+    assert.deepEqual((await fileOf(anna, "anna/moved")).sizes, []);
+    const { items: [row, ...others] } = (await anna("GET /api/trash")).json;
+    assert.deepEqual([row.name, others], [name, []]);
+    assert.equal(await textOf(anna, `${name}?version=${row.cid}`), "the letter");
+  }));

@@ -30,6 +30,8 @@ export interface Version {
   author?: string | undefined;
   /** It took part in a rename, so a quota may count it together with identical files. */
   isRenamed?: boolean;
+  /** Another file has taken its name while the bucket kept it. */
+  isDisplaced?: boolean;
   /** Set on the copy that the first of a rename's two requests leaves under the old name. */
   copyOf?: { readonly name: string; readonly fileId: string | undefined } | undefined;
 }

@@ -10,6 +10,7 @@ import {
   type Pair,
   parentOf,
   topOf,
+  type Version,
 } from "./model.ts";
 import { followRename, followWrite, forgetLinks } from "./model_links.ts";
 import { carrySight, witness } from "./model_sight.ts";
@@ -80,6 +81,9 @@ function displace(entry: Entry, content: Content): void {
   const isOther = entry.present === undefined && entry.deleted?.id !== content.id;
   entry.wasReused ||= entry.present === undefined &&
     entry.placed.keys().some((id) => id !== content.id);
+  for (const version of entry.kept) {
+    version.isDisplaced ||= isOther && version.content.id !== content.id;
+  }
   const isSure = !isKnown && !entry.mayBeSave && !entry.hasMarker;
   entry.expiring = entry.expiring.map((version) => {
     // Earlier content may bring a displaced file back.
@@ -188,8 +192,13 @@ function ownVersionsOf({ expiring, departed }: Entry): Entry["expiring"] {
 }
 
 /** Adds an earlier version to a name. */
-export function expire(model: Model, name: string, content: Content): void {
-  entryOf(model, name).expiring.push({ content, until: model.now + keepMs, step: model.step });
+export function expire(
+  model: Model,
+  name: string,
+  { content, isDisplaced }: Pick<Version, "content" | "isDisplaced">,
+): void {
+  const version = { content, until: model.now + keepMs, step: model.step };
+  entryOf(model, name).expiring.push(isDisplaced ? { ...version, displaced: "maybe" } : version);
 }
 
 /** Whether the trash and the earlier versions of a top folder may have grown beyond its quota. */
@@ -224,7 +233,7 @@ function retire(model: Model, name: string): void {
   const all = [...entry.kept, ...entry.present ? [entry.present] : []];
   entry.kept = all.filter(({ hasId }) => isEnabled || hasId);
   for (const version of all) {
-    if (!entry.kept.includes(version)) expire(model, name, version.content);
+    if (!entry.kept.includes(version)) expire(model, name, version);
   }
   entry.present =
     entry.deleted =

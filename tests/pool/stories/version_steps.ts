@@ -273,8 +273,11 @@ const deleteVersion: Step = {
       },
       apply(model) {
         const entry = entryOf(model, name);
+        const isDisplaced = entry.kept.some((one) =>
+          one.content.id === content.id && one.isDisplaced
+        );
         entry.kept = entry.kept.filter((one) => one.content.id !== content.id);
-        expire(model, name, content);
+        expire(model, name, { content, isDisplaced });
         Object.assign(entry, { deleted: undefined, isEmptied: false });
       },
     };
