@@ -4,8 +4,10 @@
 import { Buffer } from "node:buffer";
 import { basename } from "node:path";
 import { hasCode } from "../../shared/base/errors.ts";
+import type { Cid } from "../../shared/base/ids.ts";
 import { chunkBytesDefault, MiB } from "../../shared/base/limits.ts";
 import { printable } from "../../shared/base/visible.ts";
+import { codecOf } from "../../shared/blocks/cid.ts";
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { dateOf, kindOf } from "../../shared/files/file_attributes.ts";
 import { type Content, isSameStamp } from "../../shared/sync/sides.ts";
@@ -89,8 +91,9 @@ export async function hashOf(
 }
 
 /**
- * Compares by the hash. A file that S3 joined from uneven parts has a CID that no hash gives. So if
- * that was never ruled out and a match `isLikely`, its leaves are compared until one differs.
+ * Compares by the hash. A file that S3 joined from uneven parts, or that came in a CAR, may have a
+ * CID that no hash gives. So if that was never ruled out and a match `isLikely`, its leaves are
+ * compared until one differs.
  * @throws the system's error, SkyringError
  */
 export async function hasContent(
@@ -110,7 +113,8 @@ export async function hasContent(
     hashes,
   });
   if (hash === cid || hash === content.hash) return true;
-  if (!isLikely || content.hash !== undefined || size <= chunkBytesDefault) return false;
+  const isOneLeaf = size <= chunkBytesDefault && codecOf(cid as Cid) === "raw";
+  if (!isLikely || content.hash !== undefined || isOneLeaf) return false;
   try {
     const version = new PoolVersion(content, async (inner) => {
       const answer = await client.request("GET", `/ipfs/${inner}?format=raw`);

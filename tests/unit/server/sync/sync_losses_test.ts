@@ -282,19 +282,21 @@ Deno.test("sync puts no conflict copy into .git, and loses neither version", () 
     assert.deepEqual(Object.values(others), [bench.two]);
   }));
 
-Deno.test("sync knows a file again whose CID comes from uneven parts", () =>
-  inStep({}, async (bench) => {
-    const text = "0123456789".repeat(60_000);
-    await bench.store("part/1", text.slice(0, 250_000));
-    await bench.store("part/2", text.slice(250_000));
-    const parts = [await bench.pool.stat("part/1"), await bench.pool.stat("part/2")];
-    await bench.pool.join(parts, { name: "shared/big" });
-    change(bench.one, "big", text);
-    await syncBoth(bench);
-    await bench.pool.remove("shared/big");
-    await syncBoth(bench);
-    assert.deepEqual([textsOf(bench.two), bench.asked], [{}, ["download"]]);
-  }));
+for (const size of [600, 600_000]) {
+  Deno.test(`sync knows a file of ${size} bytes again whose CID comes from uneven parts`, () =>
+    inStep({}, async (bench) => {
+      const text = "0123456789".repeat(size / 10);
+      await bench.store("part/1", text.slice(0, size * 5 / 12));
+      await bench.store("part/2", text.slice(size * 5 / 12));
+      const parts = [await bench.pool.stat("part/1"), await bench.pool.stat("part/2")];
+      await bench.pool.join(parts, { name: "shared/big" });
+      change(bench.one, "big", text);
+      await syncBoth(bench);
+      await bench.pool.remove("shared/big");
+      await syncBoth(bench);
+      assert.deepEqual([textsOf(bench.two), bench.asked], [{}, ["download"]]);
+    }));
+}
 
 Deno.test("sync does not rename a folder in the pool onto a colleague's new file", () =>
   inStep({ "old/a": "mine" }, async (bench) => {
