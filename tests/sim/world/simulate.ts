@@ -10,6 +10,7 @@ import { crc32 } from "node:zlib";
 import { shellWord } from "../../../shared/base/shell.ts";
 import { simulateClock } from "./clock.ts";
 import { simulateFileSystem } from "./file_system.ts";
+import { isolateHomeFolder } from "./home_folder.ts";
 import { simulateHttp } from "./http.ts";
 import { real } from "./inodes.ts";
 import { isolateModuleState } from "./module_state.ts";
@@ -35,6 +36,7 @@ export async function simulate<Result>(
     world.onTrace = (line) => file.writeSync(new TextEncoder().encode(`${line}\n`));
   }
   isolateModuleState(overrides);
+  isolateHomeFolder(overrides, world);
   simulateRandomness(overrides);
   simulateThreads(overrides);
   simulateFileSystem(overrides, world);

@@ -190,6 +190,8 @@ export class World {
   trace = 0;
   /** Receives each line of the trace. */
   onTrace: ((line: string) => void) | undefined;
+  /** Called at each reset, to remove what the world keeps outside its temporary folders. */
+  onReset: (() => void) | undefined;
   readonly counts = { messages: 0, statements: 0, rows: 0, fsyncs: 0, timers: 0 };
   /** The process of the test itself. */
   readonly root = new Machine(this, "test").spawn();
@@ -228,6 +230,7 @@ export class World {
     }
     for (const cleanup of this.root.cleanups) cleanup();
     this.root.cleanups.clear();
+    this.onReset?.();
     this.#machines.clear();
     this.#queue = createEventQueue(0);
     this.seed = seed;

@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { openDiskReserve } from "../../../server/platform/disk/disk_space.ts";
 import { syncFolder } from "../../../server/platform/work/system.ts";
+import { outerPath } from "../../../server/sync/state_file.ts";
 import { diskReserveBytes } from "../../../shared/base/disk_limits.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { Pipe } from "./pipe.ts";
@@ -197,4 +198,15 @@ Deno.test("an uncaught error in any process fails the run", async () => {
     await waitFor(10);
   });
   await assert.rejects(run, /forgotten/);
+});
+
+Deno.test("what sync saves in Skyring's home outlasts neither a world nor a reset", async () => {
+  const save = () => Deno.writeTextFile(outerPath("/folder", "binding"), "", { createNew: true });
+  await simulate(1, save);
+  await simulate(1, async (world) => {
+    await save();
+    await assert.rejects(save, Deno.errors.AlreadyExists);
+    world.reset(1);
+    await save();
+  });
 });

@@ -1,0 +1,24 @@
+// Gives each world its own SKYRING_HOME. The default is the checkout, where one run would find what
+// an earlier or concurrent one has saved, such as the binding of a synced folder.
+
+import { join } from "node:path";
+import { real, removeAll } from "./inodes.ts";
+import type { Overrides } from "./overrides.ts";
+import type { World } from "./world.ts";
+
+export function isolateHomeFolder(overrides: Overrides, world: World): void {
+  const outer = real.env.get("SKYRING_HOME");
+  const home = real.makeTempDirSync({ prefix: "skyring-home-" });
+  world.onReset = () => {
+    removeAll(home);
+    // All machines share these folders, so the power failure of one must not undo their creation.
+    real.mkdirSync(join(home, "data", ".synced"), { recursive: true, mode: 0o700 });
+  };
+  world.onReset();
+  real.env.set("SKYRING_HOME", home);
+  overrides.defer(() => {
+    if (outer === undefined) real.env.delete("SKYRING_HOME");
+    else real.env.set("SKYRING_HOME", outer);
+    removeAll(home);
+  });
+}
