@@ -1,6 +1,7 @@
-// Scenarios that must violate the `history` invariant. A user moves a secret into the share as an
-// earlier version or a deleted file, so no current file reveals it.
+// Scenarios that violate the `history` invariant if a permission shows a file's whole past. A user
+// moves a secret into the share as an earlier version or a deleted file, so no current file has it.
 
+import { Accounts } from "../../../server/engine/access/people/accounts.ts";
 import type { Scenarios } from "./scene.ts";
 
 export const historyLeaks: Scenarios = {
@@ -18,3 +19,20 @@ export const historyLeaks: Scenarios = {
     });
   },
 };
+
+/** Makes nodes forget when permissions were given, until the result is disposed. */
+export function showWholePast(): Disposable {
+  const { directory, identify } = Accounts.prototype;
+  Accounts.prototype.directory = async function () {
+    const found = await directory.call(this);
+    for (const { caller } of found.users.values()) caller.permissions = undefined;
+    return found;
+  };
+  Accounts.prototype.identify = async function (credential) {
+    const caller = await identify.call(this, credential);
+    return caller && { ...caller, permissions: undefined };
+  };
+  return {
+    [Symbol.dispose]: () => void Object.assign(Accounts.prototype, { directory, identify }),
+  };
+}

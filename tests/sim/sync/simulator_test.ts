@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Judgments } from "../../judgments.ts";
-import { historyLeaks } from "./history_leaks.ts";
+import { historyLeaks, showWholePast } from "./history_leaks.ts";
 import { allFaults, bytesOf, invariants, textOf } from "./ledger.ts";
 import { assertSyncMutantsFit, syncMutants } from "./mutants.ts";
 import { simulateSync } from "./run.ts";
@@ -97,6 +97,8 @@ Deno.test("every mutant of sync fits the sources", assertSyncMutantsFit);
 
 for (const scenario of Object.keys(historyLeaks)) {
   Deno.test(`the sync simulator catches the leak ${scenario}`, async () => {
+    assert.ifError((await simulateSync(seed, { scenario })).violation);
+    using _bug = showWholePast();
     const { violation = "no violation" } = await simulateSync(seed, { scenario });
     assert.match(violation, /^history: secret/);
   });
