@@ -265,5 +265,5 @@ Deno.test("nobody gets content by naming its CID as the base", () =>
     };
     const { url } = (await admin("POST /api/links", { body: wish })).json;
     const visitor = await begin(stranger, "file", `/s/parts${url.slice(2, -1)}`);
-    assert.deepEqual([visitor.base, (await visitor.keep(secret)).status], [undefined, 400]);
+    assert.deepEqual([visitor.base, (await visitor.keep(secret)).status], [undefined, 422]);
   }));

@@ -105,7 +105,9 @@ Deno.test("an upload link keeps the modification time, but takes no mode", () =>
     const parts = url.replace(/([^/]+)\/$/, "parts/$1");
     const { id } = (await stranger(`POST ${parts}`, { body: { name: "parts", size: 1 } })).json;
     const { cid } = (await stranger(`PUT ${parts}/${id}/1`, { body: "a" })).json;
-    const completed = await stranger(`POST ${parts}/${id}${query}`, { body: { parts: [cid] } });
+    const complete = (query) => stranger(`POST ${parts}/${id}${query}`, { body: { parts: [cid] } });
+    assert.match((await complete(query)).text, /Cannot use the parameter mode/);
+    const completed = await complete(`?mtime=${taken}`);
     assert.equal(completed.status, 201, completed.text);
     for (const name of ["whole", "parts"]) {
       const { mtime, mode } = (await admin(`GET /api/files/in/${name}?view=info`)).json;

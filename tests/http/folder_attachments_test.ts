@@ -135,7 +135,7 @@ Deno.test("the dashboard says what a deletion leaves, and ends it on the folder'
     const deleted = await post("delete", { pick: "team/offers/", folder: "team/" });
     assert.match(
       deleted.text,
-      /No access until.*key.* of bob.*group office[^]*new folder with the same name[^]*Files are stored as/,
+      /No access.*key of bob.*group office[^]*new folder with the same name[^]*Files are stored as/,
     );
     assert.match(await page(), /files\/detach/);
     assert.equal((await post("detach", { folder: "team/offers/" })).status, 200);
