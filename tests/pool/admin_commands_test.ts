@@ -200,7 +200,7 @@ simulatedTest("settings are validated and audited, and defeat no hold or lock", 
   for (const name of names) await node.json(`/api/files/${name}`, { method: "DELETE" });
   await run(node, "settings set keep-versions 1s --force", /during a hold: versions in docs/);
   await run(node, "settings set keep-versions 10d");
-  assert.match(await run(node, "bucket docs --trash 90d"), /trash +90 days .*at most 30 days/);
+  assert.match(await run(node, "bucket docs --trash 90d"), /trash +10 days .*bucket's 90 days/);
   await run(node, "bucket docs --lock on");
   await run(node, "settings set replicas 1 --force", /object lock/);
   await run(node, "settings set grace 5d");

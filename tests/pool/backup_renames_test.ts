@@ -70,8 +70,9 @@ for (const [nodes, kept] of [[3, "7d"], [1, "0"]] as const) {
       }
       assert.deepEqual(listed, items);
 
+      // A first run also warns, and `run` returns both outputs as one text.
       const count = async (target: string) =>
-        JSON.parse(await run(`backup -q --json ${target}`)).files;
+        JSON.parse((await run(`backup -q --json ${target}`)).replace(/^skyring: .*/m, "")).files;
       const onOnePage = await count("second");
       using _pages = afterListing(pool, "m", () => Promise.resolve());
       assert.equal(await count("third"), onOnePage);
