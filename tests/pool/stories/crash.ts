@@ -80,15 +80,17 @@ export class Crash {
   /** Restarts the node, and holds its jobs back. @returns the function that releases them */
   async restartWithoutJobs(): Promise<() => void> {
     const { resume } = Jobs.prototype;
-    const held: Jobs[] = [];
+    const held: (() => void)[] = [];
     Jobs.prototype.resume = function (this: Jobs) {
-      held.push(this);
+      // The test's process has the clock and the disk delays of another machine.
+      const process = currentProcess();
+      held.push(() => process?.run(() => resume.call(this)));
     };
     BulkJobs.prototype.sweep = () => Promise.resolve(0);
     await this.#node.start().finally(() => Jobs.prototype.resume = resume);
     return () => {
       BulkJobs.prototype.sweep = this.#sweep;
-      for (const jobs of held) jobs.resume();
+      for (const release of held) release();
     };
   }
 

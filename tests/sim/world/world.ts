@@ -231,6 +231,7 @@ export class World {
     for (const cleanup of this.root.cleanups) cleanup();
     this.root.cleanups.clear();
     this.onReset?.();
+    this.root.busyUntil = 0;
     this.#machines.clear();
     this.#queue = createEventQueue(0);
     this.seed = seed;
