@@ -4,6 +4,7 @@
 
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
+import { recordUsedKeys } from "../../server/engine/jobs/folders/unrecorded_keys.ts";
 import { until } from "../e2e/until.ts";
 import type { FixturePool } from "../http/fixture_pool.ts";
 import { type Ask, type Team, withTeam } from "../http/team.ts";
@@ -175,6 +176,7 @@ async function measurePool(age: Age) {
     ) {
       await team.admin(`GET ${path}`);
     }
+    await recordUsedKeys(team.ports, "office/");
     const oldCid =
       (await team.admin(`GET /api/files/${encodeURI(agedName(999))}?view=info`)).json.cid;
     const times = { start: `${Date.now() - dayMs / 2}`, tomorrow: `${Date.now() + dayMs}` };
