@@ -162,8 +162,9 @@ async function keepsOut(pool: NodePool, old: Program): Promise<void> {
   assert.ok(features.includes("trial"), `status lists ${features}`);
   await until("the new roster", async () => (await last.json("/api/status")).roster.epoch >= epoch);
   await last.stop();
-  const refusal = /uses the feature trial, which this \w+ does not \w+\. Upgrade Skyring/;
-  for (const program of [old, presentProgram]) {
+  // The last release also lacks the features that the steps above have enabled.
+  for (const [program, feature] of [[old, "[\\w-]+"], [presentProgram, "trial"]]) {
+    const refusal = new RegExp(`uses the feature ${feature}, which this release does not support`);
     last.program = program;
     last.spawn();
     assert.notEqual(await last.ended(), 0);
@@ -176,11 +177,11 @@ async function keepsOut(pool: NodePool, old: Program): Promise<void> {
   await restartAs(newcomer, old);
   await until(
     "its refusal",
-    () => /upgrade this node, since the pool uses trial/.test(newcomer.output()),
+    () => /upgrade this node, since the pool uses .*trial/.test(newcomer.output()),
   );
   assert.match(
     pool.node(0).output() + pool.node(1).output(),
-    /upgrade it, since the pool uses trial/,
+    /upgrade it, since the pool uses .*trial/,
   );
   assert.equal((await pool.node(0).json("/api/status")).roster.members, 3);
 }
