@@ -95,7 +95,13 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const offered: CatalogSyncOptions["offered"] = (key) => offers.left(key);
   const sync = makeSync(options, { catalog, channel, settle, recovery, offered });
   const offers = makeOffers(options, { catalog, sync });
-  const records = makeRecords(options, { catalog, channel, sync, operate: offers.operate });
+  const records = makeRecords(options, {
+    catalog,
+    channel,
+    sync,
+    recovery,
+    operate: offers.operate,
+  });
   serveCatalog(options, { sync, catalog });
   const catchUp = createFreshCatalog({
     netmap,
@@ -206,14 +212,15 @@ function makeOffers(
 
 function makeRecords(
   options: EngineParts,
-  { channel, ...given }: {
+  { channel, recovery, ...given }: {
     readonly catalog: Catalog;
     readonly channel: Channel;
     readonly sync: CatalogSync;
+    readonly recovery: CatalogRecovery;
     readonly operate: Operate;
   },
 ): Records {
-  const { network: { self, netmap, sleptMs }, disk: { database } } = options;
+  const { network: { self, netmap, consensus, sleptMs }, disk: { database } } = options;
   return new Records({
     ...given,
     database,
@@ -222,6 +229,10 @@ function makeRecords(
     sleptMs,
     assertClock: options.assertClock,
     awaitedFor: (key) => netmap.awaitedFor(key).map(netmap.nameOf),
+    // A full disk stops a node's votes, but nobody else can change the files of a pool of one.
+    isCatalogCurrent: () =>
+      consensus.stuck() && isOnlyMember(netmap.roster(), self) && recovery.isComplete &&
+      !given.catalog.overflows,
     second: createSecondCatalog({
       self,
       catalog: given.catalog,

@@ -56,6 +56,8 @@ export interface RecordsOptions {
   readonly sleptMs: () => number;
   /** Names of a key's dead or stopped deciders, if they are most of them; else none. */
   readonly awaitedFor?: (key: RecordKey) => readonly string[];
+  /** Whether the catalog has every acknowledged change, although this node cannot vote. */
+  readonly isCatalogCurrent?: () => boolean;
   /** Throws clock_off while this node's clock differs from the others'. */
   readonly assertClock?: () => void;
 }
@@ -160,7 +162,7 @@ export class Records {
     if (copy === undefined) {
       throw outcome.kind === "busy" ? refusal(key, "busy") : undecidable(key, awaited);
     }
-    return { value: copy, last: copy, stale: true, requests: [] };
+    return { value: copy, last: copy, stale: !this.#options.isCatalogCurrent?.(), requests: [] };
   }
 
   #awaitedFor(key: RecordKey): readonly string[] {
