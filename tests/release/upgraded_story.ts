@@ -88,6 +88,12 @@ export async function withOldPool(
       await checkRenames();
       for (const [request, after] of await responsesTo(survey, { node, people })) {
         const expected = before.get(request);
+        // 0.7.0 served a deleted file through its link.
+        if (after.body === "deleted" && expected.status === 200) {
+          const { items } = (await people.admin("GET /api/files?limit=1000")).json;
+          assert.deepEqual(items.filter(({ cid }) => request.includes(cid)), [], request);
+          continue;
+        }
         // A release may add fields.
         const fields = fieldsIn(expected);
         const [got, wanted] = [after, expected].map((one) =>
@@ -118,7 +124,8 @@ async function fillPool(people: People, story: Story): Promise<Survey> {
     const { json, text } = await bob("POST /api/moves", { body });
     assert.deepEqual(json.stayed, [], text);
   };
-  await tellRenameStory({ ...people, rename, pause, chooseNode: () => Promise.resolve("") }, story);
+  const chooseNode = () => Promise.resolve("");
+  await tellRenameStory({ ...people, rename, pause, chooseNode, isOldRelease: true }, story);
   await put(bob, { "work/a/d/e/x": "inner", "work/a/d/e/y": "deleted", "work/a/d/x": "outer" });
   await pause();
   await bob("DELETE /api/files/work/a/d/e/y");
@@ -225,10 +232,9 @@ async function responsesTo(
     for (const path of user === "stranger" ? links : paths) {
       const { status, json, text } = await ask(`GET ${path}`);
       assert.ok([200, 403, 404, 410].includes(status), `${path}: ${text}`);
-      responses.set(`${user} ${path}`, {
-        status,
-        body: status === 200 ? json ?? text : json?.fault,
-      });
+      // The pool's first secret does not carry revoked links over, so their signatures are invalid.
+      const fault = json?.fault === "damaged" ? "ended" : json?.fault;
+      responses.set(`${user} ${path}`, { status, body: status === 200 ? json ?? text : fault });
     }
   }
   return responses;

@@ -132,11 +132,11 @@ async function checkNewReader(story: Story, dice: Dice): Promise<void> {
   const { venue, model } = story;
   const folder = choose(dice, "granted", folders);
   await grant(venue, "carl", { folder, access: "read" });
-  await checkReader(story, { folder, pastOf: () => [] });
   const pastOf = (name: string): number[] => {
     const { earlier, deleted, uncertain } = model.slot(name);
     return [...earlier, ...deleted, ...uncertain, ...model.tracesFor(name, folder)];
   };
+  await checkReader(story, { folder, pastOf: venue.isOldRelease ? pastOf : () => [] });
   if (venue.backdate) {
     await venue.backdate();
     await checkReader(story, { folder, pastOf });

@@ -27,6 +27,8 @@ export interface Venue extends Readonly<Record<"admin" | "bob" | "carl", Ask>> {
   pause(): Promise<number>;
   /** Makes carl's permissions like those of 0.10.0, which show the whole past. */
   readonly backdate?: () => Promise<void>;
+  /** Whether the node runs a release in which every permission shows the past. */
+  readonly isOldRelease?: boolean;
 }
 
 const merging = { replace: true, confirm: true };
