@@ -62,8 +62,10 @@ Deno.test({
       });
 
       await test.step("the node stays alive with a cold database", async () => {
-        const peer = pool.add();
-        await Promise.all([peer, pool.add()].map((other) => other.start()));
+        // The first node's home is on the drive, so the others do not find its secret.
+        const flags = [pool.secretFlag];
+        const peer = pool.add({ flags });
+        await Promise.all([peer, pool.add({ flags })].map((other) => other.start()));
         await pool.settled();
         await settled();
         // Wait until the node has handed records over to the new nodes. The handover reads the disk
