@@ -57,7 +57,9 @@ Deno.test(`nodes that start together with ${cache} build each script once`, asyn
   for (const name of marked) await markScript(join(servers, name), `built ${name}`);
   // A newer build deletes these scripts while a node runs, and its threads then use their sources.
   await Deno.remove(join(servers, "platform/disk/database_worker.js"));
-  await using node = startNode({ checkout, env: { ...options.env, SKYRING_NAME: "alone" } });
+  // Beside a stopped pool, a new folder needs a group of its own.
+  const alone = { SKYRING_NAME: "alone", SKYRING_GROUP: "alone" };
+  await using node = startNode({ checkout, env: { ...options.env, ...alone } });
   await untilServing(node);
   for (const name of marked) await until(name, () => node.output().includes(`built ${name}\n`));
 
