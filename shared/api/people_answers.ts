@@ -217,7 +217,7 @@ export const pausedInField = v.optional(
   v.pipe(v.array(text), v.description("The deleted folders in which the key's access is paused")),
 );
 
-/** The value of that field. */
+/** Lists the deleted folders in which a key is paused, for a response's `pausedIn`. */
 export function pausedInOf(
   { pausedFolders }: Pick<KeyLimits, "pausedFolders">,
 ): { pausedIn?: string[] } {

@@ -83,7 +83,7 @@ export async function describeStart(
 ): Promise<PoolCredentials & { readonly isNew: boolean }> {
   const isNew = !await hasBeenInPool(folder);
   const stored = await readCredentials(folder);
-  // What an earlier attempt generated in a new folder belongs to no pool.
+  // A secret that an earlier start generated in a new folder belongs to no pool.
   const isLeftOver = isNew && await readGeneratedSecret(folder) !== undefined;
   const secrets = [config.secrets, config.invitedSecret, isLeftOver ? [] : stored.secrets].flat();
   const tokens = [config.token, isLeftOver ? [] : stored.tokens].flat();

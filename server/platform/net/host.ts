@@ -63,7 +63,7 @@ export interface HostOptions
     Pick<Libp2pOptions, "privateKey" | "bootId" | "listen" | "announce" | "profile">,
     Omit<RelayOptions, "admission">,
     Pick<AdmissionOptions, "group" | "public" | "ticket" | "speech" | "marks"> {
-  /** Newest first. If empty, no member is admitted. */
+  /** The pool secrets, newest first. Without one, no member is admitted. */
   readonly secrets: readonly string[];
   /** The HTTP server that accepts WebSocket peers on `/`. */
   readonly upgrade?: UpgradePort;

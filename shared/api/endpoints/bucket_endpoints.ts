@@ -7,7 +7,7 @@ import { text } from "../fields.ts";
 import { optional, required } from "../parameters.ts";
 import { formerAccessField } from "../people_answers.ts";
 
-/** The longest policy fits, also with escapes. */
+/** The longest policy fits, even if its characters are escaped. */
 const changeBytesMax = 64 * 1024;
 const params = { bucket: required(v.pipe(text, v.normalize("NFC")), "The bucket's name") };
 

@@ -74,7 +74,7 @@ export function isAccessKey({ kind }: { readonly kind: string }): boolean {
   return kind === "stored-key" || kind === "derived-key";
 }
 
-/** Whether it is an access key or the key of a user. */
+/** Whether an attachment is an access key or a user's key. */
 export function isKey(item: { readonly kind: string }): boolean {
   return item.kind === "user-key" || isAccessKey(item);
 }

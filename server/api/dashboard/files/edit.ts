@@ -1,6 +1,6 @@
 // /ui/edit: changes a small text. Saving replaces only the version that the page showed, and keeps
 // the file's encoding, line ends, mode and headers. A refusal never loses what the visitor has
-// typed. If their login has ended, the text stays in their browser.
+// typed. If their login has expired, the text stays in their browser.
 
 import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";

@@ -20,7 +20,7 @@ import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { withKeyAudit } from "../../../engine/access/people/access_key_audit.ts";
 
-/** What access keys need of a node. @throws never */
+/** Selects the services that are needed to create, list and revoke access keys. */
 export function keyPortsOf(services: Services): KeyPorts {
   const { accessKeys, formerKeys, accounts, own, now, rootKey } = services;
   const audited: KeyPorts["audited"] = (key, change) => withKeyAudit(services, key, change);

@@ -9,7 +9,7 @@ import { linkLists, type LinkPorts, type LinkRecord, makerOfLink } from "./link_
 import { lacksAccess, mayFollow, readLinkList, soughtFiles } from "./open_link.ts";
 import type { PickedFile } from "./picked_files.ts";
 
-/** Why a link opens nothing for now, apart from a deleted folder, which its record tells. */
+/** The reasons why a link is paused, except a deleted folder, which the link's record stores. */
 export interface LinkState {
   /** True if all its files are deleted. Restoring one resumes the link. */
   readonly isFileDeleted?: boolean;

@@ -38,7 +38,7 @@ export async function changeSettings(
         const changed = edit(settings);
         if (changed.quota === 0 && settings.quota !== 0) throw zeroQuotaRefused(bucket);
         checkOpening(changed, { bucket, settings });
-        // Whoever sets or removes public access decides anew, so no restore may add to that.
+        // Changing public access discards the paused access, so that no restore widens it.
         const isDecided = "policy" in changed || "acl" in changed;
         const next = { ...settings, ...isDecided && { pausedPublic: undefined }, ...changed };
         if (next.policy === undefined && next.acl === undefined) return next;

@@ -194,7 +194,7 @@ export async function changeHolder<Change extends Pick<UserChange, "grants">, Re
   return await runRevocations(ports, { holder, revocations }, () => apply(change));
 }
 
-/** Removes a group. Its shares end as in changeRight(). @throws as removeGroup() */
+/** Removes a group, and revokes its shares as changeRight() does. @throws as removeGroup() */
 export async function removeGroupAndShares(ports: FolderPorts, name: string): Promise<void> {
   assertAdmin(ports.caller);
   const losing = { kind: "group", name } as const;

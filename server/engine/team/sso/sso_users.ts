@@ -120,7 +120,7 @@ export function notAdmitted(person: Person, { groups, hasClaim }: Verdict): Skyr
   return new SkyringError("forbidden", `Cannot log in: ${why}`, { data });
 }
 
-/** The provider no longer admits them. So their logins end, and their other access pauses. */
+/** Revokes the logins of a user whom the provider refuses, and suspends their other access. */
 async function shutOut(
   ports: PeoplePorts,
   { name, verdict: { role } }: { readonly name: string; readonly verdict: Verdict },
