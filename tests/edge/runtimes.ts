@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { basename, dirname, join } from "node:path";
-import { compatibilityDate } from "../../web/pages/pool/edge_nodes.tsx";
+import { compatibilityDate } from "../../web/pages/pool/nodes/edge_nodes.tsx";
 import { freePort } from "../e2e/free_port.ts";
 import { until } from "../e2e/until.ts";
 

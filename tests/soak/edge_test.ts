@@ -18,7 +18,7 @@ import { NodePool } from "../e2e/node_pool.ts";
 import { needing } from "../gate/needs.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { denoServe } from "../edge/runtimes.ts";
-import { edgeScriptPath } from "../../web/pages/pool/edge_nodes.tsx";
+import { edgeScriptPath } from "../../web/pages/pool/nodes/edge_nodes.tsx";
 
 const run = promisify(execFile);
 const MiB = 2 ** 20;

@@ -4,7 +4,7 @@ import { parseWildcards } from "../../../shared/names/search_words.ts";
 import { findDestinations } from "../../../web/pages/base/destinations.ts";
 import { FoundPart, type FoundView } from "../../../web/pages/base/find.tsx";
 import { filesHref } from "../../../web/pages/files/file_list.tsx";
-import { nodeHref } from "../../../web/pages/pool/node_sign.ts";
+import { nodeHref } from "../../../web/pages/pool/status/node_sign.ts";
 import { type App, openTo } from "../app/routes.ts";
 import { wordsOf } from "../rest/files/file_views.ts";
 import { part, type Ui } from "./base/page_routes.ts";

@@ -17,7 +17,7 @@ import {
   stabiliseOnce,
 } from "../../../shared/cluster/chord/local_ring.ts";
 import { fingerStart } from "../../../shared/cluster/chord/route.ts";
-import type { LessonNode, LessonView } from "../../../web/pages/pool/playground_page.tsx";
+import type { LessonNode, LessonView } from "../../../web/pages/pool/ring/playground_page.tsx";
 
 /** What the page orders; `at` is a position on the ring. */
 export type LessonOrder =

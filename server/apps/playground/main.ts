@@ -2,7 +2,7 @@
 
 import { parseArgs } from "node:util";
 import * as v from "valibot";
-import { PlaygroundPage } from "../../../web/pages/pool/playground_page.tsx";
+import { PlaygroundPage } from "../../../web/pages/pool/ring/playground_page.tsx";
 import { bitsRange, Lesson, type LessonOrder, successorsRange } from "./lesson.ts";
 
 const { values } = parseArgs({ options: { port: { type: "string", default: "8090" } } });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Advice } from "../../../web/pages/pool/advice.tsx";
+import { Advice } from "../../../web/pages/pool/status/advice.tsx";
 
 Deno.test("Advice() links to the page that has the button, and spells other commands for here", () => {
   const text = "Run `skyring heal`. Run `skyring rescue` to see what they contain.";

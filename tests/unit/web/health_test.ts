@@ -4,7 +4,11 @@ import assert from "node:assert/strict";
 import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import { healthOf } from "../../../shared/upkeep/health/health.ts";
 import { type BlocksByCopies, tickStates } from "../../../shared/upkeep/replication/copy_count.ts";
-import { createSteadyHeadline, type Headline, headlineOf } from "../../../web/pages/pool/health.ts";
+import {
+  createSteadyHeadline,
+  type Headline,
+  headlineOf,
+} from "../../../web/pages/pool/status/health.ts";
 import type { PoolView } from "../../../web/pages/base/pool_view.ts";
 import {
   cliCommand,
@@ -23,9 +27,9 @@ import {
   removed,
   short,
 } from "../shared/upkeep/health/outage_follower.ts";
-import { NextSteps } from "../../../web/pages/pool/next_steps.tsx";
+import { NextSteps } from "../../../web/pages/pool/overview/next_steps.tsx";
 import { problem, problemCodes } from "../../../shared/upkeep/health/problem.ts";
-import { Advice } from "../../../web/pages/pool/advice.tsx";
+import { Advice } from "../../../web/pages/pool/status/advice.tsx";
 import { acceptCommand } from "../../../shared/jobs/undo/hold.ts";
 
 function view(changes: Changes = {}, rest: Partial<PoolView> = {}): PoolView {

@@ -1,7 +1,7 @@
 // The overview's lanes, on made-up pools.
 
 import assert from "node:assert/strict";
-import { nodeMarks } from "../../../web/pages/pool/lane_marks.ts";
+import { nodeMarks } from "../../../web/pages/pool/overview/lane_marks.ts";
 import { createFixture, node, now } from "../../http/app_fixture.ts";
 import { createFakePolicies } from "../../http/fake_policies.ts";
 import { modelPool, type PoolModel } from "../../http/model_pool.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeRecreation } from "../../../web/pages/pool/order.tsx";
+import { describeRecreation } from "../../../web/pages/pool/orders/order.tsx";
 
 Deno.test("describeRecreation() gives a node's whole size only for all its blocks", () => {
   const words = (below: number) => describeRecreation({ held: 8, heldBytes: 1_490_000, below });

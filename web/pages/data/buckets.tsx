@@ -10,7 +10,7 @@ import { AccessKeys, type AccessView, type CreatedKey, NewKeyBox } from "../acce
 import { Checkbox, InputField, Shown, SizeField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { versionsHref } from "../files/kept_versions.tsx";
-import { policiesHref } from "../pool/policies.tsx";
+import { policiesHref } from "../pool/settings/policies.tsx";
 import { FormerAccessField, type FormOutcome, Outcome, reviewField } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";

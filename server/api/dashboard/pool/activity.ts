@@ -1,8 +1,8 @@
 // The admins' "Activity" page, and the members' "Recent" page, which is one part of it.
 
 import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
-import { ActivityPage } from "../../../../web/pages/pool/activity.tsx";
-import { JobsPart, type JobsView } from "../../../../web/pages/pool/jobs.tsx";
+import { ActivityPage } from "../../../../web/pages/pool/status/activity.tsx";
+import { JobsPart, type JobsView } from "../../../../web/pages/pool/status/jobs.tsx";
 import { within } from "../../../platform/work/until_aborted.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";

@@ -5,7 +5,7 @@ import { formatSize } from "../../../../shared/base/units.ts";
 import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
 import { colocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
-import { AddDiskPage, type DiskPlan } from "../../../../web/pages/pool/add_disk.tsx";
+import { AddDiskPage, type DiskPlan } from "../../../../web/pages/pool/nodes/add_disk.tsx";
 import { capacityMin } from "../../../engine/upkeep/admin/resize.ts";
 import type { App } from "../../app/routes.ts";
 import { page, refusalText, type Ui } from "../base/page_routes.ts";

@@ -8,7 +8,7 @@ import {
   AddMachinePage,
   Arrivals,
   type Invitation,
-} from "../../../../web/pages/pool/add_machine.tsx";
+} from "../../../../web/pages/pool/nodes/add_machine.tsx";
 import { urlAddress } from "../../../platform/net/address.ts";
 import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
 import { isLoopback } from "../../../platform/net/loopback.ts";

@@ -8,13 +8,17 @@ import type {
 } from "../../../../shared/upkeep/admin/node_calls.ts";
 import type { Schedule } from "../../../../shared/backup/backup_plan.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { BackupPage, BackupPart, type BackupView } from "../../../../web/pages/pool/backup.tsx";
-import { BrowsePage, RestorePage } from "../../../../web/pages/pool/backup_browse.tsx";
+import {
+  BackupPage,
+  BackupPart,
+  type BackupView,
+} from "../../../../web/pages/pool/backups/backup.tsx";
+import { BrowsePage, RestorePage } from "../../../../web/pages/pool/backups/backup_browse.tsx";
 import {
   EditPlanPage,
   RecoveryKeyPage,
   SetupPage,
-} from "../../../../web/pages/pool/backup_forms.tsx";
+} from "../../../../web/pages/pool/backups/backup_forms.tsx";
 import { poolNotifyUrl } from "../../../engine/upkeep/health/notify_address.ts";
 import {
   dismissBackupReminder,

@@ -7,12 +7,12 @@ import {
   ClusterOrderPage,
   clusterOrders,
   type ClusterOrderView,
-} from "../../../../web/pages/pool/cluster.tsx";
-import { processOf } from "../../../../web/pages/pool/node_sign.ts";
+} from "../../../../web/pages/pool/orders/cluster.tsx";
+import { processOf } from "../../../../web/pages/pool/status/node_sign.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { page, type Ui } from "../base/page_routes.ts";
-import { orderHref } from "../../../../web/pages/pool/order.tsx";
+import { orderHref } from "../../../../web/pages/pool/orders/order.tsx";
 import { seeOther } from "../../app/page_answer.ts";
 
 /** Orders after which the node does not answer. */

@@ -1,7 +1,7 @@
 // The page that offers the edge node's script, and manages edge keys.
 
 import { edgeKeyBody } from "../../../../shared/api/edge_answers.ts";
-import { EdgeNodesPage, edgeScriptPath } from "../../../../web/pages/pool/edge_nodes.tsx";
+import { EdgeNodesPage, edgeScriptPath } from "../../../../web/pages/pool/nodes/edge_nodes.tsx";
 import { listEdgeKeys } from "../../../engine/access/links/edge_keys.ts";
 import { originsFor } from "../../app/shared_urls.ts";
 import type { App } from "../../app/routes.ts";

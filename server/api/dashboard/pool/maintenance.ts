@@ -1,7 +1,7 @@
 // The page of maintenance: the checks of `doctor`, and the forms that start `collect` and the
 // reading of all blocks.
 
-import { MaintenancePage } from "../../../../web/pages/pool/maintenance.tsx";
+import { MaintenancePage } from "../../../../web/pages/pool/status/maintenance.tsx";
 import { examinePool } from "../../../engine/upkeep/health/findings.ts";
 import type { App } from "../../app/routes.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";

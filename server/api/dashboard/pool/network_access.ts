@@ -11,10 +11,10 @@ import {
 import type { AddressFinding } from "../../../../shared/api/address_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { NetworkAccessPage } from "../../../../web/pages/pool/network_access.tsx";
+import { NetworkAccessPage } from "../../../../web/pages/pool/network/network_access.tsx";
 import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
-import type { LocalNetworkView } from "../../../../web/pages/pool/local_network.tsx";
-import type { NodeSetup } from "../../../../web/pages/pool/network_steps.tsx";
+import type { LocalNetworkView } from "../../../../web/pages/pool/network/local_network.tsx";
+import type { NodeSetup } from "../../../../web/pages/pool/network/network_steps.tsx";
 import { checkPublicName } from "../../../engine/access/https/address_check.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import type { App } from "../../app/routes.ts";

@@ -2,9 +2,9 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { LogPage, LogPart, type LogView } from "../../../../web/pages/pool/node_log.tsx";
-import { EditSettingsPage } from "../../../../web/pages/pool/node_settings.tsx";
-import { RestartPage } from "../../../../web/pages/pool/restart.tsx";
+import { LogPage, LogPart, type LogView } from "../../../../web/pages/pool/nodes/node_log.tsx";
+import { EditSettingsPage } from "../../../../web/pages/pool/nodes/node_settings.tsx";
+import { RestartPage } from "../../../../web/pages/pool/orders/restart.tsx";
 import { isOnlyRelay } from "../../../../shared/upkeep/health/link_problems.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { logLevels } from "../../../platform/work/log.ts";

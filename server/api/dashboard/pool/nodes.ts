@@ -4,13 +4,13 @@ import type { NodeLook } from "../../../../shared/upkeep/admin/control_message.t
 import { asNodeId } from "../../../../shared/base/ids.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { clusterOrders } from "../../../../web/pages/pool/cluster.tsx";
-import { NodeGone, NodePage, NodePart } from "../../../../web/pages/pool/node_page.tsx";
-import { NodesPage, NodesPart } from "../../../../web/pages/pool/nodes.tsx";
+import { clusterOrders } from "../../../../web/pages/pool/orders/cluster.tsx";
+import { NodeGone, NodePage, NodePart } from "../../../../web/pages/pool/nodes/node_page.tsx";
+import { NodesPage, NodesPart } from "../../../../web/pages/pool/nodes/nodes.tsx";
 import {
   PeersAndWorkersPage,
   PeersAndWorkersPart,
-} from "../../../../web/pages/pool/peers_and_workers.tsx";
+} from "../../../../web/pages/pool/status/peers_and_workers.tsx";
 import type { PoolView } from "../../../../web/pages/base/pool_view.ts";
 import type { App } from "../../app/routes.ts";
 import { createSharedAnswers } from "../views/shared_answers.ts";

@@ -10,7 +10,7 @@ import {
   NetworkOpenedPage,
   type NetworkPlan,
   NetworkProgress,
-} from "../../../../web/pages/pool/open_network.tsx";
+} from "../../../../web/pages/pool/network/open_network.tsx";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { bucketViews } from "../../../engine/files/buckets/bucket_changes.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";

@@ -7,8 +7,8 @@ import { replicasDefault } from "../../../../shared/base/limits.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
 import { isOnlyRelay } from "../../../../shared/upkeep/health/link_problems.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { clusterHref } from "../../../../web/pages/pool/cluster.tsx";
-import { processOf } from "../../../../web/pages/pool/node_sign.ts";
+import { clusterHref } from "../../../../web/pages/pool/orders/cluster.tsx";
+import { processOf } from "../../../../web/pages/pool/status/node_sign.ts";
 import type { PoolView } from "../../../../web/pages/base/pool_view.ts";
 import {
   MachinePage,
@@ -17,7 +17,7 @@ import {
   OrderPage,
   type OrderView,
   type SharesAfter,
-} from "../../../../web/pages/pool/order.tsx";
+} from "../../../../web/pages/pool/orders/order.tsx";
 import type { NodeActions } from "../../../engine/upkeep/admin/node_actions.ts";
 import { assertPlan } from "../../../engine/upkeep/admin/move_plan.ts";
 import { assertFits } from "../../../engine/upkeep/admin/resize.ts";
@@ -30,7 +30,7 @@ import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 import { drillBody } from "../../../../shared/upkeep/admin/drill.ts";
 import { checkForm } from "../../http/requests.ts";
-import { StartPage, startPath } from "../../../../web/pages/pool/start_help.tsx";
+import { StartPage, startPath } from "../../../../web/pages/pool/nodes/start_help.tsx";
 import { formPage, refuseSizeSlip } from "../base/form_page.ts";
 
 const kinds = ["leave", "stop", "kill", "resize", "forget"] as const;

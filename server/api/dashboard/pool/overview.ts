@@ -1,8 +1,8 @@
 // The first page of the dashboard.
 
 import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
-import { lastMinute } from "../../../../web/pages/pool/last_hour.tsx";
-import { OverviewPage, OverviewPart } from "../../../../web/pages/pool/overview.tsx";
+import { lastMinute } from "../../../../web/pages/pool/overview/last_hour.tsx";
+import { OverviewPage, OverviewPart } from "../../../../web/pages/pool/overview/overview.tsx";
 import { serve } from "../../app/serve.ts";
 import { originsFor } from "../../app/shared_urls.ts";
 import { queryInteger } from "../../http/requests.ts";

@@ -9,8 +9,8 @@ import {
   PoliciesPage,
   PoliciesPart,
   type PoliciesView,
-} from "../../../../web/pages/pool/policies.tsx";
-import { VotersPlanPage } from "../../../../web/pages/pool/voters.tsx";
+} from "../../../../web/pages/pool/settings/policies.tsx";
+import { VotersPlanPage } from "../../../../web/pages/pool/settings/voters.tsx";
 import type { App } from "../../app/routes.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";

@@ -1,6 +1,6 @@
 // The page that lists unreadable internal records, and resets them.
 
-import { RecordsPage } from "../../../../web/pages/pool/records.tsx";
+import { RecordsPage } from "../../../../web/pages/pool/status/records.tsx";
 import { listUnreadable, resetRecord } from "../../../engine/jobs/resets/record_resets.ts";
 import type { App } from "../../app/routes.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";

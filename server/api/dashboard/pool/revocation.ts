@@ -2,7 +2,7 @@
 
 import { decisionBody, type RevokeRequest } from "../../../../shared/api/revocation_answers.ts";
 import { isRefusal } from "../../../../shared/base/errors.ts";
-import { RevocationPage, RevokePage } from "../../../../web/pages/pool/revocation.tsx";
+import { RevocationPage, RevokePage } from "../../../../web/pages/pool/orders/revocation.tsx";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";

@@ -2,7 +2,11 @@
 
 import { asCid } from "../../../../shared/base/ids.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
-import { RingPage, type RingPageView, RingPart } from "../../../../web/pages/pool/ring_page.tsx";
+import {
+  RingPage,
+  type RingPageView,
+  RingPart,
+} from "../../../../web/pages/pool/ring/ring_page.tsx";
 import type { App } from "../../app/routes.ts";
 import { routeLive, type Ui } from "../base/page_routes.ts";
 

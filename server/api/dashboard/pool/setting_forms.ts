@@ -2,7 +2,7 @@
 
 import { settingBody } from "../../../../shared/api/setting_answers.ts";
 import { meansUnset } from "../../../../shared/upkeep/admin/pool_settings.ts";
-import type { UnconfirmedSetting } from "../../../../web/pages/pool/setting_fields.tsx";
+import type { UnconfirmedSetting } from "../../../../web/pages/pool/settings/setting_fields.tsx";
 import { checkForm } from "../../http/requests.ts";
 import { type Asked, fieldOf, isEdited } from "../base/form_page.ts";
 

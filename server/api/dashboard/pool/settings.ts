@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { parseRate, rateDoubt } from "../../../../shared/base/units.ts";
-import { SettingsPage } from "../../../../web/pages/pool/settings.tsx";
+import { SettingsPage } from "../../../../web/pages/pool/settings/settings.tsx";
 import { poolNotifyUrl, setPoolNotifyUrl } from "../../../engine/upkeep/health/notify_address.ts";
 import { postTest } from "../../../engine/upkeep/health/webhook.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";

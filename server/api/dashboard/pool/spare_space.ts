@@ -4,7 +4,7 @@
 import { capacityDefaultBytes } from "../../../../shared/base/disk_limits.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import type { SpareSpace } from "../../../../web/pages/pool/next_steps.tsx";
+import type { SpareSpace } from "../../../../web/pages/pool/overview/next_steps.tsx";
 import type { Services } from "../../app/services.ts";
 import { diskRoom } from "./sizes.ts";
 

@@ -7,7 +7,7 @@
 
 import { socketUrl } from "../../../../shared/peer/socket_address.ts";
 import { workerPath } from "../../../../web/pages/base/frame.tsx";
-import { TabPage } from "../../../../web/pages/pool/tab.tsx";
+import { TabPage } from "../../../../web/pages/pool/nodes/tab.tsx";
 import type { Served } from "../../../../web/tab/messages.ts";
 import { isProxied } from "../../../platform/net/loopback.ts";
 import { isSecure } from "../../http/auth.ts";

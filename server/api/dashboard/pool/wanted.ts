@@ -11,7 +11,7 @@ import {
   type WantedPageView,
   WantedPart,
   type WantedRow,
-} from "../../../../web/pages/pool/wanted.tsx";
+} from "../../../../web/pages/pool/status/wanted.tsx";
 import type { App } from "../../app/routes.ts";
 import { createSharedAnswers } from "../views/shared_answers.ts";
 import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";

@@ -16,7 +16,7 @@ import {
   type LevelView,
   pageRows,
 } from "../../../../web/pages/files/files_view.ts";
-import { freshCopies, takesChanges } from "../../../../web/pages/pool/health.ts";
+import { freshCopies, takesChanges } from "../../../../web/pages/pool/status/health.ts";
 import type { PieceRow } from "../../../../web/pages/base/pool_view.ts";
 import { sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
 import type { Attachment } from "../../../../shared/jobs/folders/attachment.ts";

@@ -7,7 +7,7 @@ import type { NamedTab } from "../../../../shared/cluster/membership/node_report
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { TabBlockMap } from "../../../../shared/peer/tab_copies.ts";
 import type { BlockMap } from "../../../../shared/upkeep/replication/block_map.ts";
-import type { LanesView } from "../../../../web/pages/pool/lanes.tsx";
+import type { LanesView } from "../../../../web/pages/pool/overview/lanes.tsx";
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { Services } from "../../app/services.ts";
 import { canSeed } from "../../app/tab_bundle.ts";

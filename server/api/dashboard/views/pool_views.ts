@@ -3,7 +3,7 @@
 
 import type { FrameView, Theme } from "../../../../web/pages/base/frame.tsx";
 import type { ClusterView, PoolView, RingSummary } from "../../../../web/pages/base/pool_view.ts";
-import { withPageWords } from "../../../../web/pages/pool/problem_words.ts";
+import { withPageWords } from "../../../../web/pages/pool/status/problem_words.ts";
 import { readWord } from "../../app/gateway_word.ts";
 import type { Services } from "../../app/services.ts";
 import { loginMarkOf } from "../../http/session.ts";
@@ -21,7 +21,7 @@ import {
   headlineOf,
   type HeadlineView,
   wantedOf,
-} from "../../../../web/pages/pool/health.ts";
+} from "../../../../web/pages/pool/status/health.ts";
 
 /** The cookie with the theme; it is no secret. */
 export const themeCookie = "skyring-theme";

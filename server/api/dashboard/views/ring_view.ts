@@ -17,7 +17,7 @@ import { slotOfCid, slotOfKey } from "../../../../shared/cluster/ring/slot.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { RingArc } from "../../../../web/charts/ring_layout.ts";
 import type { CopiesView, RingSummary } from "../../../../web/pages/base/pool_view.ts";
-import type { RingAnswer, RingRow } from "../../../../web/pages/pool/ring_page.tsx";
+import type { RingAnswer, RingRow } from "../../../../web/pages/pool/ring/ring_page.tsx";
 import {
   answers,
   isAwaited,
@@ -25,7 +25,7 @@ import {
   ringNote,
   type Seen,
   signIn,
-} from "../../../../web/pages/pool/node_sign.ts";
+} from "../../../../web/pages/pool/status/node_sign.ts";
 import type { RingSnapshot } from "../../app/services.ts";
 
 /** The slots of one roster by their first owner. */

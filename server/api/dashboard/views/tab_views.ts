@@ -4,7 +4,7 @@ import { asCid } from "../../../../shared/base/ids.ts";
 import type { TabBlockMap } from "../../../../shared/peer/tab_copies.ts";
 import type { FileTabs } from "../../../../web/pages/base/file_view.ts";
 import type { PieceRow } from "../../../../web/pages/base/pool_view.ts";
-import { tabsOf } from "../../../../web/pages/pool/health.ts";
+import { tabsOf } from "../../../../web/pages/pool/status/health.ts";
 import type { Services } from "../../app/services.ts";
 import { createSharedAnswers } from "./shared_answers.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Lesson } from "../../../../../server/apps/playground/lesson.ts";
-import { PlaygroundPage } from "../../../../../web/pages/pool/playground_page.tsx";
+import { PlaygroundPage } from "../../../../../web/pages/pool/ring/playground_page.tsx";
 
 Deno.test("a lesson lets nodes join and fail, and rounds make the ring right again", async () => {
   const lesson = new Lesson();

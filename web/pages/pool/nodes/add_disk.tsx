@@ -1,0 +1,108 @@
+// "Add a disk": what a new disk does to the pool's safety, and the command that adds it.
+
+import { formatSize } from "../../../../shared/base/units.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import type { StartCommand } from "../../../../shared/upkeep/admin/node_calls.ts";
+import type { ColocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
+import { SelectField, TextField } from "../../base/fields.tsx";
+import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
+import { Refusal, Section, TextNotice } from "../../base/picture.tsx";
+import { ColocationNotice } from "../orders/disk_notices.tsx";
+import { RestartCommand, restartSteps } from "./restart_command.tsx";
+
+/** How to add a disk of `bytes` to the machine of the node `name`. */
+export interface DiskPlan extends StartCommand {
+  readonly name: string;
+  readonly bytes: number;
+  readonly warning: ColocationWarning | undefined;
+}
+
+interface AddDiskView {
+  readonly form: Readonly<Record<"node" | "folder" | "size", string>>;
+  readonly nodes: readonly NodeSnapshot[];
+  readonly plan: DiskPlan | null;
+  readonly refusal: string | null;
+}
+
+/** Asks for the machine, folder and size, and then shows the steps. */
+export function AddDiskPage({ view, frame }: PageProps<AddDiskView>) {
+  const { form, nodes, plan, refusal } = view;
+  return (
+    <Page view={frame} title="Add a disk" page="nodes" look="narrow">
+      <Head
+        above={<Crumbs href="/ui/nodes" group="Nodes" here="Add a disk" />}
+        title="Add a disk to a machine."
+        says="Each disk runs as a separate node, so that it can fail without affecting the others."
+      />
+      <form action="/ui/node/disk" class="stack">
+        <Refusal text={refusal} />
+        <div class="fields">
+          <SelectField
+            label="On the same machine as"
+            name="node"
+            value={form.node}
+            options={nodes.map(({ id, name }) => [id, name] as const)}
+          />
+          <TextField
+            label="Space to use"
+            name="size"
+            value={form.size}
+            placeholder="4TB"
+            required
+          />
+        </div>
+        <TextField
+          label="New, empty folder on the disk"
+          name="folder"
+          value={form.folder}
+          placeholder="/mnt/disk2/skyring"
+          required
+        />
+        <div class="acts">
+          <button type="submit" class="btn btn-main">Show the steps</button>
+        </div>
+      </form>
+      {plan && <Steps form={form} plan={plan} />}
+    </Page>
+  );
+}
+
+function Steps(
+  { form: { node, folder }, plan }: Pick<AddDiskView, "form"> & { readonly plan: DiskPlan },
+) {
+  const { name, kind, bytes, warning } = plan;
+  return (
+    <Section id="steps" title={`On ${name}'s machine`} look="block-s stack">
+      {warning
+        ? (
+          <ColocationNotice
+            warning={warning}
+            href={`/ui/node/disk?${new URLSearchParams({ node, folder })}`}
+          />
+        )
+        : (
+          <TextNotice sign="seeding" tone="held">
+            With {formatSize(bytes)}, no block has two copies on one machine.
+          </TextNotice>
+        )}
+      <p>
+        <b>1. Mount the disk</b>{" "}
+        so that it is available after every boot, and let the node's user write to the folder.
+      </p>
+      <p>
+        <b>2. Restart with all folders.</b>{" "}
+        {kind === "container" && "Add a volume for the new folder. "}
+        {restartSteps[kind]}
+      </p>
+      <RestartCommand {...plan} />
+      <p>
+        <b>3. {kind === "container" ? "Publish" : "Open"} the next ports.</b>{" "}
+        Each further disk adds 1 to every port number. With the default ports, the second uses 8081
+        and 10091.
+      </p>
+      <p>
+        The new node then appears under <a href="/ui/nodes">Nodes</a>, with {formatSize(bytes)}.
+      </p>
+    </Section>
+  );
+}

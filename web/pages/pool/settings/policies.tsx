@@ -1,0 +1,238 @@
+// Storage policies: which folders have copies and which an erasure code, what the pool would hold
+// in each form, and the plan of a change, which always comes before the change.
+
+import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
+import { type Form, formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
+import type { Outlook, PolicyPlan } from "../../../../shared/upkeep/policies/plan.ts";
+import type { Policy } from "../../../../shared/upkeep/policies/policy.ts";
+import { Checkbox, Hidden, InputField } from "../../base/fields.tsx";
+import { Crumbs, Head, Live, Page, type PageProps } from "../../base/frame.tsx";
+import type { VotersState } from "../../../../shared/upkeep/policies/writing.ts";
+import { VotersSection } from "./voters.tsx";
+import { Job } from "../status/jobs.tsx";
+import { Section, TextNotice } from "../../base/picture.tsx";
+import {
+  failWords,
+  gainWords,
+  placeWords,
+  planRows,
+  storedWords,
+  zoneWords,
+} from "../../../../shared/words/policy_words.ts";
+import { Table } from "../../base/table.tsx";
+import { capital } from "../../base/words.ts";
+import { withZoneNames, type ZonedNode } from "../../../../shared/cluster/membership/zone_names.ts";
+
+/** The policies, and the jobs that convert for them. */
+export interface PoliciesView {
+  readonly now: number;
+  readonly items: readonly Policy[];
+  readonly usual: Form;
+  readonly jobs: readonly JobSnapshot[];
+}
+
+/** What the whole page has besides. */
+export interface PoliciesPageView extends PoliciesView {
+  /** The folder that the form begins with. */
+  readonly folder: string;
+  /** Common forms that fit this pool. */
+  readonly choices: readonly Outlook[];
+  /** Undefined before this node has joined a pool. */
+  readonly voters: VotersState | undefined;
+  readonly nodes: readonly ZonedNode[];
+}
+
+/** A change that waits for the operator. Without a form, the policy is unset. */
+export interface PlanView {
+  readonly plan: PolicyPlan;
+  readonly nodes: readonly ZonedNode[];
+  readonly form: Form | undefined;
+}
+
+/** The address of the page, with a folder in its form. */
+export function policiesHref(folder: string): string {
+  return `/ui/policies?${new URLSearchParams({ folder })}`;
+}
+
+function planHref(folder: string, form: Form | undefined): string {
+  const query = { folder, form: form === undefined ? "unset" : formText(form) };
+  return `/ui/policies/plan?${new URLSearchParams(query)}`;
+}
+
+/** The whole page. */
+export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
+  const { folder, choices, voters, nodes } = view;
+  return (
+    <Page view={frame} title="Storage policies" page="policies">
+      <Live part="/ui/part/policies">
+        <PoliciesPart view={view} />
+      </Live>
+      <Section id="change" title="Set a policy" small="you can review the plan first">
+        <form action="/ui/policies/plan" class="tools">
+          <InputField
+            label="Folder or bucket"
+            name="folder"
+            value={folder}
+            placeholder="the whole pool"
+            grows
+          />
+          <InputField
+            label="Copies or erasure code"
+            name="form"
+            required
+            pattern="\s*\d\s*(\+\s*\d\s*)?"
+            title="A number of copies such as 3, or a code such as 4+2"
+            placeholder="3 or 4+2"
+            autocomplete="off"
+            grows
+          />
+          <button type="submit" class="btn btn-main">Show the plan</button>
+        </form>
+      </Section>
+      <Section
+        id="choices"
+        title="Capacity of this pool"
+        small="for each storage policy, with the failures that it tolerates"
+      >
+        <Table
+          label="Forms"
+          columns={["Stored as", ["Holds", "num"], "Nodes", "Zone"]}
+        >
+          {choices.map((one) => (
+            <tr>
+              <td class="nowrap">
+                <a href={planHref(folder, one)}>{formWords(one)}</a>
+              </td>
+              <td class="num">{formatSize(one.room)}</td>
+              <td>{failWords(one)}</td>
+              <td>{withZoneNames(zoneWords(one), nodes)}</td>
+            </tr>
+          ))}
+        </Table>
+        <p class="caption block-s">
+          The erasure code K+M splits each block into K+M shards on separate nodes, and any K of
+          them can rebuild the block. Files under 1 MiB are stored as M+1 copies. Downloads use more
+          CPU time, and repairs more traffic, than with copies.
+        </p>
+      </Section>
+      {voters && <VotersSection state={voters} nodes={nodes} />}
+    </Page>
+  );
+}
+
+/** The part that a poll replaces. */
+export function PoliciesPart({ view }: { readonly view: PoliciesView }) {
+  const { items, usual, jobs, now } = view;
+  const pools = items.find(({ folder }) => folder === "");
+  const others = items.some((one) => formWords(one) !== formWords(pools ?? usual));
+  return (
+    <>
+      <Head
+        title={`Files are stored as ${formWords(pools ?? usual)}${
+          others ? ", except in some folders" : ""
+        }.`}
+        says="A storage policy sets whether files are stored as copies or with an erasure code. It applies to new uploads, and existing files are converted."
+      />
+      {items.length > 0 && (
+        <Table
+          label="Policies"
+          columns={["For", "Stored as", "Stored files", ["Actions", "num sr"]]}
+        >
+          {items.map((policy) => <Row policy={policy} />)}
+        </Table>
+      )}
+      {jobs.length > 0 && (
+        <ul class="jobs block-s">{jobs.map((job) => <Job job={job} now={now} />)}</ul>
+      )}
+    </>
+  );
+}
+
+function Row({ policy }: { readonly policy: Policy }) {
+  const { folder, isUnset, conversion } = policy;
+  return (
+    <tr>
+      <td class="name clip">
+        <a href={`/ui/files?${new URLSearchParams({ prefix: folder })}`} title={folder}>
+          {placeWords(folder)}
+        </a>
+      </td>
+      <td class="nowrap">{isUnset ? "unset" : formWords(policy)}</td>
+      <td class="soft">
+        {conversion === null
+          ? "converted"
+          : conversion.isStopped
+          ? <a href={planHref(folder, isUnset ? undefined : policy)}>cancelled; resume…</a>
+          : "converting"}
+      </td>
+      <td class="num">
+        {!isUnset && (
+          <a
+            href={planHref(folder, undefined)}
+            aria-label={`Unset the policy of ${placeWords(folder)}`}
+          >
+            Unset…
+          </a>
+        )}
+      </td>
+    </tr>
+  );
+}
+
+/** The plan of a change, with the button that makes it. */
+export function PlanPage({ view: { plan, form, nodes }, frame }: PageProps<PlanView>) {
+  const { folder, after, warnings, notes } = plan;
+  const named = (text: string): string => withZoneNames(text, nodes);
+  const isRisky = warnings.length > 0;
+  return (
+    <Page view={frame} title="Storage policy" page="policies">
+      <Head
+        above={<Crumbs href="/ui/policies" group="Storage policies" here="plan" />}
+        title={`Store ${placeWords(folder)} as ${formWords(after)}?`}
+        says={`${storedWords(plan)} Files can be read and written meanwhile.`}
+      />
+      {warnings.map((text) => (
+        <TextNotice sign="dead" tone="risk">
+          <b>{named(text)}.</b>
+        </TextNotice>
+      ))}
+      {notes.map((text) => <TextNotice sign="fetching" tone="wanted">{text}.</TextNotice>)}
+      <div class="block-s">
+        <Table label="The plan" columns={[["Fact", "sr"], "Now", "Afterwards"]}>
+          {planRows(plan).map((row) => row.map(named)).map(([label = "", now, then]) => (
+            <tr>
+              <td class="soft">{capital(label)}</td>
+              <td>{now}</td>
+              <td>{then === now ? then : <b>{then}</b>}</td>
+            </tr>
+          ))}
+        </Table>
+        {folder !== "" && (
+          <p class="caption block-s">
+            The figures assume that all files in the pool are stored this way.
+          </p>
+        )}
+      </div>
+      <form method="post" action="/ui/policies" class="stack block-s">
+        <Hidden folder={folder} form={form === undefined ? "unset" : formText(form)} />
+        {isRisky && <Checkbox name="force" value="1" required>I have read the warnings</Checkbox>}
+        <div class="acts">
+          <button type="submit" class={`btn ${isRisky ? "btn-risk" : "btn-main"}`}>
+            {form === undefined ? "Unset the policy" : `Store as ${formWords(form)}`}
+          </button>
+          <a class="btn" href="/ui/policies">Cancel</a>
+        </div>
+      </form>
+    </Page>
+  );
+}
+
+/** Tells of a code that would give the pool much more room. */
+export function CodeHint({ gain }: { readonly gain: Pick<PolicyPlan, "before" | "after"> }) {
+  return (
+    <p>
+      {gainWords(gain)} <a href={planHref("", gain.after)}>See the plan</a>
+    </p>
+  );
+}

@@ -1,0 +1,48 @@
+// The section of the settings page that shows and sets the pool's address.
+
+import type { AddressStatus } from "../../../../shared/api/address_answers.ts";
+import { InputField, Shown } from "../../base/fields.tsx";
+import { Section } from "../../base/picture.tsx";
+import { listed } from "../../base/words.ts";
+import { Advice } from "../status/advice.tsx";
+
+/** The current address, any advice about it, and the form. */
+export function AddressSection({ customUrl, lanUrl, answering, standby, advice }: AddressStatus) {
+  const url = customUrl ?? lanUrl;
+  return (
+    <Section id="address" title="Pool address">
+      <p class="block-end">
+        Links and invitations use{" "}
+        {url === null ? "the address of a node or gateway" : <b>{url}</b>}.
+        {answering.length > 0 && ` The pool's .local name points to ${listed(answering)}.`}
+        {standby.length > 0 && ` ${listed(standby)} can take over.`}
+      </p>
+      {advice.map(({ code, message, action }) => (
+        <p key={code} class="block-end">
+          <b>{message}</b> <Advice text={action} />
+        </p>
+      ))}
+      <p class="block-end">
+        Enter the URL of your own DNS name or gateway, or a new name such as office.local. A new
+        .local name breaks links and drives that use the old one.
+      </p>
+      <form method="post" action="/ui/settings/address" class="tools">
+        <InputField
+          label="URL or .local name"
+          name="address"
+          value={url ?? ""}
+          maxlength={300}
+          required
+          grows
+        />
+        <Shown field="address" value={url ?? ""} />
+        <button type="submit" class="btn">Set the address</button>
+      </form>
+      {customUrl !== null && (
+        <form method="post" action="/ui/settings/address" class="acts">
+          <button type="submit" class="btn" name="address" value="">Remove the URL</button>
+        </form>
+      )}
+    </Section>
+  );
+}

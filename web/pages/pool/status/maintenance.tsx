@@ -1,0 +1,110 @@
+// Maintenance: what `doctor` finds from this node, and the work that an admin can start by hand.
+
+import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
+import type { Sign, Tone } from "../../../charts/glyph.ts";
+import { Checkbox } from "../../base/fields.tsx";
+import { Head, Page, type PageProps } from "../../base/frame.tsx";
+import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
+import { Command, Glyph, Section } from "../../base/picture.tsx";
+import { capital, cliCommand, counted, listed } from "../../base/words.ts";
+import { Advice } from "./advice.tsx";
+
+interface MaintenanceView {
+  readonly findings: readonly Finding[];
+  readonly outcome: FormOutcome;
+}
+
+/** The worst comes first. */
+const looks: Readonly<Record<Finding["state"], readonly [Sign, Tone]>> = {
+  bad: ["dead", "risk"],
+  warning: ["suspect", "wanted"],
+  good: ["seeding", "held"],
+};
+
+/** The whole page. */
+export function MaintenancePage({ view, frame }: PageProps<MaintenanceView>) {
+  const those = (state: string) => view.findings.filter((one) => one.state === state);
+  const found = ([["bad", "fault"], ["warning", "warning"]] as const)
+    .flatMap(([state, noun]) => those(state).length > 0 ? counted(those(state).length, noun) : []);
+  return (
+    <Page view={frame} title="Maintenance" page="maintenance" look="settings">
+      <Head
+        title={`The check found ${listed(found) || "no problems"}.`}
+        says={`${frame.node.name} has just checked the pool and its connection to each node.`}
+      >
+        <a class="btn" href="/ui/maintenance">Check again</a>
+      </Head>
+      <Outcome {...view.outcome} />
+      <ul class="findings" aria-label="Findings">
+        {Object.keys(looks).flatMap(those).map((finding) => <FindingRow {...finding} />)}
+      </ul>
+      <Section id="heal" title="Missing and damaged copies">
+        <p class="block-end">
+          The pool repairs itself automatically. Healing fetches missing blocks immediately. Reading
+          all blocks also finds corrupt ones, and may take hours.
+        </p>
+        <form method="post" action="/ui/maintenance/read" class="acts">
+          <HealButton />
+          <button type="submit" class="btn">Read all blocks</button>
+          <span role="status" data-heal-says></span>
+        </form>
+      </Section>
+      <Collect />
+    </Page>
+  );
+}
+
+/** It needs a script, which shows the progress in the element `data-heal-says`. */
+export function HealButton() {
+  return (
+    <>
+      <button type="button" class="btn btn-main" data-heal hidden>Heal now</button>
+      <noscript>
+        <Command text={cliCommand("heal")} />
+      </noscript>
+    </>
+  );
+}
+
+function FindingRow({ state, what, found, todo }: Finding) {
+  const [sign, tone] = looks[state];
+  return (
+    <li>
+      <Glyph sign={sign} tone={tone} />
+      <b>
+        {capital(what)}
+        <span class="sr">: {state}</span>
+      </b>
+      <span>
+        {found}
+        {todo !== undefined && (
+          <span class="soft">
+            <Advice text={capital(todo)} />
+          </span>
+        )}
+      </span>
+    </li>
+  );
+}
+
+function Collect() {
+  return (
+    <Section id="collect" title="Unused blocks">
+      <p class="block-end">
+        Blocks that no file, version or trash uses any more are deleted after a while. You can free
+        their space now.
+      </p>
+      <form method="post" action="/ui/maintenance/collect" class="stack">
+        <Checkbox name="force" value="1">
+          <span>
+            Also delete the blocks of files whose metadata was lost through database damage. Those
+            files can then no longer be rescued.
+          </span>
+        </Checkbox>
+        <div class="acts">
+          <button type="submit" class="btn">Delete unused blocks</button>
+        </div>
+      </form>
+    </Section>
+  );
+}
