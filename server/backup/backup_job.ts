@@ -53,6 +53,8 @@ export interface JobOrder {
   /** The retention rule, such as `7d,4w`. Without one, or with `all`, nothing is pruned. */
   readonly keep: string | undefined;
   readonly everyMs: number | undefined;
+  /** How to start anew at a target that has lost its runs, if not on the command line. */
+  readonly restartAdvice?: string;
   /** The part of the backup that is read back, from 0 to 1. */
   readonly checkedShare: number;
   /** Whether to write the target's key file if it is missing. */
@@ -208,14 +210,16 @@ async function readPoolFacts({ client, output }: BackupPorts): Promise<PoolFacts
 }
 
 /** A new backup must not fill the place of a disk that is not mounted, or hide a loss. */
-async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> {
+async function requireTarget({ target, reporter, everyMs, restartAdvice }: Job): Promise<void> {
   const { name, inBucket } = target;
   const question = inBucket ? "" : " Is its disk mounted?";
   const refusal = (why: string) =>
     new CliFailure(exitCodes.notFound, `Cannot back up to ${name}: ${why}`);
   const folder = everyMs === undefined ? dirname(name) : name;
   if (!inBucket && !await statIfThere(folder)) {
-    const advice = everyMs === undefined ? "" : " To start a new backup, run once without --every";
+    const advice = everyMs === undefined
+      ? ""
+      : ` To start a new backup, ${restartAdvice ?? "run once without --every"}`;
     throw refusal(`there is no folder ${folder}.${question}${advice}`);
   }
   if (!await reporter.hasSucceeded()) return;
@@ -223,7 +227,7 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
   if (backup.runs.length > 0) return;
   throw refusal(
     `its earlier backup runs are missing.${question} To start a new backup there, ` +
-      "first run backup --forget",
+      (restartAdvice ?? "first run backup --forget"),
   );
 }
 

@@ -10,6 +10,15 @@ export function isBucketName(name: string): boolean {
 /** What isNewBucketName() allows, for messages. */
 export const newBucketRule = "3 to 63 of a-z, 0-9, `.` and `-`";
 
+/** Which rule a name breaks that isNewBucketName() refuses. */
+export function newBucketAdvice(name: string): string {
+  if (!/^[a-z0-9.-]{3,63}$/.test(name)) return `expected ${newBucketRule}`;
+  if (/^[\d.]+$/.test(name) && name.split(".").length === 4) {
+    return "the name must not look like an IP address";
+  }
+  return "the name, and each part between dots, must begin and end with a letter or digit";
+}
+
 /** Whether a bucket of this name can be created. It must fit into a host name. */
 export function isNewBucketName(name: string): boolean {
   const labels = name.split(".");

@@ -177,6 +177,8 @@ simulatedTest("settings are validated and audited, and defeat no hold or lock", 
   await run(node, "group add staff");
   await run(node, "settings set host x", /expected keep-versions/);
   await run(node, "settings set replicas 0", /1 to 9/);
+  await run(node, "settings set replicas 9", /confirmation: the pool has only 1 node/);
+  await run(node, "settings set grace 1s", /confirmation: a node that only restarts/);
   const { lineage } = (await node.json("/api/status")).roster;
   const headers = { "skyring-value": '{"replicas":{"value":1},"away":{"value":864000000}}' };
   const record = {

@@ -43,7 +43,7 @@ simulatedTest("the pages list the files that wait for a dead node", async () => 
 simulatedTest("the node dialogues use the pool's number of copies", async () => {
   await using pool = await LocalPool.start({ nodes: 2 });
   const node = pool.node(0);
-  const response = await node.fetch("/api/settings/replicas", {
+  const response = await node.fetch("/api/settings/replicas?force=1", {
     method: "PUT",
     body: JSON.stringify({ value: "4" }),
     headers: { "content-type": "application/json" },

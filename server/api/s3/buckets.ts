@@ -1,7 +1,11 @@
 // The operations of S3 on buckets: list, create, head and delete.
 
 import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
-import { isBucketName, isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
+import {
+  isBucketName,
+  isNewBucketName,
+  newBucketAdvice,
+} from "../../../shared/names/bucket_name.ts";
 import { managesBuckets, sees } from "../../../shared/access/people/rights.ts";
 import { isoTime } from "../../../shared/base/times.ts";
 import { allBuckets, hasBucket, makeBucket } from "../../engine/files/buckets/buckets.ts";
@@ -110,7 +114,7 @@ async function createBucket(request: S3Request, ports: S3Ports): Promise<Respons
     const acl = aclAskedBy(request);
     if ((acl !== undefined || isLocked) && !managesBuckets(request.caller)) throw denied("admin");
     if (!isNewBucketName(bucket)) {
-      const text = `Cannot create this bucket: expected ${newBucketRule}`;
+      const text = `Cannot create this bucket: ${newBucketAdvice(bucket)}`;
       throw new S3Error("InvalidBucketName", text, { BucketName: bucket });
     }
     const locks = isLocked &&

@@ -21,10 +21,15 @@ import {
   automatic,
   candidatesOf,
   formatSetting,
+  lossOf,
   poolFlags,
 } from "../../../shared/upkeep/admin/pool_settings.ts";
 import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
-import { type LossPorts, loweringRefused } from "../../engine/upkeep/admin/setting_losses.ts";
+import {
+  assertUnrisky,
+  type LossPorts,
+  loweringRefused,
+} from "../../engine/upkeep/admin/setting_losses.ts";
 import { minutesWarning } from "../../../shared/words/setting_words.ts";
 import { spellDuration } from "../../../shared/base/duration_words.ts";
 import { dashboardOrigin as origin, withSwitches } from "../launch/network_switches.ts";
@@ -154,10 +159,13 @@ export class SavedSettings {
     return await this.#turn.run(async () => {
       const saved = { ...this.#saved, [flag]: value || undefined };
       const next = this.#configWith({ ...this.#active, [flag]: saved[flag] });
-      if (!isConfirmed && (flag === "keep-versions" || flag === "versions-share")) {
-        const from = this.config()[configKeys[flag]] ?? automatic;
-        const to = next[configKeys[flag]] ?? automatic;
-        if (to < from) throw await loweringRefused(ports, { flag, from, to, needsRestart: true });
+      const poolFlag = poolFlags.find((one) => one === flag);
+      if (!isConfirmed && poolFlag !== undefined) {
+        const key = configKeys[poolFlag];
+        const [from, to] = [this.config()[key] ?? automatic, next[key] ?? automatic];
+        const change = { flag: poolFlag, from, to, needsRestart: true };
+        if (to < from && lossOf[poolFlag]) throw await loweringRefused(ports, change);
+        if (value !== "" && to !== from) assertUnrisky(ports, change);
       }
       await this.#write(saved);
       if (!setting.needsRestart) this.#active = { ...this.#active, [flag]: saved[flag] };

@@ -128,6 +128,7 @@ export class BackupOperations {
         target,
         everyMs,
         keep,
+        restartAdvice: "turn this one off in its settings, and set it up again",
         minAge: { ms: retentionDelayMs, now: trusted },
         checkedShare: task.kind === "verify" ? 1 : 0,
       });

@@ -8,7 +8,7 @@ import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.
 import {
   isBucketName,
   isNewBucketName,
-  newBucketRule,
+  newBucketAdvice,
 } from "../../../../shared/names/bucket_name.ts";
 import { quotaFolderOf } from "../../../../shared/files/quota.ts";
 import { entryPages, requireWhole } from "../pool_reads.ts";
@@ -76,7 +76,8 @@ export async function makeBucket(
   { bucket, edit }: { readonly bucket: string; readonly edit: SettingsEdit | undefined },
 ): Promise<void> {
   if (!isNewBucketName(bucket)) {
-    throw new SkyringError("bad_name", `Cannot create bucket ${bucket}: expected ${newBucketRule}`);
+    const text = `Cannot create bucket ${bucket}: ${newBucketAdvice(bucket)}`;
+    throw new SkyringError("bad_name", text);
   }
   await ports.pool.checkWrite(`${bucket}/`, { needs: edit === undefined ? ["create"] : actions });
   // The settings come first, so that the bucket is never there without its lock.

@@ -17,7 +17,12 @@ import {
   settingRecords,
 } from "../../../../shared/upkeep/admin/pool_settings.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
-import { confirmationNeeded, type LossPorts, loweringRefused } from "./setting_losses.ts";
+import {
+  assertUnrisky,
+  confirmationNeeded,
+  type LossPorts,
+  loweringRefused,
+} from "./setting_losses.ts";
 import { spellSetting } from "../../../../shared/words/setting_words.ts";
 import { nounFor } from "../../../../shared/base/plurals.ts";
 
@@ -25,7 +30,7 @@ export interface SettingChange {
   readonly flag: string;
   /** In the syntax of the flag. Null makes each node use its own value again. */
   readonly value: string | null;
-  /** Confirms a change that deletes data or lowers redundancy. */
+  /** Confirms a change that deletes data, lowers redundancy or is probably a slip. */
   readonly force: boolean;
 }
 
@@ -128,6 +133,9 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
   const unknown = value === undefined || old?.value === undefined ? survey.silent : [];
   if (lowered !== undefined || unknown.length > 0) {
     await assertMayLower(ports, { flag, force: wanted.force, value, lowered, unknown });
+  }
+  if (!wanted.force && value !== undefined && value !== old?.value) {
+    assertUnrisky(ports, { flag, to: value });
   }
   await own.prepareFor(settingRecords.folder);
   const setAt = own.clock.now();

@@ -6,6 +6,7 @@ import { formatSize } from "../../../../shared/base/units.ts";
 import { capital, counted } from "../../../../shared/base/words.ts";
 import { type PoolSpace, poolSpaceOf } from "../../../../shared/files/version_ages.ts";
 import { lossOf, type PoolFlag } from "../../../../shared/upkeep/admin/pool_settings.ts";
+import { riskOf } from "../../../../shared/upkeep/admin/setting_risks.ts";
 import { spellSetting } from "../../../../shared/words/setting_words.ts";
 import type { FileIndex } from "../../names/index/file_index.ts";
 import type { LiveSettings } from "./live_settings.ts";
@@ -30,6 +31,16 @@ export function confirmationNeeded(change: string, consequence: string): Skyring
   return new SkyringError("conflict", `Cannot ${change} without confirmation: ${consequence}`, {
     data: { needs: "confirmation", warning },
   });
+}
+
+/** Asks to confirm a value that is probably a slip. @throws {SkyringError} conflict */
+export function assertUnrisky(
+  { nodes }: Pick<LossPorts, "nodes">,
+  { flag, to }: Pick<Lowering, "flag" | "to">,
+): void {
+  const risk = riskOf(flag, { value: to, nodeCount: nodes().length });
+  if (risk === undefined) return;
+  throw confirmationNeeded(`set ${flag} to ${spellSetting(flag, to)}`, risk);
 }
 
 /** The error that asks to confirm a lower value of a setting in `lossOf`. */
