@@ -68,7 +68,8 @@ function cyclesBetween(
   for (const source of sources) {
     const from = groupOf(source.path);
     for (const { target, line } of from === undefined ? [] : localImports(source)) {
-      const to = groupOf(target);
+      // A style sheet imports nothing, so it ties no directory to another.
+      const to = target.endsWith(".css") ? undefined : groupOf(target);
       if (from === undefined || to === undefined || from === to) continue;
       const edges = graph.get(from) ?? new Map<string, Edge>();
       if (!edges.has(to)) edges.set(to, { target: to, path: source.path, line });

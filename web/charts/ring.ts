@@ -175,7 +175,7 @@ function curve(
   }"/>`;
 }
 
-/** The few rules that a separate file needs, with the values of web/static/style.css. */
+/** The few rules that a separate file needs, with the values of ring.css and the theme. */
 const rules = `
 svg{--track:#dfe2e8;--ink:#171e33;--ink-2:#444d66;--ink-3:#5d667d;--line:#777e8f;--chart:#dadfe8;
 --sky:#edeff3;--held:#12836a;--wanted:#b47200;--risk:#cc3d14;--off:#747c8e;background:var(--sky);

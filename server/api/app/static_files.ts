@@ -22,7 +22,7 @@ import slider from "../../../web/static/slider.js" with { type: "text" };
 import times from "../../../web/static/times.js" with { type: "text" };
 import videoFrame from "../../../web/static/video_frame.js" with { type: "text" };
 import visit from "../../../web/static/visit.js" with { type: "text" };
-import style from "../../../web/static/style.css" with { type: "text" };
+import { styleSheet as style } from "../../../web/pages/base/style_sheet.ts";
 import upload from "../../../web/static/upload.js" with { type: "text" };
 import type { FrameView } from "../../../web/pages/base/frame.tsx";
 import { SkyringError } from "../../../shared/base/errors.ts";

@@ -3,8 +3,8 @@
 
 import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
-import styleSheet from "../../static/style.css" with { type: "text" };
 import icon from "../../static/icon.svg" with { type: "text" };
+import { styleSheet } from "./style_sheet.ts";
 
 const iconUrl = `data:image/svg+xml,${encodeURIComponent(icon)}`;
 
