@@ -4,9 +4,16 @@
 import { withoutSecrets } from "../../shared/base/visible.ts";
 import { type Flags, hint, readArguments } from "../platform/program/flags.ts";
 import { misuse } from "./cli_failure.ts";
+import {
+  flagKinds,
+  type FlagsOf,
+  type FlagTable,
+  type GivenFlags,
+  readFlags,
+} from "./verb_flags.ts";
 
 /** A verb's usage, for help and checks. */
-export interface VerbUsage {
+export interface VerbUsage<Table extends FlagTable = FlagTable> {
   readonly usage: string;
   /** What it does. Up to 66 characters fit one line of `--help`. */
   readonly help: string;
@@ -22,21 +29,11 @@ export interface VerbUsage {
   readonly takesTexts?: true;
   /** Whether an operand stands for local files, so that on Windows its pattern is expanded. */
   readonly isPattern?: (operands: readonly string[], index: number) => boolean;
-  /** Flags that `flagHelp` does not declare, or that it cannot: repeatable ones are "values". */
-  readonly flags?: Flags;
-  /** Declares and explains flags. Keys are as typed: "--force", or "--as NAME" with a value. */
-  readonly flagHelp?: Readonly<Record<string, string>>;
+  readonly flags?: Table;
 }
 
-/** A parsed command line. */
-export interface CliArguments {
-  readonly verb: string;
-  readonly operands: readonly string[];
-  readonly flags: ReadonlyMap<string, string>;
-}
-
-/** What the flags of every verb mean. */
-export const commonFlagHelp: Readonly<Record<string, string>> = {
+/** The flags of every verb. */
+export const commonFlags = {
   "--node URL|FOLDER":
     "node URLs or a data folder (default: SKYRING_NODE, saved login, local node)",
   "--token TOKEN": "admin token or user key (default: SKYRING_TOKEN, saved login, local node)",
@@ -45,40 +42,56 @@ export const commonFlagHelp: Readonly<Record<string, string>> = {
   "--hide-names": "encrypts file names with a passphrase (SKYRING_PASSPHRASE or a prompt)",
 };
 
-/** Flags of every verb. */
-export const commonFlags: Flags = flagsOf({ flagHelp: commonFlagHelp, flags: { help: "switch" } });
+/** A command line whose flags are still texts. */
+export interface CommandLine {
+  readonly verb: string;
+  readonly operands: readonly string[];
+  /** Each flag as it was typed, for code that passes flags on or treats all of them alike. */
+  readonly texts: ReadonlyMap<string, string>;
+}
 
-/** Returns all of a verb's own flags. An entry in `flags` overrides one in `flagHelp`. */
-export function flagsOf({ flags, flagHelp = {} }: Pick<VerbUsage, "flags" | "flagHelp">): Flags {
-  const declared = Object.keys(flagHelp).flatMap((term) => {
-    const [, name, value] = /^--(\S+)( .+)?$/.exec(term) ?? [];
-    return name === undefined ? [] : [[name, value === undefined ? "switch" : "value"] as const];
-  });
-  return { ...Object.fromEntries(declared), ...flags };
+/** A parsed command line. `Values` has the flags that its reader uses, besides the common ones. */
+export interface CliArguments<Values = unknown> extends CommandLine {
+  readonly flags: GivenFlags<Values & FlagsOf<typeof commonFlags>>;
+}
+
+/** What each flag that a verb accepts takes, including the common flags. */
+export function flagsOf({ flags }: Pick<VerbUsage, "flags">): Flags {
+  return { ...flagKinds({ ...flags, ...commonFlags }), help: "switch" };
 }
 
 /** Parses a command line against the verbs. @throws {SkyringError} bad_setting */
-export function parseCliArguments(
+export function parseCliArguments<Table extends FlagTable>(
   args: readonly string[],
-  verbs: Readonly<Record<string, VerbUsage>>,
-): CliArguments {
-  const known: Flags = Object.assign({}, ...Object.values(verbs).map(flagsOf), commonFlags);
-  const { flags, operands: [verb, ...operands] } = readArguments(args, known);
+  verbs: Readonly<Record<string, VerbUsage<Table>>>,
+): CliArguments<FlagsOf<Table>> {
+  const known: Flags = Object.assign({}, ...[...Object.values(verbs), {}].map(flagsOf));
+  const { flags: texts, operands: [verb, ...operands] } = readArguments(args, known);
   if (verb === undefined) throw misuse("Cannot run: the command is missing; see --help");
   const of = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
   if (of === undefined) {
     const near = hint(verb, Object.keys(verbs));
     throw misuse(`Cannot run ${withoutSecrets(verb)}: unknown command${near}`);
   }
-  const foreign = [...flags.keys()].find((flag) => !(flag in { ...commonFlags, ...flagsOf(of) }));
+  const own = flagsOf(of);
+  const foreign = [...texts.keys()].find((flag) => !(flag in own));
   if (foreign !== undefined) {
     throw misuse(`Cannot use flag --${foreign} with ${verb}: usage is ${of.usage}`);
   }
+  if (texts.has("help")) return { verb, operands, texts, flags: readFlags({}, texts) };
   const [least, most] = of.operands ?? [0, 0];
-  if (!flags.has("help") && (operands.length < least || operands.length > most)) {
+  if (operands.length < least || operands.length > most) {
     throw misuse(`Cannot run ${verb}: usage is ${of.usage}${extraWordHint(operands[most])}`);
   }
-  return { verb, operands, flags };
+  return argumentsOf(of, { verb, operands, texts });
+}
+
+/** Converts the flags of a verb's command line. @throws {SkyringError} bad_setting */
+export function argumentsOf<Table extends FlagTable>(
+  { flags }: Pick<VerbUsage<Table>, "flags">,
+  line: CommandLine,
+): CliArguments<FlagsOf<Table>> {
+  return { ...line, flags: readFlags({ ...flags, ...commonFlags }, line.texts) };
 }
 
 /** The end of a usage error that names the first operand too many; empty without one. */

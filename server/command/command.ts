@@ -11,10 +11,11 @@ import type { CliArguments, VerbUsage } from "./cli_arguments.ts";
 import { CliFailure, type ExitCode, failureOf } from "./cli_failure.ts";
 import type { Login } from "./login_file.ts";
 import type { Terminal } from "./terminal.ts";
+import type { FlagsOf, FlagTable } from "./verb_flags.ts";
 
-/** One run of one verb. */
-export interface Command {
-  readonly args: CliArguments;
+/** One run of one verb. `Values` has the flags that its reader uses, besides the common ones. */
+export interface Command<Values = unknown> {
+  readonly args: CliArguments<Values>;
   readonly client: SkyringClient;
   /** Chooses the node and its token again, for a command that runs for days. */
   readonly reconnect?: () => Promise<SkyringClient>;
@@ -78,16 +79,17 @@ export const verbGroups = [
 ] as const;
 
 /** A verb of the command line. Its name is the first word of its usage. */
-export interface Verb extends VerbUsage {
+export interface Verb<Table extends FlagTable = FlagTable, Values = FlagsOf<Table>>
+  extends VerbUsage<Table> {
   readonly group: typeof verbGroups[number];
   /** It does not use `client`, so a damaged login or a wrong SKYRING_NODE does not stop it. */
   readonly choosesNodes?: true;
   /** Whether it waits if `--node` names a folder whose node is not running yet. */
-  readonly waitsForNode?: (args: CliArguments) => boolean;
+  waitsForNode?(args: CliArguments<Values>): boolean;
   /** How long it may take to end after Ctrl-C, if it needs more than the default. */
   readonly endMsMax?: number;
   /** @returns the exit code, if it is not that of success @throws {CliFailure} */
-  readonly run: (command: Command) => Promise<ExitCode | void>;
+  run(command: Command<Values>): Promise<ExitCode | void>;
 }
 
 /** The most operands of a verb that takes many. */

@@ -8,7 +8,7 @@ import {
   parseForm,
 } from "../../shared/upkeep/policies/form.ts";
 import type { FileInfo } from "../../web/client/file_info.ts";
-import type { CliArguments } from "./cli_arguments.ts";
+import type { GivenFlags } from "./verb_flags.ts";
 import { misuse } from "./cli_failure.ts";
 
 /** The form in an operand, such as 3 or 4+2. @throws {CliFailure} usage */
@@ -21,7 +21,7 @@ export function formIn(text: string): Form {
 }
 
 /** What --replicas and --code ask for. @throws {CliFailure} usage */
-export function formOfFlags(flags: CliArguments["flags"]): Partial<Form> {
+export function formOfFlags(flags: GivenFlags<{ replicas: string; code: string }>): Partial<Form> {
   const [replicas, code] = [flags.get("replicas"), flags.get("code")];
   const copies = replicas === undefined ? {} : { replicas: Number(replicas) };
   if (code === undefined) return copies;

@@ -7,7 +7,7 @@ import { counted } from "../../shared/base/words.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { attachedWithin, attachmentLine } from "../../shared/jobs/folders/attachment.ts";
 import type { FolderAttachment, FolderInfo } from "../../web/client/folders.ts";
-import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
+import { CliFailure, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 import { agrees } from "./question.ts";
 import { shellCommand } from "../../shared/base/shell.ts";
@@ -57,7 +57,7 @@ export function folderRows(folder: FolderInfo): string[][] {
  * @throws {CliFailure} without a yes; what `rename` throws
  */
 export async function withConfirmation<Result>(
-  command: Command,
+  command: Command<{ yes: true }>,
   { from, rename }: {
     readonly from: string;
     readonly rename: (confirm: boolean) => Promise<Result>;
@@ -126,11 +126,11 @@ export async function reportPaused(
 }
 
 /** The choice of --former-access, as a field of a request. */
-export function formerAccessOf({ args: { flags } }: Command): { formerAccess?: FormerAccess } {
+export function formerAccessOf(
+  { args: { flags } }: Command<{ "former-access": FormerAccess }>,
+): { formerAccess?: FormerAccess } {
   const formerAccess = flags.get("former-access");
-  if (formerAccess === undefined) return {};
-  if (formerAccess === "keep" || formerAccess === "end") return { formerAccess };
-  throw misuse("Expected --former-access keep or end");
+  return formerAccess === undefined ? {} : { formerAccess };
 }
 
 /** A refusal that needs this choice gets the name of the flag. Any other error stays as it is. */

@@ -8,13 +8,17 @@ import type { Doubts, FileInfo, KnownFile } from "../../web/client/file_info.ts"
 import type { ListOptions } from "../../web/client/files.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
-import type { Command, Verb } from "./command.ts";
+import type { Command } from "./command.ts";
+import type { FlagsOf } from "./verb_flags.ts";
 
 /** The flag of the commands that read by name. */
-export const staleHelp = { "--stale": "uses the last known version if too few nodes respond" };
+export const staleFlags = { "--stale": "uses the last known version if too few nodes respond" };
+export type StaleFlags = FlagsOf<typeof staleFlags>;
 
 /** Runs a verb with a client that accepts stale reads if the command has --stale. */
-export function withStaleFlag(run: Verb["run"]): Verb["run"] {
+export function withStaleFlag<Values extends StaleFlags, Result>(
+  run: (command: Command<Values>) => Result,
+): (command: Command<Values>) => Result {
   return (command) => {
     if (!command.args.flags.has("stale")) return run(command);
     return run({ ...command, client: command.client.withSignal(command.signal, { stale: true }) });

@@ -20,7 +20,10 @@ export function readPassphrase(): string {
 
 /** Who can read the pushed files; undefined without --encrypt. @throws {CliFailure} usage */
 export function encryptionOf(
-  { args: { flags }, userFolder }: Pick<Command, "args" | "userFolder">,
+  { args: { flags }, userFolder }: Pick<
+    Command<{ encrypt: true; to: string }>,
+    "args" | "userFolder"
+  >,
 ): EncryptFor | undefined {
   const to = flags.get("to");
   if (!flags.has("encrypt")) {
@@ -36,7 +39,10 @@ export function encryptionOf(
 
 /** What opens the pulled files; undefined without --decrypt. @throws {CliFailure} usage */
 export function decryptionOf(
-  { args: { flags }, userFolder }: Pick<Command, "args" | "userFolder">,
+  { args: { flags }, userFolder }: Pick<
+    Command<{ decrypt: true; identity: string }>,
+    "args" | "userFolder"
+  >,
 ): DecryptWith | undefined {
   const file = flags.get("identity");
   if (file !== undefined) return { identities: linesOf(file, userFolder) };

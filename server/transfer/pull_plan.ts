@@ -11,6 +11,7 @@ import { setAttributes } from "./local/local_files.ts";
 import { agrees, someOf } from "../command/question.ts";
 import { clockSlackMs, compare, hasContent, type Hashes, requireContent } from "./same_content.ts";
 import { transferContextOf } from "./transfer_context.ts";
+import type { PullFlags } from "./pull_flags.ts";
 
 /** A file of the pool and its local path. */
 export interface Target {
@@ -41,7 +42,10 @@ export interface PullPlan {
 const comparedAtOnce = 4;
 
 /** Compares all files with what lies at their paths. @throws {SkyringError} when the pool fails */
-export async function planPull(command: Command, all: readonly Target[]): Promise<PullPlan> {
+export async function planPull(
+  command: Command<PullFlags>,
+  all: readonly Target[],
+): Promise<PullPlan> {
   const same = new Set<Target>();
   const others = new Set<Target>();
   const checks = new Map<Target, Wanted["onPlace"]>();
@@ -90,12 +94,12 @@ interface Pair {
   readonly known: KnownFile;
 }
 
-function isDecrypting({ args: { flags } }: Command): boolean {
+function isDecrypting({ args: { flags } }: Command<PullFlags>): boolean {
   return flags.has("decrypt") || flags.has("identity");
 }
 
 /** The pool may have got other content with the same size and date since this file was written. */
-function likenessOf(command: Command, { local, known }: Pair) {
+function likenessOf(command: Command<PullFlags>, { local, known }: Pair) {
   const { flags } = command.args;
   const isEncrypted = isDecrypting(command);
   // Encrypted content has only its date to go by, and ctime is cut to whole seconds.
@@ -111,7 +115,7 @@ function likenessOf(command: Command, { local, known }: Pair) {
 
 /** The earlier version of the same name that has the local content. */
 async function earlierContent(
-  command: Command,
+  command: Command<PullFlags>,
   { local, known }: Pair,
 ): Promise<Content | undefined> {
   if (kindOf(local) !== "file" || isDecrypting(command)) return undefined;
@@ -125,7 +129,10 @@ async function earlierContent(
   return undefined;
 }
 
-async function mayReplace(command: Command, others: readonly Target[]): Promise<boolean> {
+async function mayReplace(
+  command: Command<PullFlags>,
+  others: readonly Target[],
+): Promise<boolean> {
   const { flags } = command.args;
   if (flags.has("force")) return true;
   if (flags.has("skip-existing")) return false;

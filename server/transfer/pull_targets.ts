@@ -21,6 +21,7 @@ import { addIgnoreFile } from "./local/local_tree.ts";
 import type { Target } from "./pull_plan.ts";
 import { checkedName } from "../command/remote_file.ts";
 import { decryptionOf } from "../command/secrets.ts";
+import type { PullFlags } from "./pull_flags.ts";
 
 interface Folder {
   readonly files: readonly KnownFile[];
@@ -31,7 +32,7 @@ interface Folder {
 
 /** The files with their paths, and those that can have none. @throws {SkyringError} */
 export async function targetsOf(
-  command: Command,
+  command: Command<PullFlags>,
   { files, folder, root }: Folder,
 ): Promise<{ readonly targets: readonly Target[]; readonly refused: readonly FailedFile[] }> {
   const rules = await rulesOf(command, { files, folder, root });
@@ -67,7 +68,10 @@ export async function targetsOf(
 }
 
 /** The ignore files on this disk count. Where there is none yet, the one that will come does. */
-async function rulesOf(command: Command, { files, folder, root }: Folder): Promise<IgnoreRules> {
+async function rulesOf(
+  command: Command<PullFlags>,
+  { files, folder, root }: Folder,
+): Promise<IgnoreRules> {
   const rules = ignoreRulesOf(excludesOf(command, root), { hasLitter: false });
   const byInner = new Map(files.map((file) => [file.name.slice(folder.length + 1), file]));
   const pathOf = pathFinder(root);

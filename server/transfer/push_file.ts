@@ -13,7 +13,7 @@ import type { WriteOptions } from "../../web/client/files.ts";
 import type { Content } from "../../web/client/sent_body.ts";
 import type { EncryptFor } from "../../web/client/skyring_client.ts";
 import { batchedBytesMax } from "../../web/client/upload_batches.ts";
-import { CliFailure, exitCodes, misuse } from "../command/cli_failure.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import {
   ChangedMeanwhile,
   entryOf,
@@ -26,7 +26,6 @@ import type { Progress } from "../command/progress.ts";
 import type { Source, Task } from "./push_plan.ts";
 import { type Hashes, hashOf } from "./same_content.ts";
 import { type Growth, readSteady, rereadBytesMax } from "./local/steady_read.ts";
-import type { CliArguments } from "../command/cli_arguments.ts";
 import type { TransferContext } from "./transfer_context.ts";
 
 /** Bytes per read from standard input. */
@@ -160,19 +159,14 @@ export async function pushFile(
   return stored;
 }
 
-/** The help of the flag that partBytesIn() reads. */
-export const partSizeHelp: Readonly<Record<string, string>> = {
-  "--part-size SIZE": "uploads large files in parts of this size (default 16MiB)",
+/** The flag of the commands that upload large files; its value is in bytes. */
+export const partSizeFlags = {
+  "--part-size SIZE": {
+    help: "uploads large files in parts of this size (default 16MiB)",
+    read: (text: string) => Number(/^([1-9]\d{0,3}) ?MiB$/i.exec(text)?.[1]) * MiB || undefined,
+    expected: "a whole number of MiB, such as 8MiB",
+  },
 };
-
-/** What --part-size asks for. @throws {CliFailure} usage */
-export function partBytesIn(flags: CliArguments["flags"]): number | undefined {
-  const text = flags.get("part-size");
-  if (text === undefined) return undefined;
-  const bytes = Number(/^([1-9]\d{0,3}) ?MiB$/i.exec(text)?.[1]) * MiB;
-  if (bytes > 0) return bytes;
-  throw misuse(`Cannot use --part-size ${text}: expected a whole number of MiB, such as 8MiB`);
-}
 
 /**
  * The CID of a large file whose first block the pool has. Mostly it has the others, too, and to

@@ -10,6 +10,7 @@ import type { LocalEntry } from "./local/local_entry.ts";
 import { agrees, someOf } from "../command/question.ts";
 import { clockSlackMs, compare, type Likeness } from "./same_content.ts";
 import { transferContextOf } from "./transfer_context.ts";
+import type { PushFlags } from "./push_flags.ts";
 
 /** A local file and its name in the pool. Without `local` it is standard input. */
 export interface Source {
@@ -42,7 +43,7 @@ const hashedAtOnce = 4;
  * @throws {CliFailure} when a guessed name would replace a file, and nobody can be asked
  */
 export async function planPush(
-  command: Command,
+  command: Command<PushFlags>,
   { sources, isGuess }: { readonly sources: readonly Source[]; readonly isGuess: boolean },
 ): Promise<PushPlan> {
   const { args: { flags }, client } = command;
@@ -103,7 +104,7 @@ function taskOf(source: Source) {
 }
 
 async function likenessOf(
-  command: Command,
+  command: Command<PushFlags>,
   { local }: Source,
   known: KnownFile,
 ): Promise<Likeness> {
@@ -120,7 +121,7 @@ async function likenessOf(
 }
 
 async function mayReplace(
-  command: Command,
+  command: Command<PushFlags>,
   { others, isGuess }: { readonly others: readonly Source[]; readonly isGuess: boolean },
 ): Promise<boolean> {
   const { flags } = command.args;

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { commonFlags, flagsOf } from "../../server/command/cli_arguments.ts";
+import { flagsOf } from "../../server/command/cli_arguments.ts";
 import { withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { settingFlags } from "../../server/apps/launch/config.ts";
@@ -33,7 +33,7 @@ Deno.test("the reference names every flag, in the section of its command", () =>
     })),
     {
       name: "COMMAND",
-      flags: commonFlags,
+      flags: flagsOf({}),
       text: sectionOf("Commands") + sectionOf("Global flags"),
     },
     { name: "node", flags: settingFlags, text: textOf("docs/settings.md") },
@@ -103,7 +103,7 @@ Deno.test("commands that no test runs have verbs and flags that exist", async ()
         : undefined;
       const known = [
         ...Object.keys(flagsOf(served ?? {})),
-        ...verb === undefined ? [] : Object.keys({ ...commonFlags, ...flagsOf(verb) }),
+        ...verb === undefined ? [] : Object.keys(flagsOf(verb)),
         ...isProgramName(name) ? programFlags : [],
       ];
       return flagsIn(rest).every((flag) => known.includes(flag)) ? [] : [`${path}: ${line}`];

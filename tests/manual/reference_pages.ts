@@ -4,7 +4,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { commonFlagHelp, type VerbUsage } from "../../server/command/cli_arguments.ts";
+import { commonFlags, type VerbUsage } from "../../server/command/cli_arguments.ts";
 import { exitCodes } from "../../server/command/cli_failure.ts";
 import { programHelp, withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
 import { verbGroups } from "../../server/command/command.ts";
@@ -14,6 +14,7 @@ import { capital } from "../../shared/base/words.ts";
 import { type Page, root } from "./pages.ts";
 import { problemRows, workerRows } from "./problem_tables.ts";
 import { conditionRows, needRows } from "./worker_tables.ts";
+import { flagHelp } from "../../server/command/verb_flags.ts";
 
 const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   done: "success",
@@ -61,7 +62,7 @@ ${index.join("\n")}
 
 ## Global flags
 
-${helpList(commonFlagHelp)}
+${helpList(commonFlags)}
 
 ## Exit codes
 
@@ -88,7 +89,7 @@ ${programs.join("\n\n")}
 }
 
 function verbSection(name: string, verb: VerbUsage): string {
-  const { usage, help, details = "", aliases = [], examples, flagHelp = {} } = verb;
+  const { usage, help, details = "", aliases = [], examples, flags } = verb;
   const forms = usage.slice(name.length).split(` | ${name} `)
     .map((form) => `${name} ${form.trim()}`.trim());
   const exampleLines = examples.filter((example) => !forms.includes(example))
@@ -98,7 +99,7 @@ function verbSection(name: string, verb: VerbUsage): string {
     `### ${name}`,
     forms.map((form) => `\`skyring ${form}\``).join("\\\n"),
     [marked(`${capital(help)}. ${details}`), ...aliasNotes].join(" "),
-    helpList(flagHelp),
+    helpList(flagHelp(flags)),
     exampleLines.length === 0 ? "" : textBlock(exampleLines.join("\n")),
   ].join("\n\n");
 }

@@ -29,7 +29,7 @@ export async function loadCommand(
   try {
     const typed = parseCliArguments(args, verb === undefined ? {} : { [name]: verb });
     // A value that starts with "--" may be another subcommand's flag, which is a usage error.
-    if (!typed.flags.values().some((value) => /^--/m.test(value))) return { typed, verb };
+    if (!typed.texts.values().some((value) => /^--/m.test(value))) return { typed, verb };
   } catch {
     // Parsing is repeated below with all subcommands, which reports any error with suggestions.
   }

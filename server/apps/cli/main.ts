@@ -45,7 +45,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     return exitCodes.done;
   }
   const { typed, verb } = await loadCommand(Deno.args);
-  if (verb === undefined || typed.flags.has("help")) {
+  if (verb === undefined || typed.texts.has("help")) {
     console.log(verb === undefined ? "" : verbHelp(verb));
     return exitCodes.done;
   }

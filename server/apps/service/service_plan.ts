@@ -10,7 +10,7 @@ import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { readBackupWish, targetOf } from "../cli/verbs/backup_flags.ts";
 import { loadKey } from "../../backup/backup_target.ts";
 import { backupVerb } from "../cli/verbs/backup_verb.ts";
-import { commonFlags, flagsOf, parseCliArguments } from "../../command/cli_arguments.ts";
+import { flagsOf, parseCliArguments } from "../../command/cli_arguments.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import { keyPathOf } from "../../transfer/s3/store_login.ts";
 import { hasState } from "../../sync/state_file.ts";
@@ -200,7 +200,7 @@ function listenersOf(config: Config): Listener[] {
 
 function planSync(words: readonly string[], sources: PlanSources): Part {
   const args = parseCliArguments(words, { sync: syncVerb });
-  const { flags, operands: [dir = "", name] } = args;
+  const { texts: flags, operands: [dir = "", name] } = args;
   refuseOnceOnly(flags);
   checkSyncArguments({ args, userFolder: sources.userFolder });
   const secrets = loginOf(flags, sources);
@@ -234,7 +234,7 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
   const { userFolder } = sources;
   const args = parseCliArguments(words, { backup: backupVerb });
   const { action } = readBackupWish(args);
-  const flags = new Map([["every", "1d"], ...args.flags]);
+  const flags = new Map([["every", "1d"], ...args.texts]);
   const once = ["new-key", "force", action].find((flag) => flags.has(flag));
   if (once !== undefined) {
     throw misuse(`Cannot use --${once} in a service: run skyring backup --${once} once, by hand`);
@@ -251,7 +251,7 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
   });
   const secrets = loginOf(flags, sources);
   flags.delete("token");
-  const known = { ...commonFlags, ...flagsOf(backupVerb) };
+  const known = flagsOf(backupVerb);
   const takesValue = (flag: string) => known[flag] === "value";
   const given = [...flags].map(([flag, text]) => `--${flag}${takesValue(flag) ? `=${text}` : ""}`);
   return {

@@ -4,10 +4,11 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Command, failureLine } from "../../command/command.ts";
 import type { S3Store } from "../s3/s3_store.ts";
 import { refusalCauseOf, statusOf } from "../s3/store_errors.ts";
+import type { ImportFlags } from "./import_flags.ts";
 
 /** The import of one bucket. */
 export interface BucketImport {
-  readonly command: Command;
+  readonly command: Command<ImportFlags>;
   readonly source: S3Store;
   /** The pool, through its own S3 API. */
   readonly target: S3Store;

@@ -25,7 +25,7 @@ const includedRights =
   "includes deleting it when it is empty. No key gets MinIO's admin API";
 
 /** Stores the keys. @throws {CliFailure} if one is left out, or has other rights than before */
-export async function importKeys(command: Command, path: string): Promise<void> {
+export async function importKeys(command: Command<{ root: string }>, path: string): Promise<void> {
   const { client, terminal } = command;
   const found = await exportAt(resolve(command.userFolder, path));
   const items = [];

@@ -20,12 +20,13 @@ import { importSettings, prepareBucket } from "./import_settings.ts";
 import { S3Store } from "../s3/s3_store.ts";
 import type { S3Login } from "../s3/signed_headers.ts";
 import { storeLoginOf, storeUrlOf } from "../s3/store_login.ts";
+import type { ImportFlags } from "./import_flags.ts";
 
 /** The key is revoked at the end. This is for a run that is killed. */
 const keyMs = 30 * 86_400_000;
 
 /** Runs `import URL`. @throws {CliFailure} when something was not taken over */
-export async function importStore(command: Command): Promise<void> {
+export async function importStore(command: Command<ImportFlags>): Promise<void> {
   const { args: { operands: [address = "", more], flags }, client, terminal, signal } = command;
   if (more !== undefined) {
     throw misuse("Cannot rename a bucket during an import: specify only its URL");
@@ -63,7 +64,7 @@ export async function importStore(command: Command): Promise<void> {
 }
 
 function sourceOf(
-  command: Command,
+  command: Command<ImportFlags>,
   address: string,
 ): { readonly login: S3Login; readonly bucket: string } {
   const url = storeUrlOf(address);

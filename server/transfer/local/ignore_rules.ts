@@ -12,6 +12,7 @@ import { misuse } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
 import { noMatch, type PatternLine, patternLineOf, patternLinesOf } from "./ignore_file.ts";
 import { infoAt } from "./local_entry.ts";
+import type { FlagsOf } from "../../command/verb_flags.ts";
 
 /** The file with the patterns for its folder. It is sent like any other file. */
 export const ignoreFileName = ".skyringignore";
@@ -22,9 +23,10 @@ export const misnamedIgnoreFiles: readonly string[] = [
 ];
 
 /** The help for --exclude. */
-export const excludeHelp = {
-  "--exclude PATTERN": `skips paths that match (${ignoreFileName} syntax); repeatable`,
+export const excludeFlags = {
+  "--exclude PATTERN...": `skips paths that match (${ignoreFileName} syntax); repeatable`,
 };
+export type ExcludeFlags = FlagsOf<typeof excludeFlags>;
 
 /** What systems and editors leave in folders. It means nothing on another machine. */
 // deno-fmt-ignore
@@ -88,8 +90,11 @@ export interface IgnoreRules {
  * The patterns of a command's --exclude flags, for the local folder `root`.
  * @throws {SkyringError} bad_setting if one is unusable
  */
-export function excludesOf(command: Pick<Command, "args" | "userFolder">, root: string): string[] {
-  const patterns = patternsOfFlag(command, { flag: "exclude", root });
+export function excludesOf(
+  command: Pick<Command<ExcludeFlags>, "args" | "userFolder">,
+  root: string,
+): string[] {
+  const patterns = patternsIn(command.args.flags.get("exclude"), { ...command, root });
   for (const pattern of patterns) {
     const { fault } = excludeLineOf(pattern);
     if (fault !== undefined) throw misuse(`Cannot use --exclude ${printable(pattern)}: ${fault}`);
@@ -101,11 +106,11 @@ export function excludesOf(command: Pick<Command, "args" | "userFolder">, root: 
  * The values of a repeatable flag. A shell completes paths from the current folder, so one that
  * leads to an existing file inside `root` becomes a pattern relative to `root`.
  */
-export function patternsOfFlag(
-  { args: { flags }, userFolder }: Pick<Command, "args" | "userFolder">,
-  { flag, root }: { readonly flag: string; readonly root: string },
+export function patternsIn(
+  texts: readonly string[] | undefined,
+  { root, userFolder }: { readonly root: string; readonly userFolder: string },
 ): string[] {
-  return (flags.get(flag)?.split("\n") ?? []).flatMap((typed) => {
+  return (texts ?? []).flatMap((typed) => {
     const path = resolve(userFolder, typed);
     const isPath = /[\\/]./.test(typed) && path.startsWith(root + sep) &&
       path !== resolve(root, typed.replace(/^\//, ""));

@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { bare, foldersAbove, isFolder, topOf } from "../../../shared/sync/sides.ts";
 import type { Command } from "../../command/command.ts";
 import {
+  type ExcludeFlags,
   excludesOf,
   type Exclusion,
   ignoreFileName,
@@ -149,7 +150,7 @@ export function shortenLists(
  * those below `root` that may have an ignore file. @throws as listIgnored()
  */
 export function guardPatterns(
-  command: Pick<Command, "args" | "terminal" | "userFolder">,
+  command: Pick<Command<ExcludeFlags>, "args" | "terminal" | "userFolder">,
   { root, folders, paths }: {
     readonly root: string;
     readonly folders: Iterable<string>;

@@ -2,13 +2,13 @@
 // of the pool, and their shells leave patterns such as `*.txt` to the program.
 
 import { resolve } from "node:path";
-import type { CliArguments, VerbUsage } from "../../command/cli_arguments.ts";
+import { argumentsOf, type CliArguments, type VerbUsage } from "../../command/cli_arguments.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { infoAt, isAbsence } from "./local_entry.ts";
 import { isOwnName } from "./local_name.ts";
 
 /** Flags whose values have names of the pool, or patterns of names. */
-const nameFlags = ["as", "accept", "allow", "exclude", "folder"];
+const nameFlags = ["as", "allow", "exclude", "folder"];
 
 /** The arguments with `/` between folders, and with patterns expanded. @throws {CliFailure} */
 export function asOnWindows(
@@ -19,10 +19,10 @@ export function asOnWindows(
   const operands = typed.flatMap((operand, index) =>
     verb.isPattern?.(typed, index) ? expanded(operand, userFolder) : [operand]
   );
-  const flags = [...args.flags].map(([flag, text]) =>
+  const texts = [...args.texts].map(([flag, text]) =>
     [flag, nameFlags.includes(flag) ? withSlashes(text) : text] as const
   );
-  return { ...args, operands, flags: new Map(flags) };
+  return argumentsOf(verb, { verb: args.verb, operands, texts: new Map(texts) });
 }
 
 /** Tab completes a folder to `"My Docs\"`, which a program gets as `My Docs"`. */

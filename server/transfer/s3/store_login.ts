@@ -48,11 +48,14 @@ export function keyPathOf(text: string, userFolder: string): string {
 
 /** The key for a store. A terminal is asked for its secret. @throws {SkyringError} bad_setting */
 export function storeLoginOf(
-  { args: { flags }, userFolder }: Pick<Command, "args" | "userFolder">,
+  { args: { flags }, userFolder }: Pick<
+    Command<Record<"id" | "secret-file" | "region", string>>,
+    "args" | "userFolder"
+  >,
   { origin }: URL,
 ): S3Login {
-  const [given, file, region] = ["id", "secret-file", "region"]
-    .map((flag) => flags.get(flag)).map((text) => text && unquoted(text));
+  const [given, file, region] = [flags.get("id"), flags.get("secret-file"), flags.get("region")]
+    .map((text) => text && unquoted(text));
   const isAsked = file === undefined && given !== undefined && Deno.stdin.isTerminal();
   const text = isAsked
     ? askHidden(`Secret key for ${given}: `)

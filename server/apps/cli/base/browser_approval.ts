@@ -16,7 +16,10 @@ const pollMs = 1_000;
 const quietMs = 10_000;
 
 /** Waits for a user's approval at `origin`. @returns the key's secret @throws {CliFailure} */
-export async function obtainKey(command: Command, origin: string): Promise<string> {
+export async function obtainKey(
+  command: Command<{ "no-browser": true }>,
+  origin: string,
+): Promise<string> {
   const { client, terminal, signal, now, args: { flags } } = command;
   const asking = { quietMs, isRepeatable: true };
   const json = { computer: hostname().slice(0, 64) };

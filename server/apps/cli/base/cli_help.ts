@@ -3,8 +3,9 @@
 
 import { capital } from "../../../../shared/base/words.ts";
 import { helpRows, wrapped } from "../../launch/help_layout.ts";
-import { commonFlagHelp, type VerbUsage } from "../../../command/cli_arguments.ts";
+import { commonFlags, type VerbUsage } from "../../../command/cli_arguments.ts";
 import { type Verb, verbGroups } from "../../../command/command.ts";
+import { flagHelp } from "../../../command/verb_flags.ts";
 
 /** The programs that run until they are stopped. Each has a `--help` of its own. */
 export const programHelp = {
@@ -41,7 +42,7 @@ export function withoutAliases<T extends VerbUsage>(
 
 /** The help text of one verb. */
 export function verbHelp(verb: VerbUsage): string {
-  const { usage, help, details = "", examples, flagHelp, aliases } = verb;
+  const { usage, help, details = "", examples, flags, aliases } = verb;
   const [name = ""] = usage.split(" ");
   const forms = usage.slice(name.length).split(` | ${name} `);
   return [
@@ -51,7 +52,7 @@ export function verbHelp(verb: VerbUsage): string {
     "",
     wrapped("", `${capital(help)}. ${details}`),
     ...aliases === undefined ? [] : [`Also: ${aliases.join(", ")}`],
-    ...flagHelp === undefined ? [] : ["", helpRows(flagHelp)],
+    ...flags === undefined ? [] : ["", helpRows(flagHelp(flags))],
     "",
     "Examples:",
     ...examples.map((example) => `  deno task cli ${example}`),
@@ -83,7 +84,7 @@ export function helpText(verbs: Readonly<Record<string, Verb>>): string {
     usageLines,
     `Run:\n${helpRows(programHelp, width)}`,
     ...groups,
-    `Common flags:\n${helpRows(commonFlagHelp)}`,
+    `Common flags:\n${helpRows(commonFlags)}`,
     wrapped(
       "Exit codes: ",
       "0 done, 1 failed, 2 usage, 3 not found, 4 not enough nodes, copies or space, " +

@@ -9,7 +9,7 @@ import { askHidden } from "../../../command/secrets.ts";
 
 /** The password; undefined if no flag asks for one, unless it `isNeeded`. @throws {CliFailure} */
 export function newPassword(
-  { args: { flags }, userFolder, terminal }: Command,
+  { args: { flags }, userFolder, terminal }: Command<{ password: true; "password-file": string }>,
   question: string,
   isNeeded = flags.has("password"),
 ): string | undefined {

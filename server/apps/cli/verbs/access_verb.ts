@@ -22,6 +22,7 @@ import { misuse } from "../../../command/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
 import { importKeys } from "../../../transfer/import/import_keys.ts";
 import { timeText } from "../../../command/terminal.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const keyList = v.array(
   fieldsOf(accessKeyListAnswer.entries.items.item, [
@@ -39,8 +40,25 @@ const keyList = v.array(
   ]),
 );
 
+const accessFlags = {
+  "--read": "allows list and read",
+  "--append-only": "allows list, read and create, but not overwrite or delete",
+  "--write": "allows reading, writing and deleting (the default with a BUCKET)",
+  "--admin": "also allows changing bucket settings (the default without a BUCKET)",
+  "--allow ACTIONS:PREFIX...": "additional grant: list, read, create, replace, delete; repeatable",
+  "--label TEXT": "description of the key, shown by --list",
+  "--expires TIME": "the key expires after this time (default: never)",
+  "--list": "lists the access keys",
+  "--revoke ID": "revokes an access key",
+  "--id ID": "custom access key ID",
+  "--secret-file FILE": "file containing that key's secret",
+  "--import FILE.zip": "imports keys from the output of `mc admin cluster iam export`",
+  "--root NAME": "also imports the service accounts of this MinIO root user",
+};
+type AccessFlags = FlagsOf<typeof accessFlags>;
+
 /** The verb `access`. */
-export const accessVerb: Verb = {
+export const accessVerb: Verb<typeof accessFlags> = {
   group: "Sharing and access",
   usage: "access [--read | --append-only | --write | --admin] [--allow ACTIONS:PREFIX] " +
     "[--label TEXT] [--expires TIME] [--id ID --secret-file FILE] " +
@@ -54,27 +72,12 @@ export const accessVerb: Verb = {
     "access --id app --secret-file app.secret media uploads",
   ],
   operands: [0, operandsMax],
-  flags: { allow: "values" },
-  flagHelp: {
-    "--read": "allows list and read",
-    "--append-only": "allows list, read and create, but not overwrite or delete",
-    "--write": "allows reading, writing and deleting (the default with a BUCKET)",
-    "--admin": "also allows changing bucket settings (the default without a BUCKET)",
-    "--allow ACTIONS:PREFIX": "additional grant: list, read, create, replace, delete; repeatable",
-    "--label TEXT": "description of the key, shown by --list",
-    "--expires TIME": "the key expires after this time (default: never)",
-    "--list": "lists the access keys",
-    "--revoke ID": "revokes an access key",
-    "--id ID": "custom access key ID",
-    "--secret-file FILE": "file containing that key's secret",
-    "--import FILE.zip": "imports keys from the output of `mc admin cluster iam export`",
-    "--root NAME": "also imports the service accounts of this MinIO root user",
-  },
+  flags: accessFlags,
   run: access,
 };
 
 /** Runs `access [BUCKET]`, `access --list` and `access --revoke ID`. @throws {CliFailure} */
-async function access(command: Command): Promise<void> {
+async function access(command: Command<AccessFlags>): Promise<void> {
   const { client, terminal, args: { flags, operands } } = command;
   const revoked = flags.get("revoke");
   if (revoked !== undefined) {
@@ -86,9 +89,9 @@ async function access(command: Command): Promise<void> {
   if (flags.has("list")) return await list(command);
   const [bucket = null, ...others] = operands;
   const levels = ["read", "append-only", "write", "admin"] as const;
-  const [asked, second] = levels.filter((right) => flags.has(right));
+  const [asked, second] = flags.among(levels);
   if (second !== undefined) throw misuse(`Cannot use --${asked} together with --${second}`);
-  const allowed = flags.get("allow") ?? "";
+  const allowed = flags.get("allow")?.join("\n") ?? "";
   const grants = grantsOfAccessChoice({ level: asked, places: operands, allowed });
   // Append-only access is always expressed by grants.
   const level = asked === "append-only" ? undefined : asked;
@@ -120,7 +123,9 @@ async function access(command: Command): Promise<void> {
   ) terminal.say(line);
 }
 
-function chosenKey({ args: { flags }, userFolder }: Command): { id?: string; secret?: string } {
+function chosenKey(
+  { args: { flags }, userFolder }: Command<AccessFlags>,
+): { id?: string; secret?: string } {
   const [id, file] = [flags.get("id"), flags.get("secret-file")];
   if (id === undefined && file === undefined) return {};
   if (id === undefined || file === undefined) {

@@ -8,21 +8,25 @@ import { readShape } from "../../../../web/client/answer_shape.ts";
 import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { timeText } from "../../../command/terminal.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const entryList = v.array(allFieldsOf(auditListAnswer.entries.items.item));
 const shownMax = 50;
 
+const auditFlags = { "--all": `shows all entries, not only the newest ${shownMax}` };
+type AuditFlags = FlagsOf<typeof auditFlags>;
+
 /** The verb `audit`. */
-export const auditVerb: Verb = {
+export const auditVerb: Verb<typeof auditFlags> = {
   group: "Sharing and access",
   usage: "audit [--all]",
   help: "shows who changed users, permissions, keys and nodes",
   examples: ["audit", "audit --all --json"],
-  flagHelp: { "--all": `shows all entries, not only the newest ${shownMax}` },
+  flags: auditFlags,
   run: audit,
 };
 
-async function audit({ client, terminal, args }: Command): Promise<void> {
+async function audit({ client, terminal, args }: Command<AuditFlags>): Promise<void> {
   const page = args.flags.has("all")
     ? { items: await client.items(pathFor(userApi.listAuditEntries)), next: null }
     : await client.json(...requestFor(userApi.listAuditEntries, { query: { limit: shownMax } }));

@@ -16,6 +16,7 @@ import type { BackupPorts } from "../../../backup/backup_ports.ts";
 import { isEncryptedFolder, placeOf, storeAt, type Target } from "../../../backup/backup_target.ts";
 import { paceOf } from "../../../platform/work/pace.ts";
 import { cacheFolderOf } from "../../../backup/local_state.ts";
+import type { FlagsOf, GivenFlags } from "../../../command/verb_flags.ts";
 
 /** What a command line asks for. */
 export interface BackupWish extends Omit<JobOrder, "target"> {
@@ -23,13 +24,17 @@ export interface BackupWish extends Omit<JobOrder, "target"> {
 }
 
 /** The flags that say how a target is reached, for `backup` and `rescue`. */
-export const targetFlagHelp = {
+export const targetFlags = {
   "--key-file FILE": "the key of an encrypted backup",
   "--id ID": "the access key of the S3 store",
   "--secret-file FILE": "that key's secret, or the provider's credentials file (default: prompt)",
   "--region NAME": "the region of the store (default us-east-1)",
-  "--limit-rate RATE": "bandwidth limit to and from the target, such as 2MB/s",
-} as const;
+  "--limit-rate RATE": {
+    help: "bandwidth limit to and from the target, such as 2MB/s",
+    read: (text: string) => atLeast(parseRate(text), 16 * KiB),
+    expected: "a value such as 2MB/s or 10Mbit/s, at least 16KiB/s",
+  },
+};
 
 /** The flags that belong to some actions only. Each action but `run` is a flag itself. */
 const flagsOf = {
@@ -41,12 +46,46 @@ const flagsOf = {
 } as const;
 const everyMsMin = 1_000;
 
+/** The flags of `backup`. */
+export const backupFlags = {
+  "--new-key": "creates the key file and starts an encrypted backup",
+  ...targetFlags,
+  "--keep RULE": {
+    help: "prunes after the run: 7d,4w,12mo keeps 7 daily, 4 weekly and 12 monthly runs",
+    read: (text: string) => parseKeepRule(text) && text,
+    expected: "a value such as 7d,4w,12mo",
+  },
+  "--every TIME": {
+    help: "keeps running and repeats at this interval, e.g. 6h",
+    read: (text: string) => atLeast(parseDuration(text), everyMsMin),
+    expected: "a value such as 6h or 1d",
+  },
+  "--check": "verifies the whole backup before the run and recopies corrupt blocks",
+  "--sample SHARE": {
+    help: "verifies only a random sample, such as 5%",
+    read: parseShare,
+    expected: "a value such as 5%",
+  },
+  "--stale": "saves what the node knows, even if too few nodes respond to confirm it",
+  "--list": "lists the runs",
+  "--prune": "prunes according to --keep, without a new run",
+  "--force":
+    "backs up even if the target has another pool's runs; with --prune, prunes even if runs " +
+    "are damaged or the pool has shrunk",
+  "--forget": "stops the pool from warning about this backup",
+  "--restore": "restores the pool, or the file or folder NAME; keeps changes made since the backup",
+  "--replace": "also restores changed and deleted files, as new versions",
+  "--at TIME":
+    "restores the last run at or before this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
+};
+export type BackupFlags = FlagsOf<typeof backupFlags>;
+
 /** @throws {SkyringError} bad_setting */
-export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
+export function readBackupWish({ flags, texts, operands }: CliArguments<BackupFlags>): BackupWish {
   const actions = Object.keys(flagsOf) as (keyof typeof flagsOf)[];
-  const [action = "run", other] = actions.filter((name) => flags.has(name));
+  const [action = "run", other] = flags.among(["restore", "list", "prune", "forget"]);
   if (other !== undefined) throw misuse(`Cannot use --${action} with --${other}`);
-  for (const flag of flags.keys()) {
+  for (const flag of texts.keys()) {
     const owners = actions.filter((name) => flagsOf[name].some((one) => one === flag));
     if (owners.length === 0 || owners.includes(action)) continue;
     const why = action === "run" ? `without --${owners[0]}` : `with --${action}`;
@@ -72,39 +111,35 @@ export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
       "Cannot use --keep: only encrypted backups can be pruned. Start one with --new-key",
     );
   }
-  valueOf(flags, { flag: "keep", read: parseKeepRule, like: "7d,4w,12mo" });
-  const everyMs = valueOf(flags, {
-    flag: "every",
-    read: (text) => atLeast(parseDuration(text), everyMsMin),
-    like: "6h or 1d",
-  });
-  const sample = valueOf(flags, { flag: "sample", read: parseShare, like: "5%" });
-  readRate(flags);
   return {
     action,
     keep: flags.get("keep"),
     createsKey: flags.has("new-key"),
     isForced: flags.has("force"),
-    everyMs,
-    checkedShare: sample ?? Number(flags.has("check")),
+    everyMs: flags.get("every"),
+    checkedShare: flags.get("sample") ?? Number(flags.has("check")),
   };
 }
 
 /** The target of a command. Nothing is sent yet. @throws {SkyringError} bad_setting */
 export function targetOf(
-  command: Pick<Command, "args" | "userFolder" | "signal" | "cacheRoot">,
+  command: Pick<
+    Command<FlagsOf<typeof targetFlags>>,
+    "args" | "userFolder" | "signal" | "cacheRoot"
+  >,
+  { createsKey, everyMs }: Partial<BackupWish> = {},
 ): Target {
   const { args: { flags, operands: [operand = ""] }, userFolder, signal } = command;
   const place = placeOf(operand, userFolder);
   const { name, inBucket } = place;
   const cacheFolder = command.cacheRoot && cacheFolderOf(command.cacheRoot, name);
-  const [keyFile, rate] = [flags.get("key-file"), readRate(flags)];
+  const [keyFile, rate] = [flags.get("key-file"), flags.get("limit-rate")];
   const pace = rate === undefined ? undefined : paceOf(rate, signal);
-  if (inBucket === undefined && ["id", "secret-file", "region"].some((flag) => flags.has(flag))) {
+  if (inBucket === undefined && flags.among(["id", "secret-file", "region"]).length > 0) {
     throw misuse(`Cannot use an access key for the folder ${name}: an S3 URL begins with https://`);
   }
   if (keyFile === undefined) {
-    if (inBucket === undefined && !flags.has("new-key") && !isEncryptedFolder(name)) {
+    if (inBucket === undefined && !createsKey && !isEncryptedFolder(name)) {
       return { name, pace, cacheFolder };
     }
     throw misuse(`Cannot use ${name} without a key: specify the key file with --key-file`);
@@ -116,7 +151,7 @@ export function targetOf(
   const bucket = inBucket && { ...inBucket, login: storeLoginOf(command, inBucket.url) };
   // Another program renews temporary credentials in their file.
   const loginOf = ({ login, url }: NonNullable<typeof bucket>) =>
-    login.token !== undefined && flags.has("every") ? storeLoginOf(command, url) : login;
+    login.token !== undefined && everyMs !== undefined ? storeLoginOf(command, url) : login;
   // A store remembers the settings of its bucket, so each run gets a new one.
   const store = (limits = { pace, signal }) =>
     storeAt(place, { login: bucket && loginOf(bucket), ...limits });
@@ -125,7 +160,7 @@ export function targetOf(
 }
 
 /** `--at` in ms since the epoch. @throws {SkyringError} bad_setting */
-export function runTimeOf(flags: CliArguments["flags"]): number | undefined {
+export function runTimeOf(flags: GivenFlags<{ at: string }>): number | undefined {
   const text = flags.get("at");
   return text === undefined ? undefined : readTime(text, Date.now());
 }
@@ -138,22 +173,6 @@ export function backupPortsOf({ client, signal, terminal, now }: Command): Backu
     output: { ...terminal, say: (line) => terminal.quiet || terminal.say(line) },
     startProgress: (label, total) => startProgress({ label, total, terminal, now }),
   };
-}
-
-/** `--limit-rate` in bytes a second. @throws {SkyringError} bad_setting */
-function readRate(flags: CliArguments["flags"]): number | undefined {
-  const read = (text: string) => atLeast(parseRate(text), 16 * KiB);
-  return valueOf(flags, { flag: "limit-rate", read, like: "2MB/s or 10Mbit/s, at least 16KiB/s" });
-}
-
-function valueOf<Value>(
-  flags: CliArguments["flags"],
-  { flag, read, like }: { flag: string; read: (text: string) => Value | undefined; like: string },
-): Value | undefined {
-  const text = flags.get(flag);
-  const value = text === undefined ? undefined : read(text);
-  if (text === undefined || value !== undefined) return value;
-  throw misuse(`Cannot use --${flag} ${text}: expected a value such as ${like}`);
 }
 
 function atLeast(value: number | undefined, least: number): number | undefined {

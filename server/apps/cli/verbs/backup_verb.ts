@@ -8,11 +8,12 @@ import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import type { ExitCode } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import {
+  type BackupFlags,
+  backupFlags,
   backupPortsOf,
   type BackupWish,
   readBackupWish,
   runTimeOf,
-  targetFlagHelp,
   targetOf,
 } from "./backup_flags.ts";
 import { backUp, failureAt, readSkewMs, requireOwnRuns } from "../../../backup/backup_job.ts";
@@ -33,7 +34,7 @@ import { cacheFolderOf, removeCacheFolder } from "../../../backup/local_state.ts
 import { backupStopMsMax } from "../../../../shared/backup/run_times.ts";
 
 /** The verb `backup`. */
-export const backupVerb: Verb = {
+export const backupVerb: Verb<typeof backupFlags> = {
   group: "Backup",
   usage: "backup [--list | --prune | --forget] TARGET | backup --restore TARGET [NAME]",
   help: "backs up the pool to a folder or an S3 store, or restores it",
@@ -45,32 +46,13 @@ export const backupVerb: Verb = {
     "backup --restore --replace --at 2d --key-file key /mnt/usb/pool photos",
   ],
   operands: [1, 2],
-  flagHelp: {
-    "--new-key": "creates the key file and starts an encrypted backup",
-    ...targetFlagHelp,
-    "--keep RULE": "prunes after the run: 7d,4w,12mo keeps 7 daily, 4 weekly and 12 monthly runs",
-    "--every TIME": "keeps running and repeats at this interval, e.g. 6h",
-    "--check": "verifies the whole backup before the run and recopies corrupt blocks",
-    "--sample SHARE": "verifies only a random sample, such as 5%",
-    "--stale": "saves what the node knows, even if too few nodes respond to confirm it",
-    "--list": "lists the runs",
-    "--prune": "prunes according to --keep, without a new run",
-    "--force":
-      "backs up even if the target has another pool's runs; with --prune, prunes even if runs " +
-      "are damaged or the pool has shrunk",
-    "--forget": "stops the pool from warning about this backup",
-    "--restore":
-      "restores the pool, or the file or folder NAME; keeps changes made since the backup",
-    "--replace": "also restores changed and deleted files, as new versions",
-    "--at TIME":
-      "restores the last run at or before this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
-  },
+  flags: backupFlags,
   endMsMax: backupStopMsMax,
   waitsForNode: (args) => readBackupWish(args).everyMs !== undefined,
   run: withStaleFlag(async (command) => {
     const { everyMs, ...wish } = readBackupWish(command.args);
     if (wish.action === "forget") return await forgetBackup(command);
-    const order = { ...wish, everyMs, target: targetOf(command) };
+    const order = { ...wish, everyMs, target: targetOf(command, { ...wish, everyMs }) };
     const ports = { ...command, ...backupPortsOf(command) };
     if (everyMs !== undefined) return await backUpRegularly(ports, { ...order, everyMs });
     if (wish.action === "run") return await backUp(ports, order);
@@ -82,7 +64,7 @@ export const backupVerb: Verb = {
 };
 
 async function useRuns(
-  command: Command,
+  command: Command<BackupFlags>,
   { action, keep: rule, isForced = false, target }: BackupWish & { readonly target: Target },
 ): Promise<ExitCode | void> {
   const { args: { flags, operands: [, folder] }, terminal } = command;

@@ -19,11 +19,24 @@ import {
 } from "../../../command/folder_reports.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const settingFlags = settingOptions.map(({ flag }) => flag);
 
+const bucketFlags = {
+  "--create": "creates the bucket",
+  "--delete": "deletes an empty bucket, with its settings, permissions and links",
+  "--former-access keep|end":
+    "keeps or revokes the keys of a deleted bucket that had the same name",
+  // changeIn() converts these, because a value can name a file in the user's folder.
+  ...Object.fromEntries(
+    settingFlags.map(({ usage, help }) => [usage, { help, read: String, expected: usage }]),
+  ),
+};
+type BucketFlags = FlagsOf<typeof bucketFlags>;
+
 /** The verb `bucket`. */
-export const bucketVerb: Verb = {
+export const bucketVerb: Verb<typeof bucketFlags> = {
   group: "Sharing and access",
   usage: "bucket [NAME] [--create | --delete] " +
     settingFlags.map(({ usage }) => `[${usage}]`).join(" "),
@@ -35,17 +48,11 @@ export const bucketVerb: Verb = {
     "bucket backups --lock governance:30d --quota 50GiB",
   ],
   operands: [0, 1],
-  flagHelp: {
-    "--create": "creates the bucket",
-    "--delete": "deletes an empty bucket, with its settings, permissions and links",
-    "--former-access keep|end":
-      "keeps or revokes the keys of a deleted bucket that had the same name",
-    ...Object.fromEntries(settingFlags.map(({ usage, help }) => [usage, help])),
-  },
+  flags: bucketFlags,
   run: bucket,
 };
 
-async function bucket(command: Command): Promise<void> {
+async function bucket(command: Command<BucketFlags>): Promise<void> {
   const { client, terminal, args: { flags, operands: [name] } } = command;
   const change = changeIn(command);
   const isChange = Object.keys(change).length > 0 || flags.has("create");
@@ -74,7 +81,7 @@ async function bucket(command: Command): Promise<void> {
     [["bucket", view.name], ["size", formatSize(view.used)], ...settingRows(view)],
     view,
   );
-  if (flags.has("quota") && !flags.has("create") && typeof view.quota === "number") {
+  if ("quota" in change && !flags.has("create") && typeof view.quota === "number") {
     terminal.remark(quotaNotice(view.quota));
   }
 }
@@ -90,11 +97,11 @@ async function list({ client, terminal }: Command): Promise<void> {
 }
 
 /** The request's body for the flags that change settings. */
-function changeIn({ args: { flags }, userFolder }: Command): Record<string, unknown> {
+function changeIn({ args: { texts }, userFolder }: Command): Record<string, unknown> {
   const change: Record<string, unknown> = {};
   for (const { field, flag: { usage, read } } of settingOptions) {
     const name = usage.slice("--".length, usage.indexOf(" "));
-    const text = flags.get(name);
+    const text = texts.get(name);
     if (text === undefined) continue;
     const reading = read(text, (path) => readTextFile(resolve(userFolder, path)));
     if ("advice" in reading) throw misuse(`Cannot use --${name} ${text}: ${reading.advice}`);

@@ -14,7 +14,8 @@ import {
   checkedName,
   checkedNewName,
   filesBelow,
-  staleHelp,
+  type StaleFlags,
+  staleFlags,
   statFile,
   withStaleFlag,
 } from "../../../command/remote_file.ts";
@@ -29,20 +30,21 @@ import type { KnownFile } from "../../../../web/client/file_info.ts";
 import { importStore } from "../../../transfer/import/import_s3.ts";
 import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import { createFile } from "../../../transfer/local/new_file.ts";
+import { type ImportFlags, importFlags } from "../../../transfer/import/import_flags.ts";
 
 /** The verb `export`. */
-export const exportVerb: Verb = {
+export const exportVerb: Verb<typeof staleFlags> = {
   group: "Data for programs",
   usage: "export NAME [FILE]",
   help: "exports a file or folder as a CAR file for IPFS",
   examples: ["export photo.jpg", "export photos/ - | ipfs dag import"],
   operands: [1, 2],
-  flagHelp: staleHelp,
+  flags: staleFlags,
   run: withStaleFlag(exportCar),
 };
 
 /** Runs `export NAME [FILE]` for a file or a folder. @throws {CliFailure} */
-async function exportCar(command: Command): Promise<void> {
+async function exportCar(command: Command<StaleFlags>): Promise<void> {
   const { args, terminal, signal } = command;
   const [asked = "", target] = args.operands;
   const { name, cid, bytes } = await carOf(command, asked);
@@ -55,7 +57,7 @@ async function exportCar(command: Command): Promise<void> {
   terminal.report(`exported ${name}  ${path}`, { name, cid, path });
 }
 
-async function carOf(command: Command, asked: string) {
+async function carOf(command: Command<StaleFlags>, asked: string) {
   const { client, signal } = command;
   const file = asked.endsWith("/") ? undefined : await fileOrFolder(client, asked);
   if (file !== undefined) {
@@ -80,27 +82,20 @@ async function fileOrFolder(client: Command["client"], name: string) {
 }
 
 /** The verb `import`. */
-export const importVerb: Verb = {
+export const importVerb: Verb<typeof importFlags> = {
   group: "Data for programs",
   usage: "import [--force] FILE.car [NAME] | import [--dry-run] --id ID http://HOST:PORT[/BUCKET]",
   help: "imports a CAR file, or the buckets of another S3 store",
   details: "Files from a CAR keep their CIDs.",
   examples: ["import site.car", "import site.car www", "import --id admin http://minio:9000"],
   operands: [1, 2],
-  flagHelp: {
-    "--force": "overwrites existing files with those of a CAR",
-    "--id ID": "source access key with full read permission",
-    "--secret-file FILE": "the key's secret, or the provider's credentials file (default: prompt)",
-    "--region NAME": "source region (default: the one that the source reports)",
-    "--dry-run": "lists what cannot be imported from the source, and copies nothing",
-    "--latest": "imports only the current version of objects in versioned buckets",
-  },
+  flags: importFlags,
   run: (command) =>
     isStoreUrl(command.args.operands[0] ?? "") ? importStore(command) : importCar(command),
 };
 
 /** Runs `import FILE [NAME]`: the files of a folder get names below NAME. @throws {CliFailure} */
-async function importCar(command: Command): Promise<void> {
+async function importCar(command: Command<ImportFlags>): Promise<void> {
   const { args, client, terminal, signal } = command;
   const [source = "", name = basename(source).replace(/\.car$/, "")] = args.operands;
   if (args.flags.has("dry-run") || (args.flags.has("id") && !source.endsWith(".car"))) {

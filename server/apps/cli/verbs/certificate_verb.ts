@@ -13,23 +13,27 @@ import { readShape } from "../../../../web/client/answer_shape.ts";
 import { requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const pollMs = 1_000;
 /** Long enough for another node to take over an interrupted order. */
 const pollsMax = 3 * orderMsMax / pollMs;
 
+const certificateFlags = { "--yes": "confirms that every device must install the new CA" };
+type CertificateFlags = FlagsOf<typeof certificateFlags>;
+
 /** The command `certificate`. */
-export const certificateVerb: Verb = {
+export const certificateVerb: Verb<typeof certificateFlags> = {
   group: "Pool",
   usage: "certificate [renew | upgrade-ca | replace-ca --yes]",
   help: "shows or replaces HTTPS certificates and the pool CA",
   examples: ["certificate", "certificate renew"],
   operands: [0, 1],
-  flagHelp: { "--yes": "confirms that every device must install the new CA" },
+  flags: certificateFlags,
   run: certificate,
 };
 
-async function certificate(command: Command): Promise<void> {
+async function certificate(command: Command<CertificateFlags>): Promise<void> {
   const { terminal, signal, args: { operands: [word], flags } } = command;
   const action = certificateActionShape.entries.action.options.find((one) => one === word);
   if (action !== word) {

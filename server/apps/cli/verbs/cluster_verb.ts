@@ -13,23 +13,27 @@ import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { agrees } from "../../../command/question.ts";
 import { shellWord } from "../../../../shared/base/shell.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const root = "/api/cluster/nodes";
 const changes = ["start", "stop", "kill", "pause", "resume", "remove"];
 
+const clusterFlags = { "--force": "removes a node even if it has the last copy of a block" };
+type ClusterFlags = FlagsOf<typeof clusterFlags>;
+
 /** The verb `cluster`. */
-export const clusterVerb: Verb = {
+export const clusterVerb: Verb<typeof clusterFlags> = {
   group: "Nodes",
   usage: "cluster [list | add | start|stop|kill|pause|resume|remove NAME]",
   help: "lists or controls the nodes of a test pool",
   examples: ["cluster list", "cluster pause node-2"],
   operands: [0, 2],
-  flagHelp: { "--force": "removes a node even if it has the last copy of a block" },
+  flags: clusterFlags,
   run: cluster,
 };
 
 /** Runs `cluster`: without operands lists the nodes. @throws {CliFailure} */
-async function cluster(command: Command): Promise<void> {
+async function cluster(command: Command<ClusterFlags>): Promise<void> {
   const { client, terminal, args: { operands } } = command;
   const [action = "list", name] = operands;
   if (action === "list" && name === undefined) return await list(command);
@@ -53,7 +57,7 @@ async function cluster(command: Command): Promise<void> {
 const planSchema = v.object({ plan: fieldsOf(planShape, ["lost", "codeNeed"]) });
 
 /** Asks before stopping a node that has the last copy of a block. @throws {CliFailure} */
-async function requireCopiesElsewhere(command: Command, name: string): Promise<void> {
+async function requireCopiesElsewhere(command: Command<ClusterFlags>, name: string): Promise<void> {
   if (command.args.flags.has("force")) return;
   // Without a process that runs, the others miss nothing more than now.
   const process = (await processes(command)).items.find((one) => one.name === name);

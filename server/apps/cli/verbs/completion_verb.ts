@@ -2,7 +2,7 @@
 // the table of verbs, so it knows them all.
 
 import { settingFlags } from "../../launch/config.ts";
-import { commonFlags, flagsOf, type VerbUsage } from "../../../command/cli_arguments.ts";
+import { flagsOf, type VerbUsage } from "../../../command/cli_arguments.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import { programHelp } from "../base/cli_help.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -64,7 +64,7 @@ function wordsOf(verbs: Verbs): readonly Word[] {
   const commands = Object.entries(verbs).map(([name, verb]) => ({
     name,
     help: verb.help,
-    flags: Object.keys({ ...flagsOf(verb), ...commonFlags }),
+    flags: Object.keys(flagsOf(verb)),
   }));
   return [...programs, ...commands.filter(({ name }) => !Object.hasOwn(programHelp, name))];
 }

@@ -31,28 +31,33 @@ import { obtainKey } from "../base/browser_approval.ts";
 import { acceptChains, answeringFirst, originsOf } from "../base/node_choice.ts";
 import { pathIn, resolveOrigin } from "../base/typed_address.ts";
 import { loginVerb } from "./login_verbs.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { argumentsOf } from "../../../command/cli_arguments.ts";
+
+const connectFlags = {
+  "--ca FINGERPRINT": "uses HTTPS, and trusts the pool CA with this SHA-256 fingerprint",
+  "--folder DIR": "local folder (default: ~/Skyring)",
+  "--no-sync": "only logs in",
+  "--no-browser": "prints the link without opening it",
+  "--force": "replaces a saved login",
+};
+type ConnectFlags = FlagsOf<typeof connectFlags>;
 
 /** The `connect` command. */
-export const connectVerb: Verb = {
+export const connectVerb: Verb<typeof connectFlags> = {
   group: "This computer",
   usage: "connect URL...",
   help: "logs in through the browser, and syncs your files as a service",
   examples: ["connect https://pool.example", "connect attic:8080 desk:8080 --folder Work"],
   operands: [1, 32],
-  flagHelp: {
-    "--ca FINGERPRINT": "uses HTTPS, and trusts the pool CA with this SHA-256 fingerprint",
-    "--folder DIR": "local folder (default: ~/Skyring)",
-    "--no-sync": "only logs in",
-    "--no-browser": "prints the link without opening it",
-    "--force": "replaces a saved login",
-  },
+  flags: connectFlags,
   choosesNodes: true,
   run: connect,
 };
 
-async function connect(command: Command): Promise<ExitCode | void> {
+async function connect(command: Command<ConnectFlags>): Promise<ExitCode | void> {
   const { args: { flags }, terminal, signal } = command;
-  const unused = ["node", "token", "hide-names"].find((flag) => flags.has(flag));
+  const [unused] = flags.among(["node", "token", "hide-names"]);
   if (unused) throw misuse(`Cannot use --${unused} with connect: use skyring login and sync`);
   const root = readPath(flags.get("folder") ?? "~/Skyring", pathPlaces());
   if ("doubt" in root) throw misuse(`Cannot use --folder: ${root.doubt}`);
@@ -79,7 +84,7 @@ async function connect(command: Command): Promise<ExitCode | void> {
 }
 
 /** Returns the origins of the typed addresses. @throws {SkyringError} bad_setting */
-async function readOperands(command: Command): Promise<string[]> {
+async function readOperands(command: Command<ConnectFlags>): Promise<string[]> {
   const { args: { operands, flags }, terminal } = command;
   const origins = originsOf(operands.join());
   const addresses = itemsOf(operands.join());
@@ -117,7 +122,7 @@ async function fetchCa(
  * @throws {SkyringError} bad_setting if there is another login, and the user declines to replace it
  */
 async function findSavedLogin(
-  command: Command,
+  command: Command<ConnectFlags>,
   urls: readonly string[],
 ): Promise<SkyringClient | undefined> {
   const [login, { signal }] = [readLogin(homeFolder()), command];
@@ -140,7 +145,7 @@ async function findSavedLogin(
 
 /** Obtains a key through the browser, and saves it. @returns a client that uses it */
 async function logIn(
-  command: Command,
+  command: Command<ConnectFlags>,
   { urls, origin }: { readonly urls: readonly string[]; readonly origin: string },
 ): Promise<SkyringClient> {
   const { signal } = command;
@@ -151,7 +156,11 @@ async function logIn(
   // On a foreign network, anyone can answer a .local name, and would receive the key over HTTP.
   const safe = urls.filter((url) => !/^http:.*\.local(:\d+)?$/.test(url));
   const operands = safe.length > 0 ? safe : urls;
-  const args = { verb: "login", operands, flags: new Map([["token", token]]) };
+  const args = argumentsOf(loginVerb, {
+    verb: "login",
+    operands,
+    texts: new Map([["token", token]]),
+  });
   const previousIds = savedKeyIds();
   await loginVerb.run({ ...command, args, terminal: { ...command.terminal, report: () => {} } });
   // Revoking a key would also revoke its links, and other programs may still use it.

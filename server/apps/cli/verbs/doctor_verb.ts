@@ -25,6 +25,7 @@ import { awaitHealth, type Health } from "./health_verb.ts";
 import { tableLines } from "../../../command/terminal.ts";
 import { aboutIndex } from "./index_finding.ts";
 import { spaceOf } from "../../../platform/disk/disk_space.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 interface Examined {
   readonly findings: readonly Finding[];
@@ -46,21 +47,24 @@ const member = fieldsOf(nodeAnswer, [
 ]);
 const peer = v.object({ id: v.string(), address: v.string() });
 
+const doctorFlags = {
+  "--check-index": "compares the node's file index with its catalog, and repairs it",
+  "--rebuild-index": "rebuilds the node's file index; the node keeps serving requests",
+};
+type DoctorFlags = FlagsOf<typeof doctorFlags>;
+
 /** The verb `doctor`. */
-export const doctorVerb: Verb = {
+export const doctorVerb: Verb<typeof doctorFlags> = {
   group: "This computer",
   usage: "doctor [--check-index | --rebuild-index]",
   help: "checks this machine and the pool, and suggests fixes",
   examples: ["doctor", "doctor --check-index"],
-  flagHelp: {
-    "--check-index": "compares the node's file index with its catalog, and repairs it",
-    "--rebuild-index": "rebuilds the node's file index; the node keeps serving requests",
-  },
+  flags: doctorFlags,
   run: doctor,
 };
 
 /** Runs `doctor`. @returns failed when something is bad */
-async function doctor(command: Command): Promise<ExitCode> {
+async function doctor(command: Command<DoctorFlags>): Promise<ExitCode> {
   const { findings: ofPool, health = null } = await aboutNode(command);
   const findings = [...ofPool, ...await aboutMachine(command)];
   const rows = findings.map(({ what, state, found }) => [state, what, found]);
@@ -74,7 +78,7 @@ async function doctor(command: Command): Promise<ExitCode> {
   return isBad ? exitCodes.failed : exitCodes.done;
 }
 
-async function aboutNode(command: Command): Promise<Examined> {
+async function aboutNode(command: Command<DoctorFlags>): Promise<Examined> {
   const { client } = command;
   const askedAt = Date.now();
   let health: Response;

@@ -21,25 +21,32 @@ import {
   checkedNewName,
   incompleteListing,
   olderVersion,
-  staleHelp,
+  type StaleFlags,
+  staleFlags,
   statFile,
   withStaleFlag,
 } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
+
+const lsFlags = {
+  "--words WORDS": "finds the names that contain all of these words",
+  "--stale": "accepts a list that may be incomplete if too few nodes respond",
+};
+type LsFlags = FlagsOf<typeof lsFlags>;
 
 /** The verb `ls`. */
-export const lsVerb: Verb = {
+export const lsVerb: Verb<typeof lsFlags> = {
   group: "Files",
   usage: "ls [--words WORDS] [PREFIX] | ls FOLDER/@TIME",
-  help: "lists files; --words finds names that contain all the words",
+  help: "lists or finds files",
   examples: ["ls Pictures/", 'ls --words "summer lake"', "ls Pictures/@2h"],
   operands: [0, 1],
-  flags: { words: "value" },
-  flagHelp: { "--stale": "accepts a list that may be incomplete if too few nodes respond" },
+  flags: lsFlags,
   run: withStaleFlag(ls),
 };
 
-async function ls(command: Command): Promise<void> {
+async function ls(command: Command<LsFlags>): Promise<void> {
   const { args, client, terminal } = command;
   const files: FileInfo[] = [];
   const past = await pastFolderOf(command, args.operands[0] ?? "");
@@ -94,7 +101,7 @@ async function ls(command: Command): Promise<void> {
  * @throws {SkyringError} no_quorum if files may be missing from the listing
  */
 function tellDoubts(
-  { args, terminal }: Command,
+  { args, terminal }: Command<StaleFlags>,
   { stale, copiesUnknown }: Doubts,
   prefix = "",
 ): void {
@@ -110,17 +117,17 @@ function tellDoubts(
 }
 
 /** The verb `stat`. */
-export const statVerb: Verb = {
+export const statVerb: Verb<typeof staleFlags> = {
   group: "Files",
   usage: "stat NAME",
   help: "shows a file, or a folder's permissions, keys, links and settings",
   examples: ["stat photo.jpg", "stat Pictures/"],
   operands: [1, 1],
-  flagHelp: staleHelp,
+  flags: staleFlags,
   run: withStaleFlag(stat),
 };
 
-async function stat(command: Command): Promise<void> {
+async function stat(command: Command<StaleFlags>): Promise<void> {
   const { args, client, terminal } = command;
   const [name = ""] = args.operands;
   const found = await ifKnown(client.files.info(name, countingFor(command)));
@@ -168,23 +175,26 @@ function sizeInFull(bytes: number): string {
   return `${formatSize(bytes)} (${formatBinarySize(bytes)}, ${bytes} bytes)`;
 }
 
+const mvFlags = {
+  "--force": "overwrites an existing file, or merges two folders",
+  "--yes": "skips the confirmation and revokes access that cannot move with a folder",
+};
+type MvFlags = FlagsOf<typeof mvFlags>;
+
 /** The verb `mv`. */
-export const mvVerb: Verb = {
+export const mvVerb: Verb<typeof mvFlags> = {
   group: "Files",
   usage: "mv [--force] [--yes] OLD NEW",
   help: "renames or moves a file or a folder",
   details: "A folder's permissions, keys, links and settings move too.",
-  flagHelp: {
-    "--force": "overwrites an existing file, or merges two folders",
-    "--yes": "skips the confirmation and revokes access that cannot move with a folder",
-  },
+  flags: mvFlags,
   examples: ["mv photo.jpg Pictures/lake.jpg", "mv photo.jpg Pictures/", "mv Letters Post"],
   operands: [2, 2],
   run: mv,
 };
 
 /** Runs `mv OLD NEW`: refuses to overwrite without --force. @throws {CliFailure} */
-async function mv(command: Command): Promise<ExitCode | void> {
+async function mv(command: Command<MvFlags>): Promise<ExitCode | void> {
   const { args: { operands: [old = "", given = ""], flags }, client, terminal } = command;
   const from = checkedName(old.replace(/\/+$/, ""));
   const file = old.endsWith("/")
@@ -210,7 +220,7 @@ async function mv(command: Command): Promise<ExitCode | void> {
 }
 
 async function moveFolder(
-  command: Command,
+  command: Command<MvFlags>,
   { from, to, replace }: { readonly from: string; readonly to: string; readonly replace: boolean },
 ): Promise<ExitCode | void> {
   const { client, terminal } = command;
@@ -247,23 +257,25 @@ function dateText(file: FileInfo): string {
   return timeText(at).slice(0, 16).replace("T", " ");
 }
 
+const cpFlags = {
+  "-r, --recursive": "copies a folder",
+  "--force": "overwrites an existing file, or merges two folders",
+};
+type CpFlags = FlagsOf<typeof cpFlags>;
+
 /** The verb `cp`. */
-export const cpVerb: Verb = {
+export const cpVerb: Verb<typeof cpFlags> = {
   group: "Files",
   usage: "cp [-r] [--force] OLD NEW",
   help: "copies a file or a folder without using extra space",
   examples: ["cp photo.jpg Pictures/copy.jpg", "cp -r Pictures Pictures-2026"],
   operands: [2, 2],
-  flags: { recursive: "switch" },
-  flagHelp: {
-    "-r": "copies a folder",
-    "--force": "overwrites an existing file, or merges two folders",
-  },
+  flags: cpFlags,
   run: cp,
 };
 
 /** Runs `cp OLD NEW`: refuses to overwrite without --force. @throws {CliFailure} */
-async function cp(command: Command): Promise<void> {
+async function cp(command: Command<CpFlags>): Promise<void> {
   if (command.args.flags.has("recursive")) return await copyFolder(command);
   const from = checkedName(command.args.operands[0] ?? "");
   const to = checkedNewName(command.args.operands[1] ?? "");
@@ -274,25 +286,28 @@ async function cp(command: Command): Promise<void> {
   return await name(command, { cid, to, ...form, mtime: dateOf(file), mode });
 }
 
+const linkFlags = { "--force": "overwrites an existing file" };
+type LinkFlags = FlagsOf<typeof linkFlags>;
+
 /** The verb `link`. */
-export const linkVerb: Verb = {
+export const linkVerb: Verb<typeof linkFlags> = {
   group: "Data for programs",
   usage: "link [--force] CID NAME",
   help: "assigns a name to a CID",
   examples: ["link bafkrei... restored.txt"],
   operands: [2, 2],
-  flagHelp: { "--force": "overwrites an existing file" },
+  flags: linkFlags,
   run: link,
 };
 
 /** Runs `link CID NAME`: refuses to overwrite without --force. @throws {CliFailure} */
-async function link(command: Command): Promise<void> {
+async function link(command: Command<LinkFlags>): Promise<void> {
   const [cid = "", to = ""] = command.args.operands;
   return await name(command, { cid, to: checkedNewName(to) });
 }
 
 async function name(
-  { args, client, terminal }: Command,
+  { args, client, terminal }: Command<LinkFlags>,
   { cid, to, replicas, ...attributes }: FileAttributes & {
     readonly cid: string;
     readonly to: string;

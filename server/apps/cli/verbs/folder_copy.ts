@@ -10,7 +10,7 @@ import { checkedName, checkedNewName } from "../../../command/remote_file.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
 
 /** Runs `cp -r OLD NEW`. @throws {CliFailure} */
-export async function copyFolder(command: Command): Promise<void> {
+export async function copyFolder(command: Command<{ force: true }>): Promise<void> {
   const { args, client, terminal } = command;
   const [source = "", target = ""] = args.operands.map((name) => name.replace(/\/+$/, ""));
   const [from, to] = [`${checkedName(source)}/`, `${checkedNewName(target)}/`];

@@ -16,6 +16,7 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { awaitHealth, exitCodeOf, healthRows, readHealth } from "./health_verb.ts";
 import { awaitJob } from "./job_verbs.ts";
 import { startProgress } from "../../../command/progress.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 type Report = Shaped<typeof healReportShape>;
 
@@ -23,13 +24,16 @@ const healLine = v.variant("kind", [healProgressShape, healReportShape]);
 /** The count of copies follows the last repair within this time. */
 const countMsMax = 10_000;
 
+const healFlags = { "--read": "first verifies all blocks on all nodes and replaces corrupt ones" };
+type HealFlags = FlagsOf<typeof healFlags>;
+
 /** The verb `heal`. */
-export const healVerb: Verb = {
+export const healVerb: Verb<typeof healFlags> = {
   group: "Pool",
   usage: "heal [--read]",
   help: "repairs missing copies",
   examples: ["heal", "heal --read"],
-  flagHelp: { "--read": "first verifies all blocks on all nodes and replaces corrupt ones" },
+  flags: healFlags,
   run: heal,
 };
 
@@ -37,7 +41,7 @@ export const healVerb: Verb = {
  * The exit code is 1 when a block is lost, when the health report has a fault, or when not all
  * blocks could be read. @throws {CliFailure}
  */
-async function heal(command: Command): Promise<ExitCode> {
+async function heal(command: Command<HealFlags>): Promise<ExitCode> {
   const before = await readHealth(command);
   if (before.problems.some(({ code }) => code === "no_quorum")) {
     // A node without a majority moves no block, so a healing would wait for as long as that lasts.

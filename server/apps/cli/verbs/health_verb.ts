@@ -13,26 +13,30 @@ import { requestFor } from "../../../../web/client/api_call.ts";
 import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { describeScrubPeriods } from "../../../../shared/upkeep/health/schedule_problems.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 /** A health report of any release. */
 export type Health = Shaped<typeof healthAnswer>;
 
 const askEveryMs = 300;
 
+const healthFlags = {
+  "--accept": "dismisses current warnings about too few copies, a single zone or a removed node",
+  "--unaccept": "undoes --accept",
+};
+type HealthFlags = FlagsOf<typeof healthFlags>;
+
 /** The verb `health`. */
-export const healthVerb: Verb = {
+export const healthVerb: Verb<typeof healthFlags> = {
   group: "Pool",
   usage: "health [--accept | --unaccept]",
   help: "lists the pool's problems and suggests fixes",
   examples: ["health", "health --json", "health --accept"],
-  flagHelp: {
-    "--accept": "dismisses current warnings about too few copies, a single zone or a removed node",
-    "--unaccept": "undoes --accept",
-  },
+  flags: healthFlags,
   run: health,
 };
 
-async function health(command: Command): Promise<ExitCode> {
+async function health(command: Command<HealthFlags>): Promise<ExitCode> {
   const { args: { flags }, terminal } = command;
   if (flags.has("accept") && flags.has("unaccept")) {
     throw misuse("Cannot run health: give --accept or --unaccept, not both");

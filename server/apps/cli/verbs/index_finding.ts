@@ -17,11 +17,13 @@ const pollMs = 250;
  * that operation and waits for it to finish.
  * @throws {SkyringError} if a request to the node fails
  */
-export async function aboutIndex({ client, args: { flags } }: Command): Promise<Finding[]> {
+export async function aboutIndex(
+  { client, args: { flags } }: Command<{ "check-index": true; "rebuild-index": true }>,
+): Promise<Finding[]> {
   const ask = async (request = requestFor(healthApi.getFileIndex)) =>
     readShape(allFieldsOf(fileIndexAnswer), await client.json(...request));
-  const action = ["rebuild", "check"].find((name) => flags.has(`${name}-index`));
-  const start = action === "check" ? healthApi.checkFileIndex : healthApi.rebuildFileIndex;
+  const [action] = flags.among(["rebuild-index", "check-index"]);
+  const start = action === "check-index" ? healthApi.checkFileIndex : healthApi.rebuildFileIndex;
   let status = await (action ? ask(requestFor(start)) : ask());
   while (action && (status.state === "building" || status.state === "checking")) {
     await waitFor(pollMs);
@@ -36,6 +38,6 @@ export async function aboutIndex({ client, args: { flags } }: Command): Promise<
     return [{ what, state: "warning", found: "being built; the dashboard may omit some files" }];
   }
   if (action && problem) return [{ what, state: "warning", found: `repaired: ${problem}` }];
-  const found = action === "check" ? "matches the catalog" : action ? "rebuilt" : state;
+  const found = action === "check-index" ? "matches the catalog" : action ? "rebuilt" : state;
   return [{ what, state: "good", found }];
 }

@@ -17,6 +17,7 @@ import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, type Verb } from "../../../command/command.ts";
 import { startProgress } from "../../../command/progress.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const jobSchema = fieldsOf(jobAnswer, [
   "id",
@@ -40,19 +41,22 @@ const missesMax = 20;
 const kindsWithSteps: ReadonlySet<string> = new Set(["leave", "capacity"]);
 const notEnough: ReadonlySet<string> = new Set(["conflict", "full", "no_quorum", "read_only"]);
 
+const jobsFlags = { "--cancel": "cancels the job with this ID" };
+type JobsFlags = FlagsOf<typeof jobsFlags>;
+
 /** The verb `jobs`. */
-export const jobsVerb: Verb = {
+export const jobsVerb: Verb<typeof jobsFlags> = {
   group: "Pool",
   usage: "jobs [--cancel] [ID]",
   help: "lists background jobs, shows one, or cancels it",
   examples: ["jobs"],
   operands: [0, 1],
-  flagHelp: { "--cancel": "cancels the job with this ID" },
+  flags: jobsFlags,
   run: jobs,
 };
 
 /** Runs `jobs [ID]`; with --cancel it cancels a job. @throws {CliFailure} */
-async function jobs(command: Command): Promise<void> {
+async function jobs(command: Command<JobsFlags>): Promise<void> {
   const { client, terminal, args } = command;
   const [id] = args.operands;
   if (id !== undefined) {
@@ -67,17 +71,20 @@ async function jobs(command: Command): Promise<void> {
   terminal.table(rowsOf(readShape(v.array(jobSchema), items)), { items, next: null });
 }
 
+const collectFlags = { "--force": "also deletes the blocks of files whose metadata was lost" };
+type CollectFlags = FlagsOf<typeof collectFlags>;
+
 /** The verb `collect`. */
-export const collectVerb: Verb = {
+export const collectVerb: Verb<typeof collectFlags> = {
   group: "Pool",
   usage: "collect [--force]",
   help: "deletes unused blocks now",
   examples: ["collect"],
-  flagHelp: { "--force": "also deletes the blocks of files whose metadata was lost" },
+  flags: collectFlags,
   run: collect,
 };
 
-async function collect(command: Command): Promise<void> {
+async function collect(command: Command<CollectFlags>): Promise<void> {
   const query = { force: command.args.flags.has("force") };
   const answer = await command.client.json(...requestFor(jobApi.collect, { query }));
   return await followJob(command, readShape(fieldsOf(startedJobAnswer, ["id"]), answer).id);

@@ -7,6 +7,18 @@ import type { KeptVersion, SkyringClient } from "../../../../web/client/skyring_
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { timeText } from "../../../command/terminal.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { staleFlags } from "../../../command/remote_file.ts";
+
+/** The flags of `versions`. */
+export const versionsFlags = {
+  "--id ID": "the version to change",
+  "--delete": "deletes the version or delete marker with this ID",
+  "--bypass": "deletes the version even if it is locked in governance mode",
+  "--hold on|off": "sets or clears a legal hold",
+  ...staleFlags,
+};
+export type VersionsFlags = FlagsOf<typeof versionsFlags>;
 
 /** The kept versions of a name, the newest first; none without versioning. */
 export async function keptOf(client: SkyringClient, name: string): Promise<readonly KeptVersion[]> {
@@ -87,7 +99,10 @@ export async function listKeptBelow({ client, terminal }: Command, folder: strin
 }
 
 /** Runs `versions NAME --id ID` with `--delete` or `--hold`. @throws {CliFailure} */
-export async function changeKept({ args: { flags }, client, terminal }: Command, name: string) {
+export async function changeKept(
+  { args: { flags }, client, terminal }: Command<VersionsFlags>,
+  name: string,
+) {
   const [id, hold] = [flags.get("id"), flags.get("hold")];
   if (id === undefined || flags.has("delete") === (hold !== undefined)) {
     throw misuse("Cannot change a version: use --id with either --delete or --hold");
@@ -96,7 +111,6 @@ export async function changeKept({ args: { flags }, client, terminal }: Command,
     await client.files.kept.delete({ name, id }, { bypass: flags.has("bypass") });
     return terminal.report(`deleted version ${id} of ${name}`, { name, id });
   }
-  if (hold !== "on" && hold !== "off") throw misuse(`Cannot use --hold ${hold}: write on or off`);
   await client.files.kept.lock({ name, id }, { legalHold: hold === "on" });
   terminal.report(`the legal hold on version ${id} of ${name} is ${hold}`, { name, id, hold });
 }

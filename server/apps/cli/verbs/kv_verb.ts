@@ -6,17 +6,17 @@ import { formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { olderVersion, staleHelp, withStaleFlag } from "../../../command/remote_file.ts";
+import { olderVersion, staleFlags, withStaleFlag } from "../../../command/remote_file.ts";
 import { createFile } from "../../../transfer/local/new_file.ts";
 
 /** The verb `kv`. */
-export const kvVerb: Verb = {
+export const kvVerb: Verb<typeof staleFlags> = {
   group: "Data for programs",
   usage: "kv ls [PREFIX] | get KEY [FILE] | set KEY VALUE | rm KEY",
   help: "reads and writes the key-value store",
   details: "Use - as VALUE to read standard input.",
   examples: ["kv set lamp on", "kv get lamp"],
-  flagHelp: staleHelp,
+  flags: staleFlags,
   operands: [1, 3],
   takesTexts: true,
   run: withStaleFlag(kv),

@@ -22,18 +22,34 @@ import { type Command, operandsMax, sharedLinkIn, type Verb } from "../../../com
 import { newPassword } from "../base/new_password.ts";
 import { checkedName, orFolder } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
-import { flagsOf } from "../../../command/cli_arguments.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { folderAnswer } from "../../../../shared/api/folder_answers.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { ifKnown } from "../../../command/folder_reports.ts";
 import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
+import { flagNames, type FlagsOf } from "../../../command/verb_flags.ts";
 
 const tableHead = ["id", "expires", "by", "link"];
-const rightFlags = ["with", "with-group", "write", "end"];
+const rightFlags = ["with", "with-group", "write", "end"] as const;
+
+const shareFlags = {
+  "--for TIME": "lifetime of the link (default 1d)",
+  "--expires TIME": "alias for --for",
+  "--follow": "shows later changes to one file, or to a folder of any size",
+  "--upload SIZE": "accepts uploads to a folder, up to this total size",
+  "--crowd": "lets browsers in the same network pass files to each other",
+  "--password": "prompts for a password to protect the link",
+  "--password-file FILE": "reads the link's password from a file",
+  "--with USER": "grants a user read access, without a link",
+  "--with-group GROUP": "grants a group read access",
+  "--write": "also allows writing",
+  "--end": "revokes access to the folder",
+  "--resume": "applies the paused access of a deleted folder to a new one of that name",
+};
+type ShareFlags = FlagsOf<typeof shareFlags>;
 
 /** The verb `share`. */
-export const shareVerb: Verb = {
+export const shareVerb: Verb<typeof shareFlags> = {
   group: "Sharing and access",
   usage: "share [--for TIME] [--password | --password-file FILE] [--crowd] " +
     "[--follow | --upload SIZE] NAME... | " +
@@ -49,39 +65,29 @@ export const shareVerb: Verb = {
     "share --with ben --write anna/trip",
   ],
   operands: [1, operandsMax],
-  flagHelp: {
-    "--for TIME": "lifetime of the link (default 1d)",
-    "--expires TIME": "alias for --for",
-    "--follow": "shows later changes to one file, or to a folder of any size",
-    "--upload SIZE": "accepts uploads to a folder, up to this total size",
-    "--crowd": "lets browsers in the same network pass files to each other",
-    "--password": "prompts for a password to protect the link",
-    "--password-file FILE": "reads the link's password from a file",
-    "--with USER": "grants a user read access, without a link",
-    "--with-group GROUP": "grants a group read access",
-    "--write": "also allows writing",
-    "--end": "revokes access to the folder",
-    "--resume": "applies the paused access of a deleted folder to a new one of that name",
-  },
+  flags: shareFlags,
   run(command) {
     const { flags } = command.args;
     if (flags.has("resume")) return resume(command);
-    return rightFlags.some((flag) => flags.has(flag)) ? giveRight(command) : share(command);
+    return flags.among(rightFlags).length > 0 ? giveRight(command) : share(command);
   },
 };
 
+const linksFlags = { "--for TIME": "new lifetime of the link, counted from now" };
+type LinksFlags = FlagsOf<typeof linksFlags>;
+
 /** The verb `links`. */
-export const linksVerb: Verb = {
+export const linksVerb: Verb<typeof linksFlags> = {
   group: "Sharing and access",
   usage: "links | links end LINK... | links renew --for TIME LINK...",
   help: "lists active links, or revokes or renews one by ID or URL",
   examples: ["links", "links end t5x2k0-9f41c07be2d3", "links renew --for 30d t5x2k0-9f41c07be2d3"],
   operands: [0, operandsMax],
-  flagHelp: { "--for TIME": "new lifetime of the link, counted from now" },
+  flags: linksFlags,
   run: links,
 };
 
-async function share(command: Command): Promise<void> {
+async function share(command: Command<ShareFlags>): Promise<void> {
   const { client, terminal, args: { flags, operands } } = command;
   const ms = parseLifetime(flags.get("for") ?? flags.get("expires") ?? "1d");
   const live = await followedFile(command) ?? liveFolder(command);
@@ -107,13 +113,16 @@ async function share(command: Command): Promise<void> {
   terminal.give({ ...answer, link, ...("name" in what ? { name: encodeName(name) } : what) });
 }
 
-async function giveRight({ client, terminal, args: { flags, operands } }: Command): Promise<void> {
+async function giveRight(
+  { client, terminal, args: { flags, operands } }: Command<ShareFlags>,
+): Promise<void> {
   const [user, group] = [flags.get("with"), flags.get("with-group")];
   if ((user === undefined) === (group === undefined)) {
     throw misuse("Expected either --with USER or --with-group GROUP");
   }
-  const ofLinks = Object.keys(flagsOf(shareVerb))
-    .find((flag) => flags.has(flag) && !rightFlags.includes(flag));
+  const ofLinks = flags.among(flagNames(shareFlags)).find((flag) =>
+    !rightFlags.some((one) => one === flag)
+  );
   if (ofLinks !== undefined) throw misuse(`Cannot use --${ofLinks} here: it applies only to links`);
   if (flags.has("write") && flags.has("end")) throw misuse("Cannot use --write with --end");
   const [name = "", ...others] = operands;
@@ -137,10 +146,10 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
   for (const line of accessOf) terminal.warn(`${holder} still has access: ${line}`);
 }
 
-async function resume({ client, terminal, args: { flags, operands } }: Command): Promise<void> {
-  const other = Object.keys(flagsOf(shareVerb)).find((flag) =>
-    flag !== "resume" && flags.has(flag)
-  );
+async function resume(
+  { client, terminal, args: { flags, operands } }: Command<ShareFlags>,
+): Promise<void> {
+  const other = flags.among(flagNames(shareFlags)).find((flag) => flag !== "resume");
   if (other !== undefined) throw misuse(`Cannot use --resume together with --${other}`);
   const [folder = "", ...others] = operands;
   if (others.length > 0) throw misuse("Cannot use --resume with more than one folder");
@@ -167,7 +176,7 @@ function parseLifetime(text: string): number {
  * has the same name as the file, the folder takes precedence.
  */
 async function followedFile(
-  { client, args: { flags, operands: [name = "", ...others] } }: Command,
+  { client, args: { flags, operands: [name = "", ...others] } }: Command<ShareFlags>,
 ): Promise<{ names: string[]; follow: true } | undefined> {
   if (!flags.has("follow") || flags.has("upload") || others.length > 0 || name.endsWith("/")) {
     return undefined;
@@ -178,9 +187,9 @@ async function followedFile(
 }
 
 function liveFolder(
-  { args: { flags, operands: [folder = "", ...others] } }: Command,
+  { args: { flags, operands: [folder = "", ...others] } }: Command<ShareFlags>,
 ): { kind: LinkInfo["kind"]; names: string[]; bytesMax?: number } | undefined {
-  const [flag, second] = ["follow", "upload"].filter((one) => flags.has(one));
+  const [flag, second] = flags.among(["follow", "upload"]);
   if (flag === undefined) return undefined;
   if (second !== undefined) throw misuse("Cannot use --follow together with --upload");
   if (others.length > 0) throw misuse(`Cannot use --${flag} with more than one name`);
@@ -192,7 +201,9 @@ function liveFolder(
   return { kind: "upload", names, bytesMax };
 }
 
-async function links({ client, terminal, args: { operands, flags } }: Command): Promise<void> {
+async function links(
+  { client, terminal, args: { operands, flags } }: Command<LinksFlags>,
+): Promise<void> {
   const [subcommand, ...given] = operands;
   if (subcommand === "renew" || flags.has("for")) {
     const lifetime = flags.get("for");

@@ -26,22 +26,26 @@ import { checkedToken, givenToken, originsOf } from "../base/node_choice.ts";
 import { askHidden, readInputText } from "../../../command/secrets.ts";
 import { keyIdIn } from "../../../../shared/access/people/account_forms.ts";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const addressesMax = 32;
 const answerMsMax = 10_000;
 const statusShape = fieldsOf(statusAnswer, ["roster"]);
 
+const loginFlags = {
+  "--token-stdin": "reads tokens from standard input, one per line, without prompting",
+};
+type LoginFlags = FlagsOf<typeof loginFlags>;
+
 /** The verb `login`. */
-export const loginVerb: Verb = {
+export const loginVerb: Verb<typeof loginFlags> = {
   group: "This computer",
   usage: "login [URL...]",
   help: "saves a pool's address and token for reuse",
   details: "Users enter their key's secret as the token. Without a URL, shows the saved login.",
   examples: ["login attic:8080 desk:8080", "login https://pool.example --token-stdin"],
   operands: [0, addressesMax],
-  flagHelp: {
-    "--token-stdin": "reads tokens from standard input, one per line, without prompting",
-  },
+  flags: loginFlags,
   choosesNodes: true,
   run: login,
 };
@@ -63,7 +67,7 @@ type Answer =
     readonly error: unknown;
   });
 
-async function login(command: Command): Promise<void> {
+async function login(command: Command<LoginFlags>): Promise<void> {
   const { args: { operands, flags }, terminal, signal } = command;
   const asked = operands.length > 0 ? operands.join(",") : flags.get("node");
   if (asked === undefined) return show(command);
@@ -124,7 +128,7 @@ async function logout({ terminal }: Command): Promise<void> {
   terminal.report(removed ? "logged out" : "not logged in", { removed });
 }
 
-async function givenTokens(flags: Command["args"]["flags"]): Promise<string[]> {
+async function givenTokens(flags: Command<LoginFlags>["args"]["flags"]): Promise<string[]> {
   if (flags.has("token-stdin")) {
     return (await readInputText()).trim().split(/\s*\n\s*/).map(checkedToken);
   }

@@ -27,6 +27,7 @@ import { readSecret } from "../../../platform/disk/secret_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, linkIn, type Verb } from "../../../command/command.ts";
 import { healthRows, readHealth } from "./health_verb.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const nodeSchema = fieldsOf(nodeAnswer, [
   "id",
@@ -147,7 +148,7 @@ async function nodes(command: Command): Promise<void> {
 }
 
 /** Walks from node to node. Fails where the ring is broken. */
-async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
+async function walk({ client, terminal }: Command<RingFlags>): Promise<ExitCode | void> {
   const answer = await client.json(...requestFor(healthApi.getRing, { query: { walk: true } }));
   const { steps, broken } = readShape(walkShape, answer);
   const rows = readShape(v.array(nodeSchema), await client.items(pathFor(nodeApi.listNodes)));
@@ -171,19 +172,22 @@ async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
   return missing.some(({ state }) => state === "alive") ? exitCodes.failed : undefined;
 }
 
+const ringFlags = { "--walk": "follows the ring from node to node, and checks that it is closed" };
+type RingFlags = FlagsOf<typeof ringFlags>;
+
 /** The verb `ring`. */
-export const ringVerb: Verb = {
+export const ringVerb: Verb<typeof ringFlags> = {
   group: "Pool",
   usage: "ring [--walk]",
   help: "shows each node's share of the ring",
   details: "--walk follows the ring node by node and reports any break.",
   examples: ["ring", "ring --walk"],
-  flags: { walk: "switch" },
+  flags: ringFlags,
   run: ring,
 };
 
 /** Runs `ring`: nodes in the order of the ring. @throws {CliFailure} */
-async function ring(command: Command): Promise<ExitCode | void> {
+async function ring(command: Command<RingFlags>): Promise<ExitCode | void> {
   const { client, terminal } = command;
   if (command.args.flags.has("walk")) return await walk(command);
   const answer = await client.json(...requestFor(healthApi.getRing));
@@ -215,22 +219,24 @@ async function dashboard({ client, terminal }: Command): Promise<void> {
   terminal.give({ url });
 }
 
+const inviteFlags = {
+  "--folder DIR": "reads the pool secret from the data folder of a running node on this machine; " +
+    "required if a bucket uses object lock",
+};
+type InviteFlags = FlagsOf<typeof inviteFlags>;
+
 /** The verb `invite`. */
-export const inviteVerb: Verb = {
+export const inviteVerb: Verb<typeof inviteFlags> = {
   group: "Nodes",
   usage: "invite [--folder DIR]",
   help: "prints an invitation for a new node",
   examples: ["invite"],
-  flagHelp: {
-    "--folder DIR":
-      "reads the pool secret from the data folder of a running node on this machine; " +
-      "required if a bucket uses object lock",
-  },
+  flags: inviteFlags,
   run: invite,
 };
 
 /** Runs `invite`: prints a token for `--join`. @throws {CliFailure} */
-async function invite(command: Command): Promise<void> {
+async function invite(command: Command<InviteFlags>): Promise<void> {
   const { client, terminal } = command;
   const folder = command.args.flags.get("folder");
   const answer = folder === undefined

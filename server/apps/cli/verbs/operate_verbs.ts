@@ -30,6 +30,7 @@ import { adviceList, problemAnswer } from "../../../../shared/api/health_answers
 import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
 import { nodeAnswer } from "../../../../shared/api/node_answers.ts";
 import { downtimeShape } from "../../../../shared/upkeep/admin/drill.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const planSchema = allFieldsOf(planShape);
 
@@ -41,29 +42,33 @@ const problemList = v.array(fieldsOf(problemAnswer, ["code", "message", "action"
 
 const zoneList = v.array(fieldsOf(nodeAnswer, ["zone"]));
 
-const dryRunHelp = { "--dry-run": "shows the plan and changes nothing" };
+const dryRunFlags = { "--dry-run": "shows the plan and changes nothing" };
 
-const handOverHelp = {
-  ...dryRunHelp,
+const handOverFlags = {
+  ...dryRunFlags,
   "--force": "accepts too few copies or too little space, as long as no block is lost",
   "--detach": "prints the job's ID without waiting for it",
 };
+type HandOverFlags = FlagsOf<typeof handOverFlags>;
+
+const leaveFlags = {
+  ...handOverFlags,
+  "--erase": "also deletes the node's blocks and databases",
+};
+type LeaveFlags = FlagsOf<typeof leaveFlags>;
 
 /** The verb `leave`. */
-export const leaveVerb: Verb = {
+export const leaveVerb: Verb<typeof leaveFlags> = {
   group: "Nodes",
   usage: "leave [--dry-run] [--erase] [--force] [--detach] NODE",
   help: "moves a node's blocks to other nodes, then removes the node",
   examples: ["leave --dry-run node-3", "leave node-3"],
   operands: [1, 1],
-  flagHelp: {
-    ...handOverHelp,
-    "--erase": "also deletes the node's blocks and databases",
-  },
+  flags: leaveFlags,
   run: leave,
 };
 
-async function leave(command: Command): Promise<void> {
+async function leave(command: Command<LeaveFlags>): Promise<void> {
   if (!command.args.flags.has("erase")) {
     return order(command, requestFor(nodeApi.leaveNode, targetOf(command)));
   }
@@ -72,28 +77,34 @@ async function leave(command: Command): Promise<void> {
   return order(command, requestFor(nodeApi.eraseNode, targetOf(command)), follow);
 }
 
+const stopFlags = { ...dryRunFlags, "--force": "stops the node even if it is the only relay" };
+type StopFlags = FlagsOf<typeof stopFlags>;
+
 /** The verb `stop`. */
-export const stopVerb: Verb = {
+export const stopVerb: Verb<typeof stopFlags> = {
   group: "Nodes",
   usage: "stop [--dry-run] [--force] NODE",
   help: "stops a node without removing it",
   examples: ["stop node-3"],
   operands: [1, 1],
-  flagHelp: { ...dryRunHelp, "--force": "stops the node even if it is the only relay" },
+  flags: stopFlags,
   run: (command) => order(command, requestFor(nodeApi.stopNode, targetOf(command))),
 };
 
+const killFlags = {
+  ...dryRunFlags,
+  "--force": "continues even if reads or writes would then fail",
+  "--for TIME": "starts the node again after this time, at most one day",
+};
+type KillFlags = FlagsOf<typeof killFlags>;
+
 /** The verb `kill`. */
-export const killVerb: Verb = {
+export const killVerb: Verb<typeof killFlags> = {
   ...stopVerb,
   usage: "kill [--dry-run] [--force] [--for TIME] NODE",
   help: "ends a node as if it had crashed, as a failure drill",
   examples: ["kill --dry-run node-3", "kill --dry-run --for 15m node-3"],
-  flagHelp: {
-    ...dryRunHelp,
-    "--force": "continues even if reads or writes would then fail",
-    "--for TIME": "starts the node again after this time, at most one day",
-  },
+  flags: killFlags,
   async run(command) {
     const downtime = command.args.flags.get("for");
     if (downtime !== undefined) return await killFor(command, downtime);
@@ -107,17 +118,17 @@ export const killVerb: Verb = {
 };
 
 /** The verb `resize`. */
-export const resizeVerb: Verb = {
+export const resizeVerb: Verb<typeof handOverFlags> = {
   group: "Nodes",
   usage: "resize [--dry-run] [--force] [--detach] NODE SIZE",
   help: "changes a node's storage capacity",
   examples: ["resize node-3 50GiB"],
   operands: [2, 2],
-  flagHelp: handOverHelp,
+  flags: handOverFlags,
   run: resize,
 };
 
-async function resize(command: Command): Promise<void> {
+async function resize(command: Command<HandOverFlags>): Promise<void> {
   const text = command.args.operands[1] ?? "";
   const bytes = parseSize(text);
   if (bytes === undefined || bytes < 1) {
@@ -152,21 +163,24 @@ async function placementWarning({ client }: Command): Promise<string | undefined
   return warning && `${warning.message} ${warning.action}`;
 }
 
+const forgetFlags = {
+  "--dry-run": "lists the files that would be lost, and changes nothing",
+  "--force": "continues even if files would be lost, or the pool has no quorum",
+};
+type ForgetFlags = FlagsOf<typeof forgetFlags>;
+
 /** The verb `forget`. */
-export const forgetVerb: Verb = {
+export const forgetVerb: Verb<typeof forgetFlags> = {
   group: "Nodes",
   usage: "forget [--dry-run] [--force] NODE",
   help: "removes a permanently lost node",
   examples: ["forget --dry-run node-3"],
   operands: [1, 1],
-  flagHelp: {
-    "--dry-run": "lists the files that would be lost, and changes nothing",
-    "--force": "continues even if files would be lost, or the pool has no quorum",
-  },
+  flags: forgetFlags,
   run: forget,
 };
 
-async function forget(command: Command): Promise<void> {
+async function forget(command: Command<ForgetFlags>): Promise<void> {
   const { client, terminal } = command;
   const request = client.json(...requestFor(nodeApi.forgetNode, targetOf(command)));
   const answer = await showJobDuring(command, { kind: "forget", request }).catch((error) => {
@@ -215,7 +229,7 @@ async function forget(command: Command): Promise<void> {
   terminal.warn(text);
 }
 
-async function killFor(command: Command, time: string): Promise<void> {
+async function killFor(command: Command<KillFlags>, time: string): Promise<void> {
   const downtimeMs = parseDuration(time);
   if (downtimeMs === undefined) throw misuse(`Cannot use --for: ${durationAdvice(time)}`);
   const [issue] = v.safeParse(downtimeShape, downtimeMs).issues ?? [];
@@ -240,7 +254,7 @@ async function order(
   const plan = v.safeParse(planSchema, answer["plan"]);
   if (plan.success) return terminal.table(rowsOf(plan.output), answer);
   const { job } = answer;
-  if (typeof job === "string" && !args.flags.has("detach")) return await follow(job);
+  if (typeof job === "string" && !args.texts.has("detach")) return await follow(job);
   const [_method, path] = request;
   const outcome = /\/(kill|drill)(\?|$)/.test(path)
     ? "is being killed, as if it had crashed"
@@ -297,7 +311,7 @@ function rowsOf(plan: Plan): string[][] {
 
 /** The node that a command names, and its switches. */
 function targetOf(
-  { args: { flags, operands: [id = ""] } }: Command,
+  { args: { flags, operands: [id = ""] } }: Command<StopFlags>,
 ): Input<typeof nodeApi.stopNode> {
   return { params: { id }, query: { "dry-run": flags.has("dry-run"), force: flags.has("force") } };
 }

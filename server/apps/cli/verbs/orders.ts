@@ -7,20 +7,20 @@ import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 
 /** The orders of a verb, by their words. */
-export type Orders = Readonly<
+export type Orders<Values = unknown> = Readonly<
   Record<string, {
     /** Its operands as the help writes them. `[X...]` stands for any number, `X...` for some. */
     readonly takes: string;
     /** Those flags of the verb that this order has. */
-    readonly flags?: readonly string[];
-    readonly run: (command: Command, operands: readonly string[]) => Promise<void>;
+    readonly flags?: readonly (keyof Values & string)[];
+    readonly run: (command: Command<Values>, operands: readonly string[]) => Promise<void>;
   }>
 >;
 
 /** Runs the order that the command names. @throws {CliFailure} usage */
-export function runOrder(
-  command: Command,
-  { verb, orders }: { readonly verb: string; readonly orders: Orders },
+export function runOrder<Values>(
+  command: Command<Values>,
+  { verb, orders }: { readonly verb: string; readonly orders: Orders<Values> },
 ): ReturnType<Verb["run"]> {
   const [word = "list", ...operands] = command.args.operands;
   const order = Object.hasOwn(orders, word) ? orders[word] : undefined;

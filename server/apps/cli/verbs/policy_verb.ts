@@ -22,13 +22,22 @@ import { formIn } from "../../../command/file_form.ts";
 import { awaitJob, endOf } from "./job_verbs.ts";
 import { agrees } from "../../../command/question.ts";
 import { tableLines } from "../../../command/terminal.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const listShape = fieldsOf(policyListAnswer, ["items", "usual", "suggestion"]);
 /** How often the command asks whether another node has taken the job over. */
 const takeOverMs = 3_000;
 
+const policyFlags = {
+  "--unset": "removes the policy, so that files inherit the parent folder's policy",
+  "--dry-run": "shows the plan and changes nothing",
+  "--force": "proceeds even if this reduces capacity or fault tolerance",
+  "--detach": "prints the conversion job's ID without waiting for it",
+};
+type PolicyFlags = FlagsOf<typeof policyFlags>;
+
 /** The verb `policy`. */
-export const policyVerb: Verb = {
+export const policyVerb: Verb<typeof policyFlags> = {
   group: "Pool",
   usage: "policy [FOLDER] [4+2 | 3 | --unset] [--dry-run] [--force] [--detach]",
   help: "shows or sets the storage policy: copies or an erasure code",
@@ -37,16 +46,11 @@ export const policyVerb: Verb = {
     "are converted. For S3 access policies, use `bucket --policy`.",
   examples: ["policy", "policy 4+2 --dry-run", "policy backups 4+2", "policy backups --unset"],
   operands: [0, 2],
-  flagHelp: {
-    "--unset": "removes the policy, so that files inherit the parent folder's policy",
-    "--dry-run": "shows the plan and changes nothing",
-    "--force": "proceeds even if this reduces capacity or fault tolerance",
-    "--detach": "prints the conversion job's ID without waiting for it",
-  },
+  flags: policyFlags,
   run: policy,
 };
 
-function policy(command: Command): Promise<void> {
+function policy(command: Command<PolicyFlags>): Promise<void> {
   const { operands, flags } = command.args;
   const [first, second] = operands;
   // An empty variable in a script must not convert the whole pool.
@@ -58,7 +62,7 @@ function policy(command: Command): Promise<void> {
   const isForm = second === undefined && /^(\d+|[\d\s]*\+[\d\s+]*)$/.test(first ?? "");
   const [folder, form] = isForm ? ["", first] : [first, second];
   if (form === undefined) {
-    const flag = ["dry-run", "force", "detach"].find((one) => flags.has(one));
+    const [flag] = flags.among(["dry-run", "force", "detach"]);
     if (flag !== undefined) throw misuse(`Cannot use --${flag} without a new policy, such as 4+2`);
     return show(command, folder);
   }
@@ -73,7 +77,7 @@ function policy(command: Command): Promise<void> {
 }
 
 /** Lists all policies, or those above and below a folder. */
-async function show({ client, terminal }: Command, text = "/"): Promise<void> {
+async function show({ client, terminal }: Command<PolicyFlags>, text = "/"): Promise<void> {
   const answer = await client.json(...requestFor(policyApi.listPolicies));
   const { items: all, usual, suggestion } = readShape(listShape, answer);
   const folder = text === "/" ? "" : text.normalize("NFC").replace(/\/?$/, "/");
@@ -100,7 +104,7 @@ function stateWords({ state, job }: PolicyInfo): string {
 }
 
 async function change(
-  command: Command,
+  command: Command<PolicyFlags>,
   { folder, form }: { readonly folder: string; readonly form: string | undefined },
 ): Promise<void> {
   const { client: { policies }, terminal, args: { flags } } = command;

@@ -17,7 +17,6 @@ import {
   transferEach,
   type Verb,
 } from "../../../command/command.ts";
-import { excludeHelp } from "../../../transfer/local/ignore_rules.ts";
 import { localPath } from "../../../transfer/local/local_name.ts";
 import type { Claims } from "../../../transfer/local/part_file.ts";
 import { guardPatterns } from "../../../transfer/local/pattern_changes.ts";
@@ -30,7 +29,6 @@ import {
   checkedName,
   filesBelow,
   olderVersion,
-  staleHelp,
   statFile,
   withStaleFlag,
 } from "../../../command/remote_file.ts";
@@ -40,31 +38,23 @@ import { flushNames } from "../../../platform/disk/flush.ts";
 import { joinListings } from "../../../../shared/names/repeated_listing.ts";
 import { pageSize } from "../../../../web/client/pages.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
+import { type PullFlags, pullFlags } from "../../../transfer/pull_flags.ts";
 
 /** The verb `download`. */
-export const pullVerb: Verb = {
+export const pullVerb: Verb<typeof pullFlags> = {
   group: "Files",
   usage: "download [-r] [--decrypt | --identity KEYS] NAME [FILE]",
   help: "downloads a file, or a folder with -r",
   aliases: ["pull"],
   examples: ["download photo.jpg", "download -r Pictures back", "download letters/monday.txt -"],
   operands: [1, 2],
-  flags: { "recursive": "switch", "exclude": "values" },
-  flagHelp: {
-    "-r FOLDER/@TIME": "downloads the folder as it was at that time, such as Pictures/@2h",
-    "--force": "overwrites differing local files without asking",
-    "--skip-existing": "keeps existing local files that differ",
-    "--decrypt": "decrypts with a passphrase (SKYRING_PASSPHRASE or a prompt)",
-    "--identity KEYS": "decrypts with the age private keys in this file",
-    ...staleHelp,
-    ...excludeHelp,
-  },
+  flags: pullFlags,
   run: withStaleFlag((command) =>
     command.args.flags.has("recursive") ? pullFolder(command) : pullSingle(command)
   ),
 };
 
-async function pullSingle(command: Command): Promise<void> {
+async function pullSingle(command: Command<PullFlags>): Promise<void> {
   const { args, client, terminal, userFolder } = command;
   const [name = "", target] = args.operands;
   const file = await statFile(client, name);
@@ -119,7 +109,7 @@ function checkedFolder(typed: string): string {
   );
 }
 
-async function pullFolder(command: Command): Promise<void> {
+async function pullFolder(command: Command<PullFlags>): Promise<void> {
   const { args, terminal, userFolder } = command;
   const [operand = "", target] = args.operands;
   const past = await pastFolderOf(command, operand);
@@ -195,7 +185,7 @@ async function listDespiteRenames(list: () => Promise<KnownFile[]>): Promise<Kno
 }
 
 function requireSure(
-  { args, terminal }: Command,
+  { args, terminal }: Command<PullFlags>,
   { root, doubted, gap }: {
     readonly root: string;
     readonly doubted: ReadonlySet<string>;
@@ -236,7 +226,7 @@ async function targetPath(
 }
 
 async function pullToStdout(
-  command: Command,
+  command: Command<PullFlags>,
   file: FileInfo,
   progress: Progress,
 ): Promise<void> {
@@ -250,6 +240,6 @@ async function pullToStdout(
   }
 }
 
-function download(command: Command, options: PullOptions): Promise<Pulled> {
+function download(command: Command<PullFlags>, options: PullOptions): Promise<Pulled> {
   return pullFile(transferContextOf(command), { ...options, decrypt: decryptionOf(command) });
 }

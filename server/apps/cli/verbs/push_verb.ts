@@ -20,7 +20,6 @@ import {
 } from "../../../command/command.ts";
 import { formOfFlags, holdersText } from "../../../command/file_form.ts";
 import {
-  excludeHelp,
   excludesOf,
   type IgnoreRules,
   ignoreRulesOf,
@@ -33,21 +32,16 @@ import { entryOf, infoAt, reasonOf } from "../../../transfer/local/local_entry.t
 import { addIgnoreFile, readTree, rejectIfMisnamed } from "../../../transfer/local/local_tree.ts";
 import { whyUnsent } from "../../../transfer/local/unsent_list.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
-import {
-  partBytesIn,
-  partSizeHelp,
-  pushLatest,
-  type PushOptions,
-  statLocal,
-} from "../../../transfer/push_file.ts";
+import { pushLatest, type PushOptions, statLocal } from "../../../transfer/push_file.ts";
 import { planPush, type PushPlan, type Source, type Task } from "../../../transfer/push_plan.ts";
 import { someOf } from "../../../command/question.ts";
 import { checkedNewName } from "../../../command/remote_file.ts";
 import { encryptionOf } from "../../../command/secrets.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
+import { type PushFlags, pushFlags } from "../../../transfer/push_flags.ts";
 
 /** The verb `upload`. */
-export const pushVerb: Verb = {
+export const pushVerb: Verb<typeof pushFlags> = {
   group: "Files",
   usage: "upload [-r] [--encrypt [--to KEYS]] FILE... | upload FILE NAME",
   help: "uploads files, or folders with -r, to the pool",
@@ -57,27 +51,12 @@ export const pushVerb: Verb = {
   // In `upload a.txt "why?.txt"`, the second operand is the name.
   isPattern: ([first = "", second = "", ...more], index) =>
     index !== 1 || more.length > 0 || /[*?]/.test(first) || second.includes("*"),
-  flags: { "recursive": "switch", "exclude": "values" },
-  flagHelp: {
-    "--as NAME": "stores the file or folder under this name",
-    "--force": "overwrites differing files without asking",
-    "--skip-existing": "skips files that already exist in the pool with different content",
-    "--replicas N": "keeps this many copies instead of the pool's default",
-    "--code K+M": "overrides the storage policy with this erasure code; `none` stores copies",
-    "--no-overwrite": "fails if the name exists, even if it was created concurrently",
-    "--chunk-size SIZE": "block size, 256KiB or 1MiB; this changes the files' CIDs",
-    ...partSizeHelp,
-    "--encrypt": "encrypts with a passphrase before the upload",
-    "--to KEYS": "encrypts to these age public keys instead of a passphrase",
-    ...excludeHelp,
-    "--include-trash": "also uploads recycle bins and snapshots, such as #recycle/",
-  },
+  flags: pushFlags,
   run: push,
 };
 
-async function push(command: Command): Promise<void> {
+async function push(command: Command<PushFlags>): Promise<void> {
   const { args, terminal } = command;
-  partBytesIn(args.flags); // a wrong value must not fail each file in turn
   const { sources, skipped, bins, refused, isGuess } = await collect(command);
   const encrypt = encryptionOf(command);
   const plan = await planPush(command, { sources, isGuess });
@@ -157,7 +136,7 @@ function sizeOf({ local }: Source): number {
 }
 
 function tellAll(
-  { terminal, args: { flags, verb } }: Command,
+  { terminal, args: { flags, verb } }: Command<PushFlags>,
   { pushed, unsent, keptBytes, plan: { same, kept }, isOne }: {
     readonly pushed: readonly FileInfo[];
     readonly unsent: number;
@@ -202,7 +181,7 @@ interface Collected {
   readonly isGuess: boolean;
 }
 
-async function collect(command: Command): Promise<Collected> {
+async function collect(command: Command<PushFlags>): Promise<Collected> {
   const { args: { operands, flags }, userFolder } = command;
   const [first = ""] = operands;
   const as = flags.get("as");
@@ -258,7 +237,7 @@ async function collect(command: Command): Promise<Collected> {
 }
 
 /** Makes a function that reads the patterns of a folder that contains operands, once. */
-function listedRules(command: Command): (folder: string) => IgnoreRules {
+function listedRules(command: Command<PushFlags>): (folder: string) => IgnoreRules {
   const known = new Map<string, IgnoreRules>();
   return (folder) => {
     const rules = known.get(folder) ?? uploadRules(command, folder);
@@ -273,13 +252,13 @@ function listedRules(command: Command): (folder: string) => IgnoreRules {
   };
 }
 
-function uploadRules(command: Command, root: string): IgnoreRules {
+function uploadRules(command: Command<PushFlags>, root: string): IgnoreRules {
   const skipsBins = !command.args.flags.has("include-trash");
   return ignoreRulesOf(excludesOf(command, root), { hasLitter: false, skipsBins });
 }
 
 function collectFolder(
-  command: Command,
+  command: Command<PushFlags>,
   { path, name, outer }: Record<"path" | "name", string> & { outer: IgnoreRules | undefined },
 ): Omit<Collected, "isGuess"> {
   const skipsBins = !command.args.flags.has("include-trash");
@@ -359,12 +338,12 @@ function secondAsName(command: Command): string | undefined {
 }
 
 function storageOptionsIn(
-  flags: Command["args"]["flags"],
+  flags: Command<PushFlags>["args"]["flags"],
 ): Pick<PushOptions, "form" | "chunkSize" | "partBytes" | "onlyIf"> {
   return {
     form: formOfFlags(flags),
     chunkSize: flags.get("chunk-size"),
-    partBytes: partBytesIn(flags),
+    partBytes: flags.get("part-size"),
     onlyIf: flags.has("no-overwrite") ? "absent" : undefined,
   };
 }

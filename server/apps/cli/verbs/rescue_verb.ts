@@ -33,11 +33,21 @@ import { chooseRun } from "../../../backup/chosen_run.ts";
 import { isUsableOutput, openOutput, type RescueOutput } from "../../../backup/rescue_output.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { someOf } from "../../../command/question.ts";
-import { backupPortsOf, runTimeOf, targetFlagHelp, targetOf } from "./backup_flags.ts";
-import { flagsOf } from "../../../command/cli_arguments.ts";
+import { backupPortsOf, runTimeOf, targetFlags, targetOf } from "./backup_flags.ts";
+import { flagNames, type FlagsOf } from "../../../command/verb_flags.ts";
+
+const rescueFlags = {
+  "--to DIR": "a new or empty folder for the files",
+  "--list": "verifies and lists the files; writes nothing",
+  "--versions": "includes earlier versions and the trash",
+  "--at TIME": "uses the last backup run at or before this time, such as 2026-12-24 or 2h",
+  "--folder NAME": "recovers only this folder or file from a backup",
+  ...targetFlags,
+};
+type RescueFlags = FlagsOf<typeof rescueFlags>;
 
 /** The verb `rescue`. */
-export const rescueVerb: Verb = {
+export const rescueVerb: Verb<typeof rescueFlags> = {
   group: "Backup",
   usage: "rescue DATA... --to DIR | rescue --list DATA...",
   help: "recovers files from data folders or a backup, without a pool",
@@ -47,14 +57,7 @@ export const rescueVerb: Verb = {
     "rescue --key-file key --id ID --secret-file secret https://host/bucket --to saved",
   ],
   operands: [1, operandsMax],
-  flagHelp: {
-    "--to DIR": "a new or empty folder for the files",
-    "--list": "verifies and lists the files; writes nothing",
-    "--versions": "includes earlier versions and the trash",
-    "--at TIME": "uses the last backup run at or before this time, such as 2026-12-24 or 2h",
-    "--folder NAME": "recovers only this folder or file from a backup",
-    ...targetFlagHelp,
-  },
+  flags: rescueFlags,
   choosesNodes: true,
   run: rescue,
 };
@@ -80,10 +83,9 @@ const aheadBytesMax = 8 * MiB;
 const aheadItemsMax = 1_024;
 const reasonsMax = 5;
 
-async function rescue(command: Command): Promise<ExitCode> {
+async function rescue(command: Command<RescueFlags>): Promise<ExitCode> {
   const { args: { flags, operands }, userFolder } = command;
-  const runFlags = ["at", "folder", ...Object.keys(flagsOf({ flagHelp: targetFlagHelp }))];
-  const isRun = runFlags.some((flag) => flags.has(flag)) ||
+  const isRun = flags.among(["at", "folder", ...flagNames(targetFlags)]).length > 0 ||
     operands.some((one) => isStoreUrl(one) || isEncryptedFolder(resolve(userFolder, one)));
   if (!isRun) return await rescueFolders(command);
   if (operands.length > 1) {
@@ -97,7 +99,7 @@ async function rescue(command: Command): Promise<ExitCode> {
 }
 
 /** Takes all that it finds, also content without a name. */
-async function rescueFolders(command: Command): Promise<ExitCode> {
+async function rescueFolders(command: Command<RescueFlags>): Promise<ExitCode> {
   const { args, signal } = command;
   const paths = await pathsOf(command);
   const target = await outputOf(command, paths);
@@ -116,7 +118,7 @@ async function rescueFolders(command: Command): Promise<ExitCode> {
 }
 
 /** Takes one run of one backup. */
-async function rescueRun(command: Command, source: Target): Promise<ExitCode> {
+async function rescueRun(command: Command<RescueFlags>, source: Target): Promise<ExitCode> {
   const { args: { flags }, terminal } = command;
   const target = await outputOf(command, source.inBucket ? [] : await pathsOf(command));
   // --list verifies what a new computer could recover, so it must not rely on this one's cache.
@@ -142,7 +144,7 @@ async function rescueRun(command: Command, source: Target): Promise<ExitCode> {
 }
 
 async function saveAll(
-  command: Command,
+  command: Command<RescueFlags>,
   { items, target }: {
     readonly items: AsyncIterable<RescuedItem>;
     readonly target: string | undefined;
@@ -194,7 +196,7 @@ async function* readAhead(items: AsyncIterable<RescuedItem>): AsyncGenerator<Res
   yield* [...begun, ...group.map(begin)];
 }
 
-async function pathsOf({ args, userFolder }: Command): Promise<string[]> {
+async function pathsOf({ args, userFolder }: Command<RescueFlags>): Promise<string[]> {
   const paths = args.operands.map((operand) => resolve(userFolder, operand));
   for (const path of paths) {
     if (await statIfThere(path) !== undefined) continue;
@@ -205,7 +207,7 @@ async function pathsOf({ args, userFolder }: Command): Promise<string[]> {
 
 /** The folder to write to; undefined with --list. */
 async function outputOf(
-  command: Command,
+  command: Command<RescueFlags>,
   paths: readonly string[],
 ): Promise<string | undefined> {
   const { args, userFolder } = command;
@@ -224,7 +226,7 @@ async function outputOf(
 }
 
 /** Identifies what is rescued, so that only the same command can resume into its output folder. */
-function sourceOf({ args: { operands, flags }, userFolder }: Command): string {
+function sourceOf({ args: { operands, flags }, userFolder }: Command<RescueFlags>): string {
   const sources = operands.map((operand) => resolve(userFolder, operand)).sort();
   return JSON.stringify([sources, flags.get("at"), flags.get("folder")]);
 }

@@ -28,8 +28,9 @@ import { agrees } from "../../../command/question.ts";
 import type { Terminal } from "../../../command/terminal.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const planFlags = ["dry-run", "yes", "force", "disk-only", "keep-access"];
+const planFlags = ["dry-run", "yes", "force", "disk-only", "keep-access"] as const;
 const followUpFlags = ["status", "keep", "discard", "done"] as const;
 const previewRowsMax = 10;
 /** A node sends nothing while it checks the files and waits for the other nodes. */
@@ -37,29 +38,32 @@ const quietMs = 90_000;
 const finishMsMax = 120_000;
 const pollMs = 500;
 
+const revokeFlags = {
+  "--dry-run": "shows what would stop working, and changes nothing",
+  "--yes": "skips the confirmation",
+  "--force": "continues even if the machine may hold a last copy or a voting majority",
+  "--disk-only": "keeps the other nodes of the same machine",
+  "--keep-access": "keeps links and members' keys, even for whoever has the disk",
+  "--status": "lists the paused links and keys, and the steps that remain",
+  "--keep ID": "resumes a paused link or key, even for whoever has the disk",
+  "--discard ID": "revokes a paused key, or the old URL of a paused link",
+  "--done STEP": "marks a remaining step as done",
+};
+type RevokeFlags = FlagsOf<typeof revokeFlags>;
+
 /** The command `revoke`. */
-export const revokeVerb: Verb = {
+export const revokeVerb: Verb<typeof revokeFlags> = {
   usage: "revoke [NODE...] [--dry-run] | revoke --status",
   group: "Sharing and access",
   help: "shuts out a lost machine, and replaces the pool secret and token",
   operands: [0, Infinity],
   examples: ["revoke attic --dry-run", "revoke --status"],
-  flagHelp: {
-    "--dry-run": "shows what would stop working, and changes nothing",
-    "--yes": "skips the confirmation",
-    "--force": "continues even if the machine may hold a last copy or a voting majority",
-    "--disk-only": "keeps the other nodes of the same machine",
-    "--keep-access": "keeps links and members' keys, even for whoever has the disk",
-    "--status": "lists the paused links and keys, and the steps that remain",
-    "--keep ID": "resumes a paused link or key, even for whoever has the disk",
-    "--discard ID": "revokes a paused key, or the old URL of a paused link",
-    "--done STEP": "marks a remaining step as done",
-  },
+  flags: revokeFlags,
   run(command) {
     const { flags, operands } = command.args;
-    const [action, second] = followUpFlags.filter((flag) => flags.has(flag));
+    const [action, second] = flags.among(followUpFlags);
     if (action === undefined) return revoke(command);
-    if (second !== undefined || operands.length > 0 || planFlags.some((flag) => flags.has(flag))) {
+    if (second !== undefined || operands.length > 0 || flags.among(planFlags).length > 0) {
       throw misuse(`Cannot combine --${action} with nodes, or with other flags of revoke`);
     }
     if (action === "status") return showStatus(command);
@@ -67,7 +71,7 @@ export const revokeVerb: Verb = {
   },
 };
 
-async function revoke(command: Command): Promise<void> {
+async function revoke(command: Command<RevokeFlags>): Promise<void> {
   const { terminal, client, args: { flags } } = command;
   const plan = await send(command, { dryRun: true });
   showPlan(terminal, plan);
@@ -127,7 +131,7 @@ async function awaitFinish(
 }
 
 async function send(
-  { client, args: { flags, operands } }: Command,
+  { client, args: { flags, operands } }: Command<RevokeFlags>,
   step: Partial<RevokeRequest>,
 ): Promise<RevocationPlan> {
   const json = {

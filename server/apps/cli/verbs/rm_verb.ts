@@ -24,25 +24,29 @@ import { agrees, someOf } from "../../../command/question.ts";
 import { checkedName, filesBelow, orFolder } from "../../../command/remote_file.ts";
 import { ifKnown, lastingAttachments } from "../../../command/folder_reports.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 /** `rm` asks before it removes more files than this. */
 const askedFrom = 100;
 const movedShownMax = 10;
 const namesPerRequest = 200;
 
+const rmFlags = {
+  "-r, --recursive": "deletes folders",
+  "--force": "does not ask before it deletes many files",
+  "--keep-access": "keeps the folders' links, permissions, keys and public access working",
+  "--detach": "also removes the folders' permissions, keys, links, settings",
+};
+type RmFlags = FlagsOf<typeof rmFlags>;
+
 /** The verb `rm`. */
-export const rmVerb: Verb = {
+export const rmVerb: Verb<typeof rmFlags> = {
   group: "Files",
   usage: "rm [-r [--keep-access | --detach]] [--force] NAME...",
   help: "moves files, or folders with -r, to the trash, and pauses their access",
   examples: ["rm photo.jpg", "rm -r Pictures"],
   operands: [1, operandsMax],
-  flags: { recursive: "switch", force: "switch" },
-  flagHelp: {
-    "--force": "does not ask before it deletes many files",
-    "--keep-access": "keeps the folders' links, permissions, keys and public access working",
-    "--detach": "also removes the folders' permissions, keys, links, settings",
-  },
+  flags: rmFlags,
   run: rm,
 };
 
@@ -52,7 +56,7 @@ interface Removal extends Omit<DeletedFolder, "files"> {
 }
 
 /** Runs `rm NAME...` and `rm -r FOLDER...`. @throws {CliFailure} */
-async function rm(command: Command): Promise<ExitCode | void> {
+async function rm(command: Command<RmFlags>): Promise<ExitCode | void> {
   const { args: { operands, flags }, terminal } = command;
   const folders = flags.has("recursive") ? operands.map((one) => one.replace(/\/*$/, "/")) : [];
   const detaches = flags.has("detach");
@@ -120,7 +124,7 @@ function commonPath([first = "", ...others]: readonly string[]): string {
   return foldersOf(first).findLast(containsAll) ?? "/";
 }
 
-async function filesToRemove(command: Command, folder: string): Promise<KnownFile[]> {
+async function filesToRemove(command: Command<RmFlags>, folder: string): Promise<KnownFile[]> {
   try {
     return await filesBelow(command, folder);
   } catch (error) {
@@ -134,7 +138,7 @@ async function filesToRemove(command: Command, folder: string): Promise<KnownFil
 }
 
 /** Whether a folder without files has anything that the command would pause or remove. */
-async function hasAccessToChange(command: Command, folder: string): Promise<boolean> {
+async function hasAccessToChange(command: Command<RmFlags>, folder: string): Promise<boolean> {
   const { client, args: { flags } } = command;
   if (flags.has("keep-access")) return false;
   const info = await ifKnown(client.folders.info(folder));
@@ -149,7 +153,7 @@ async function hasAccessToChange(command: Command, folder: string): Promise<bool
 
 /** Deletes the listed files of a folder. A file that was written after the list is kept. */
 async function removeFolder(
-  command: Command,
+  command: Command<RmFlags>,
   { folder, files, operation }: {
     readonly folder: string;
     readonly files: readonly KnownFile[];
@@ -220,7 +224,10 @@ function removeEach(
 }
 
 /** Lists the access and settings that remain. With --detach, any of them is a failure. */
-async function tellAttached(command: Command, marks: readonly string[]): Promise<ExitCode | void> {
+async function tellAttached(
+  command: Command<RmFlags>,
+  marks: readonly string[],
+): Promise<ExitCode | void> {
   const { terminal, args: { flags } } = command;
   let isClean = true;
   for (const mark of flags.has("keep-access") ? [] : marks) {

@@ -8,24 +8,27 @@ import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
 import { localFailure } from "../../../transfer/push_file.ts";
 import { createFile } from "../../../transfer/local/new_file.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const usage = "set ls [PREFIX] | put ID FILE... | get [--root ROOT] ID INDEX [FILE] | rm ID";
 
+const setFlags = { "--root ROOT": "get: verifies the file against a known Merkle root" };
+type SetFlags = FlagsOf<typeof setFlags>;
+
 /** The verb `set`. */
-export const setVerb: Verb = {
+export const setVerb: Verb<typeof setFlags> = {
   group: "Data for programs",
   usage: "set ls | put ID FILE... | get ID INDEX [FILE] | rm ID",
   help: "stores and reads file sets with Merkle membership proofs",
-  details: "ID is the name of a set, and INDEX is a file's position in it, starting at 0. " +
-    "With --root ROOT, `get` verifies the file against a known Merkle root.",
+  details: "ID is the name of a set, and INDEX is a file's position in it, starting at 0.",
   examples: ["set put trip a.jpg b.jpg", "set get trip 1 back.jpg"],
   operands: [1, operandsMax],
   isPattern: ([action], index) => action === "put" && index > 1,
-  flags: { root: "value" },
+  flags: setFlags,
   run: set,
 };
 
-async function set(command: Command): Promise<void> {
+async function set(command: Command<SetFlags>): Promise<void> {
   const [action = "", ...operands] = command.args.operands;
   const [id, ...rest] = operands;
   if (action === "ls" && rest.length === 0) return await list(command, id);
@@ -60,7 +63,7 @@ async function put(
 }
 
 async function get(
-  { args, client, terminal, userFolder, signal }: Command,
+  { args, client, terminal, userFolder, signal }: Command<SetFlags>,
   id: string,
   [text = "", target]: readonly string[],
 ): Promise<void> {

@@ -16,8 +16,9 @@ import { type Orders, runOrder } from "./orders.ts";
 import { withForceAdvice } from "./operate_verbs.ts";
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const orders: Orders = {
+const orders: Orders<SettingsFlags> = {
   list: {
     takes: "",
     run: async (command) =>
@@ -27,18 +28,24 @@ const orders: Orders = {
   unset: { takes: "SETTING", flags: ["force"], run: change },
 };
 
+const settingsFlags = { "--force": "confirms lower retention or fewer copies" };
+type SettingsFlags = FlagsOf<typeof settingsFlags>;
+
 /** The verb `settings`. */
-export const settingsVerb: Verb = {
+export const settingsVerb: Verb<typeof settingsFlags> = {
   group: "Pool",
   usage: "settings [list | set SETTING VALUE | unset SETTING] [--force]",
   help: "shows or sets retention, copies and timeouts for all nodes",
   examples: ["settings", "settings set keep-versions 90d"],
   operands: [0, 3],
-  flagHelp: { "--force": "confirms lower retention or fewer copies" },
+  flags: settingsFlags,
   run: (command) => runOrder(command, { verb: "settings", orders }),
 };
 
-async function change(command: Command, [flag = "", value]: readonly string[]): Promise<void> {
+async function change(
+  command: Command<SettingsFlags>,
+  [flag = "", value]: readonly string[],
+): Promise<void> {
   const request = requestFor(settingApi.changeSetting, {
     params: { name: flag },
     query: { force: command.args.flags.has("force") },

@@ -13,29 +13,34 @@ import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
-import { flagsOf } from "../../../command/cli_arguments.ts";
+import { flagNames, type FlagsOf } from "../../../command/verb_flags.ts";
 
-const flagHelp = {
+const ssoFlags = {
   "--client ID": "client ID at the provider",
   "--secret-file FILE": "file containing the client secret",
   "--url URL": "public URL of this pool",
-  "--allow-group NAME": "provider group allowed to log in; repeatable",
-  "--admin-group NAME": "a group whose members are admins; repeatable; '' for none",
+  "--allow-group NAME...": "provider group allowed to log in; repeatable",
+  "--admin-group NAME...": "a group whose members are admins; repeatable; '' for none",
   "--everybody": "allows every account at the provider to log in",
   "--passwords on|off": "whether password login is also allowed (default on)",
-  "--key-days N": "days without a login until keys are suspended; 0: never (default 30)",
+  "--key-days N": {
+    help: "days without a login until keys are suspended; 0: never (default 30)",
+    read: (text: string) => /^\d{1,4}$/.test(text) ? Number(text) : undefined,
+    expected: "a number of days",
+  },
   "--label TEXT": "provider name on the login button",
   "--groups-claim NAME": "claim that lists groups (default groups)",
   "--scope TEXT": "scopes to request instead of the default ones",
 };
+type SsoFlags = FlagsOf<typeof ssoFlags>;
 
-const orders: Orders = {
+const orders: Orders<SsoFlags> = {
   list: {
     takes: "",
     run: async (command) =>
       print(command, await command.client.json(...requestFor(loginApi.getSso))),
   },
-  set: { takes: "ISSUER", flags: Object.keys(flagsOf({ flagHelp })), run: set },
+  set: { takes: "ISSUER", flags: flagNames(ssoFlags), run: set },
   remove: {
     takes: "",
     async run({ client, terminal }) {
@@ -67,7 +72,7 @@ const orders: Orders = {
 };
 
 /** The verb `sso`. */
-export const ssoVerb: Verb = {
+export const ssoVerb: Verb<typeof ssoFlags> = {
   group: "Sharing and access",
   usage: "sso | sso set ISSUER | sso remove | sso link USER SUBJECT | sso unlink USER",
   help: "configures single sign-on (OpenID Connect)",
@@ -79,25 +84,18 @@ export const ssoVerb: Verb = {
   ],
   operands: [0, 3],
   takesTexts: true,
-  flags: { "allow-group": "values", "admin-group": "values" },
-  flagHelp,
+  flags: ssoFlags,
   run: (command) => runOrder(command, { verb: "sso", orders }),
 };
 
-async function set(command: Command, [issuer]: readonly string[]): Promise<void> {
+async function set(command: Command<SsoFlags>, [issuer]: readonly string[]): Promise<void> {
   const { client, terminal, userFolder, args: { flags } } = command;
-  const [file, passwords, days] = ["secret-file", "passwords", "key-days"].map((one) =>
-    flags.get(one)
-  );
+  const [file, passwords] = [flags.get("secret-file"), flags.get("passwords")];
   const secret = file === undefined ? undefined : readTextFile(resolve(userFolder, file))?.trim();
   if (file !== undefined && !secret) {
     throw misuse(`Cannot use --secret-file ${file}: it is missing or empty`);
   }
-  if (![undefined, "on", "off"].includes(passwords)) throw misuse("Expected --passwords on or off");
-  if (!/^\d{1,4}$/.test(days ?? "0")) {
-    throw misuse("Cannot use --key-days: expected a number of days");
-  }
-  const groups = (flag: string) => flags.get(flag)?.split("\n").filter(Boolean);
+  const groups = (flag: "allow-group" | "admin-group") => flags.get(flag)?.filter(Boolean);
   const namesWho = flags.has("everybody") || flags.has("allow-group");
   const json = {
     issuer,
@@ -111,7 +109,7 @@ async function set(command: Command, [issuer]: readonly string[]): Promise<void>
     groupsClaim: flags.get("groups-claim"),
     scope: flags.get("scope"),
     passwords: passwords === undefined ? undefined : passwords === "on",
-    keyDays: days === undefined ? undefined : Number(days),
+    keyDays: flags.get("key-days"),
   };
   const answer = await client.json(...requestFor(loginApi.configureSso, { json }));
   print(command, answer);

@@ -4,41 +4,58 @@ import { resolve } from "node:path";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { folderActions, parseSyncRate } from "../../../../shared/team/computers/sync_settings.ts";
-import { misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { unchangedWords } from "../../../command/progress.ts";
 import { agrees } from "../../../command/question.ts";
 import type { Terminal } from "../../../command/terminal.ts";
 import type { SyncContext, SyncEvent, SyncOptions } from "../../../sync/sync_context.ts";
 import type { Transfer } from "../../../sync/sync_summary.ts";
-import { excludesOf, patternsOfFlag } from "../../../transfer/local/ignore_rules.ts";
-import { partBytesIn } from "../../../transfer/push_file.ts";
+import { excludesOf, ignoreFileName, patternsIn } from "../../../transfer/local/ignore_rules.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { partSizeFlags } from "../../../transfer/push_file.ts";
+
+/** The flags of `sync`. */
+export const syncFlags = {
+  "--all": "syncs your home folder and the folders shared with you into DIR",
+  "--once": "exits once both sides are in sync",
+  "--force": "skips the confirmation when most of a folder was deleted",
+  "--reset": "merges both sides anew, even with another pool, user or FOLDER; deletes nothing",
+  "--after-undo replace|upload": "what to do with local changes held back after a restore",
+  "--folders FOLDER": "shows the size and selection of a pool folder's subfolders",
+  "--deselect FOLDER...": "stops syncing a pool folder here; repeatable, implies --once",
+  "--free FOLDER...": "like --deselect, and removes the local files that the pool has",
+  "--select FOLDER...": "syncs a deselected folder again; repeatable, implies --once",
+  "--pause": "pauses the sync of DIR until --resume, and exits",
+  "--resume": "resumes a paused sync, and exits",
+  "--limit-rate RATE": "bandwidth limit in each direction, such as 2MB/s",
+  ...partSizeFlags,
+  "--exclude PATTERN...":
+    `skips paths that match (${ignoreFileName} syntax), in later runs too; repeatable`,
+  "--unexclude PATTERN...": "removes a pattern that --exclude has saved; repeatable",
+};
+export type SyncFlags = FlagsOf<typeof syncFlags>;
 
 /** Reads what does not depend on the saved state. @throws {SkyringError} bad_setting */
 export function syncOptionsOf(
-  command: Pick<Command, "args" | "userFolder">,
+  command: Pick<Command<SyncFlags>, "args" | "userFolder">,
 ): SyncOptions {
   const { flags, operands: [typedRoot = ""] } = command.args;
   const root = resolve(command.userFolder, typedRoot);
   const rate = flags.get("limit-rate");
-  const afterUndo = flags.get("after-undo");
-  if (afterUndo !== undefined && afterUndo !== "replace" && afterUndo !== "upload") {
-    throw misuse(`Cannot use --after-undo ${afterUndo}: expected replace or upload`);
-  }
   return {
-    isOnce: ["once", "folders", ...folderActions].some((flag) => flags.has(flag)),
+    isOnce: flags.among(["once", "folders", ...folderActions]).length > 0,
     isWholeView: flags.has("all"),
     isForced: flags.has("force"),
     resets: flags.has("reset"),
     hidesNames: flags.has("hide-names"),
     excludes: excludesOf(command, root),
-    unexcludes: patternsOfFlag(command, { flag: "unexclude", root }),
+    unexcludes: patternsIn(flags.get("unexclude"), { ...command, root }),
     savedExcludes: [],
     choices: [],
-    afterUndo,
+    afterUndo: flags.get("after-undo"),
     rate: rate === undefined ? undefined : parseSyncRate(rate),
-    partBytes: partBytesIn(flags),
+    partBytes: flags.get("part-size"),
     typedRoot,
     hasExplicitToken: Boolean(flags.get("token") || Deno.env.get("SKYRING_TOKEN")),
   };

@@ -4,9 +4,7 @@ import { basename, resolve } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { ignoreFileName } from "../../../transfer/local/ignore_rules.ts";
 import { checkedNewName } from "../../../command/remote_file.ts";
-import { partSizeHelp } from "../../../transfer/push_file.ts";
 import { syncFolder } from "../../../sync/sync_loop.ts";
 import { CurrentLogin, retryAtStartup } from "../../../sync/computer/current_login.ts";
 import { DashboardLink } from "../../../sync/computer/dashboard_link.ts";
@@ -20,19 +18,19 @@ import { infoAt } from "../../../transfer/local/local_entry.ts";
 import type { SyncedFolder } from "../../../sync/sync_pass.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { tableLines } from "../../../command/terminal.ts";
-import { syncContextOf, syncOptionsOf } from "./sync_terminal.ts";
+import { syncContextOf, type SyncFlags, syncFlags, syncOptionsOf } from "./sync_terminal.ts";
 import { hasView, readView } from "../../../sync/computer/share_folders.ts";
 import { readBinding, type SavedBinding } from "../../../sync/saved_binding.ts";
 import { requireItsDisk } from "../../../sync/sync_root.ts";
 import type { SyncContext, SyncOptions } from "../../../sync/sync_context.ts";
 
 /** Flags with which the command syncs nothing. */
-const standaloneFlags = ["folders", "pause", "resume"];
+const standaloneFlags = ["folders", "pause", "resume"] as const;
 /** Flags that make the command exit, and therefore do not suit a service. */
-export const syncControlFlags: readonly string[] = [...folderActions, ...standaloneFlags];
+export const syncControlFlags = [...folderActions, ...standaloneFlags] as const;
 
 /** The `sync` command. */
-export const syncVerb: Verb = {
+export const syncVerb: Verb<typeof syncFlags> = {
   group: "Files",
   usage: "sync [--all] [--once] [--exclude PATTERN] DIR [FOLDER]",
   help: "syncs a local folder with the pool, both ways, until Ctrl-C",
@@ -44,42 +42,19 @@ export const syncVerb: Verb = {
     "sync --exclude node_modules/ Projects",
   ],
   operands: [1, 2],
-  flags: {
-    exclude: "values",
-    unexclude: "values",
-    select: "values",
-    deselect: "values",
-    free: "values",
-  },
-  flagHelp: {
-    "--all": "syncs your home folder and the folders shared with you into DIR",
-    "--once": "exits once both sides are in sync",
-    "--force": "skips the confirmation when most of a folder was deleted",
-    "--reset": "merges both sides anew, even with another pool, user or FOLDER; deletes nothing",
-    "--after-undo replace|upload": "what to do with local changes held back after a restore",
-    "--folders FOLDER": "shows the size and selection of a pool folder's subfolders",
-    "--deselect FOLDER": "stops syncing a pool folder here; repeatable, implies --once",
-    "--free FOLDER": "like --deselect, and removes the local files that the pool has",
-    "--select FOLDER": "syncs a deselected folder again; repeatable, implies --once",
-    "--pause": "pauses the sync of DIR until --resume, and exits",
-    "--resume": "resumes a paused sync, and exits",
-    "--limit-rate RATE": "bandwidth limit in each direction, such as 2MB/s",
-    ...partSizeHelp,
-    "--exclude PATTERN":
-      `skips paths that match (${ignoreFileName} syntax), in later runs too; repeatable`,
-    "--unexclude PATTERN": "removes a pattern that --exclude has saved; repeatable",
-  },
-  waitsForNode: ({ flags }) => !["once", ...syncControlFlags].some((flag) => flags.has(flag)),
+  flags: syncFlags,
+  waitsForNode: ({ flags }) => flags.among(["once", ...syncControlFlags]).length === 0,
   run: sync,
 };
 
 /** Validates the arguments before anything is synced. @throws {SkyringError} bad_setting */
-export function checkSyncArguments(command: Pick<Command, "args" | "userFolder">): void {
+export function checkSyncArguments(command: Pick<Command<SyncFlags>, "args" | "userFolder">): void {
   const { operands, flags } = command.args;
   syncOptionsOf(command);
-  const alone = standaloneFlags.find((flag) => flags.has(flag));
-  const other = [...syncControlFlags, "once", "reset", "limit-rate", "unexclude"]
-    .find((flag) => flag !== alone && flags.has(flag));
+  const [alone] = flags.among(standaloneFlags);
+  const other = flags.among([...syncControlFlags, "once", "reset", "limit-rate", "unexclude"]).find(
+    (flag) => flag !== alone,
+  );
   if (alone && other) throw misuse(`Cannot use --${alone} with --${other}: run two commands`);
   if (flags.has("all") && operands.length > 1) {
     throw misuse("Cannot use --all with a pool folder: specify only the local folder");
@@ -89,7 +64,7 @@ export function checkSyncArguments(command: Pick<Command, "args" | "userFolder">
   }
 }
 
-async function sync(command: Command): Promise<ExitCode | void> {
+async function sync(command: Command<SyncFlags>): Promise<ExitCode | void> {
   const { args, args: { operands: [dir = ""], flags }, userFolder, terminal } = command;
   checkSyncArguments(command);
   const root = resolve(userFolder, dir);
@@ -105,7 +80,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
   if (flags.has("free") && !hasState(root)) {
     throw misuse(`Cannot free up space in ${root}: it is not a synced folder`);
   }
-  const chooses = ["folders", ...folderActions].some((flag) => flags.has(flag));
+  const chooses = flags.among(["folders", ...folderActions]).length > 0;
   using _turn = chooses ? borrowFolder(root) : undefined;
   const given = syncOptionsOf(command);
   const saved = await retryAtStartup(syncContextOf(command, given), async () => {
@@ -119,7 +94,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
     return await printFolders(command, { root, folder: poolNameOf(listed, place) });
   }
   const choices = folderActions.flatMap((action) =>
-    (flags.get(action)?.split("\n") ?? []).map((one) => ({
+    (flags.get(action) ?? []).map((one) => ({
       action,
       folder: poolNameOf(one, place),
     }))

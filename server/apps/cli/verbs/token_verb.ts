@@ -18,21 +18,25 @@ import { readLogin, writeLogin } from "../../../command/login_file.ts";
 import { verifyLogin } from "../../../command/login_proofs.ts";
 import { readInputText } from "../../../command/secrets.ts";
 import { checkedToken } from "../base/node_choice.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
+
+const tokenFlags = {
+  "--new": "generates and prints a random token",
+  "--stdin": "reads the new token from standard input",
+};
+type TokenFlags = FlagsOf<typeof tokenFlags>;
 
 /** The verb `token`. */
-export const tokenVerb: Verb = {
+export const tokenVerb: Verb<typeof tokenFlags> = {
   usage: "token --new | token --stdin",
   group: "Sharing and access",
   help: "rotates the admin token on all nodes and revokes old ones",
   examples: ["token --new", "token --new --node attic:8080,gateway:8000"],
-  flagHelp: {
-    "--new": "generates and prints a random token",
-    "--stdin": "reads the new token from standard input",
-  },
+  flags: tokenFlags,
   run: changeToken,
 };
 
-async function changeToken(command: Command): Promise<void> {
+async function changeToken(command: Command<TokenFlags>): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   if (flags.has("new") === flags.has("stdin")) {
     throw misuse("Cannot change the token: give --new for a random one, or --stdin for your own");

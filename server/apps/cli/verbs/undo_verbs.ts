@@ -32,28 +32,31 @@ import { timeText } from "../../../command/terminal.ts";
 import { shellCommand, shellWord } from "../../../../shared/base/shell.ts";
 import { isoTime, shownDate } from "../../../../shared/base/times.ts";
 import { readPaused, reportPaused } from "../../../command/folder_reports.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 /** A plan shows so many names of the files that come back, and so many of the others. */
 const [restoredNamesShown, otherNamesShown] = [5, 20];
 
+const holdsFlags = {
+  "--accept": "releases the hold on FOLDER, a top-level folder (admins only)",
+  "--change ID": "accepts only this change, and keeps the hold for the others",
+  "--always": "also disables future holds",
+};
+type HoldsFlags = FlagsOf<typeof holdsFlags>;
+
 /** The verb `holds`. */
-export const holdsVerb: Verb = {
+export const holdsVerb: Verb<typeof holdsFlags> = {
   group: "Files",
   usage: "holds [--accept FOLDER [--change ID] [--always]]",
   help: "lists mass changes with the commands that undo them, or releases a hold",
   examples: ["holds", "holds --accept logs --always"],
   operands: [0, 1],
-  flags: { accept: "switch" },
-  flagHelp: {
-    "--accept FOLDER": "releases a top-level folder's hold (admins only)",
-    "--change ID": "accepts only this change, and keeps the hold for the others",
-    "--always": "also disables future holds",
-  },
+  flags: holdsFlags,
   run: holds,
 };
 
 async function holds(
-  { args: { flags, operands: [folder] }, client, terminal }: Command,
+  { args: { flags, operands: [folder] }, client, terminal }: Command<HoldsFlags>,
 ): Promise<void> {
   const [always, change] = [flags.has("always"), flags.get("change")];
   if (flags.has("accept") !== (folder !== undefined)) {
@@ -115,8 +118,23 @@ function localIsoTime(ms: number): string {
   return isoTime(ms + offsetMs).replace("Z", offsetMs === 0 ? "Z" : zone);
 }
 
+/** The flags of `restore`. */
+export const restoreFlags = {
+  "--id ID": "version ID in a versioned bucket, from `versions`",
+  "--undo CODE": "restores only what one `rm` deleted; `rm` prints the code",
+  "--by USER|KEY": "undoes only the changes made by this user or key ID, and keeps all others",
+  "--dry-run": "shows the plan for a folder and changes nothing",
+  "--force": "skips the confirmation, unless the restore would expose or expire files",
+  "--trash-newer": "moves files created after that time to the trash",
+  "--yes": "also accepts warnings, such as a change in who can read a file",
+};
+export type RestoreFlags = FlagsOf<typeof restoreFlags>;
+
 /** Runs `restore FOLDER/@TIME`. @throws {CliFailure} also for a hole in the history */
-export async function restoreFolder(command: Command, asked: PastFolder): Promise<void> {
+export async function restoreFolder(
+  command: Command<RestoreFlags>,
+  asked: PastFolder,
+): Promise<void> {
   const { args: { flags }, client, terminal, now, signal } = command;
   const [folder, trashNewer] = [`${checkedName(asked.folder)}/`, flags.has("trash-newer")];
   const by = flags.get("by");

@@ -21,10 +21,11 @@ import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 import { timeText } from "../../../command/terminal.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const keyList = v.array(allFieldsOf(userKeyListAnswer.entries.items.item));
 
-const orders: Orders = {
+const orders: Orders<UserKeyFlags> = {
   list: { takes: "", run: list },
   create: {
     takes: "LABEL",
@@ -34,28 +35,30 @@ const orders: Orders = {
   revoke: { takes: "ID", run: revoke },
 };
 
+const userKeyFlags = {
+  "--user NAME": "list, create: key owner, for admins (default: you)",
+  "--read": "create: makes it read-only",
+  "--append-only": "create: the key cannot overwrite or delete files",
+  "--allow ACTIONS:PREFIX...": "create: additional grant, as in `access`; repeatable",
+  "--folder FOLDER": "create: limits the key to a folder, or to buckets such as 'logs-*'",
+  "--expires TIME": "create: the key expires after this time (default: never)",
+};
+type UserKeyFlags = FlagsOf<typeof userKeyFlags>;
+
 /** The verb `key`. */
-export const userKeyVerb: Verb = {
+export const userKeyVerb: Verb<typeof userKeyFlags> = {
   group: "Sharing and access",
   usage: "key [list] | key create LABEL | key revoke ID",
   help: "manages a user's keys for S3, WebDAV, the API and login",
   examples: ["key create laptop", "key create backup --user anna --folder anna/restic"],
   operands: [0, 2],
   takesTexts: true,
-  flags: { allow: "values" },
-  flagHelp: {
-    "--user NAME": "list, create: key owner, for admins (default: you)",
-    "--read": "create: makes it read-only",
-    "--append-only": "create: the key cannot overwrite or delete files",
-    "--allow ACTIONS:PREFIX": "create: additional grant, as in `access`; repeatable",
-    "--folder FOLDER": "create: limits the key to a folder, or to buckets such as 'logs-*'",
-    "--expires TIME": "create: the key expires after this time (default: never)",
-  },
+  flags: userKeyFlags,
   run: (command) => runOrder(command, { verb: "key", orders }),
 };
 
 /** @param id the key that is meant, if it exists already */
-async function ownerOf(command: Command, id?: string): Promise<string> {
+async function ownerOf(command: Command<UserKeyFlags>, id?: string): Promise<string> {
   const { client, args } = command;
   const name = args.flags.get("user") ?? (id ? await keyOwner(command, id) : undefined) ??
     readShape(
@@ -72,7 +75,7 @@ async function ownerOf(command: Command, id?: string): Promise<string> {
   return name;
 }
 
-async function list(command: Command): Promise<void> {
+async function list(command: Command<UserKeyFlags>): Promise<void> {
   const { client, terminal } = command;
   const name = await ownerOf(command);
   const items = readShape(
@@ -92,7 +95,10 @@ async function list(command: Command): Promise<void> {
   });
 }
 
-async function create(command: Command, [label = ""]: readonly string[]): Promise<void> {
+async function create(
+  command: Command<UserKeyFlags>,
+  [label = ""]: readonly string[],
+): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const [time, folder] = [flags.get("expires"), flags.get("folder")];
   const ms = time === undefined ? undefined : parseDuration(time);
@@ -102,10 +108,10 @@ async function create(command: Command, [label = ""]: readonly string[]): Promis
     );
   }
   const name = await ownerOf(command);
-  const [level, second] = ["read", "append-only"].filter((flag) => flags.has(flag));
+  const [level, second] = flags.among(["read", "append-only"]);
   if (second !== undefined) throw misuse(`Cannot use --${level} together with --${second}`);
   const places = folder === undefined ? [] : [folder];
-  const limits = limitsOfChoice({ level, places, allowed: flags.get("allow") ?? "" });
+  const limits = limitsOfChoice({ level, places, allowed: flags.get("allow")?.join("\n") ?? "" });
   const json = { label, ...limits, expires: ms && timeAfter(Date.now(), ms) };
   const answer = await client.json(
     ...requestFor(userApi.createUserKey, { params: { name }, json }),
@@ -122,7 +128,7 @@ async function create(command: Command, [label = ""]: readonly string[]): Promis
   for (const line of ["", uses, "", ...lines]) terminal.say(line);
 }
 
-async function revoke(command: Command, [id = ""]: readonly string[]): Promise<void> {
+async function revoke(command: Command<UserKeyFlags>, [id = ""]: readonly string[]): Promise<void> {
   const user = await ownerOf(command, id);
   const end = () =>
     command.client.request(...requestFor(userApi.revokeUserKey, { params: { name: user, id } }));

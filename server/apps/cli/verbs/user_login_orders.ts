@@ -23,9 +23,10 @@ import { type Command, sharedLinkIn } from "../../../command/command.ts";
 import { newPassword } from "../base/new_password.ts";
 import { askHidden } from "../../../command/secrets.ts";
 import type { Orders } from "./orders.ts";
+import type { UserFlags } from "./user_flags.ts";
 
 /** The subcommands, by name. */
-export const loginOrders: Orders = {
+export const loginOrders: Orders<UserFlags> = {
   "invite": { takes: "NAME", flags: ["revoke-sessions", "revoke-keys"], run: invite },
   "suspend": { takes: "NAME", run: (command, [name = ""]) => setSuspended(command, name, true) },
   "reinstate": { takes: "NAME", run: (command, [name = ""]) => setSuspended(command, name, false) },
@@ -36,7 +37,7 @@ export const loginOrders: Orders = {
   "policy": { takes: "", flags: ["second-factor", "idle"], run: showOrSetPolicy },
 };
 
-async function invite(command: Command, [name = ""]: readonly string[]): Promise<void> {
+async function invite(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const [revokeSessions, revokeKeys] = [flags.has("revoke-sessions"), flags.has("revoke-keys")];
   const { hasPassword } = await client.json(...requestFor(userApi.getUser, { params: { name } }));
@@ -68,7 +69,7 @@ async function setSuspended(command: Command, name: string, suspended: boolean):
   command.terminal.report(line, user);
 }
 
-async function logOut(command: Command, names: readonly string[]): Promise<void> {
+async function logOut(command: Command<UserFlags>, names: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const all = flags.has("all");
   if (all === (names.length > 0)) {
@@ -86,7 +87,7 @@ async function resetFactor(command: Command, [name = ""]: readonly string[]): Pr
   command.terminal.report(`removed the second factor of ${name}, and logged them out`, { name });
 }
 
-async function changeOwnPassword(command: Command): Promise<void> {
+async function changeOwnPassword(command: Command<UserFlags>): Promise<void> {
   const old = askCurrentPassword();
   const revokeKeys = command.args.flags.has("revoke-keys") || undefined;
   const password = newPassword(command, "New password", true);
@@ -140,7 +141,9 @@ async function setUpApp({ client, terminal }: Command, setup: unknown): Promise<
   }
 }
 
-async function showOrSetPolicy({ client, terminal, args: { flags } }: Command): Promise<void> {
+async function showOrSetPolicy(
+  { client, terminal, args: { flags } }: Command<UserFlags>,
+): Promise<void> {
   const [word, idle] = [flags.get("second-factor"), flags.get("idle")];
   const secondFactor = secondFactorRules.find((rule) => rule === word);
   if (secondFactor !== word) {

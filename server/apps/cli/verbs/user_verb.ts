@@ -1,7 +1,6 @@
 // `user`: creates, shows, changes and removes users, and changes one's own password.
 
 import * as v from "valibot";
-import { roles } from "../../../../shared/access/people/rights.ts";
 import { sharingApi } from "../../../../shared/api/endpoints/sharing_endpoints.ts";
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
@@ -31,11 +30,12 @@ import { namingEndedKeys } from "./key_reports.ts";
 import { newPassword } from "../base/new_password.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";
 import { loginOrders } from "./user_login_orders.ts";
+import { type UserFlags, userFlags } from "./user_flags.ts";
 
 const userShape = allFieldsOf(userAnswer);
-const passwords = ["password", "password-file"];
+const passwords = ["password", "password-file"] as const;
 
-const orders: Orders = {
+const orders: Orders<UserFlags> = {
   list: { takes: "", run: list },
   add: {
     takes: "NAME",
@@ -55,7 +55,7 @@ const orders: Orders = {
 };
 
 /** The verb `user`. */
-export const userVerb: Verb = {
+export const userVerb: Verb<typeof userFlags> = {
   group: "Sharing and access",
   usage: "user [list] | user add|show|set|invite|suspend|reinstate|remove NAME | " +
     "user grant NAME read|write|none FOLDER | user logout [NAME...] | user password | " +
@@ -76,25 +76,7 @@ export const userVerb: Verb = {
     "user remove anna --keep-folder --heir ben",
   ],
   operands: [0, Infinity],
-  flagHelp: {
-    "--admin": "add: grants the same access as the admin token",
-    "--name TEXT": "add, set: display name, such as 'Anna Meier'",
-    "--role admin|member": "set: changes the role",
-    "--quota SIZE|none": "add, set: size limit of the user's home folder",
-    "--seed yes|no": "set: allows seeding from a browser tab, which gives access to all files",
-    "--password": "add, set: prompts for the password",
-    "--password-file FILE": "add, set: reads the password from a file",
-    "--second-factor RULE": "set: required or optional; policy: optional, admins or all",
-    "--idle DURATION|none": "policy: logs out sessions after this long without activity",
-    "--revoke-sessions": "invite: revokes the user's sessions and old password immediately",
-    "--revoke-keys": "invite, set, password: revokes all of the user's keys",
-    "--all": "logout: logs out all users",
-    "--take-folder": "add: uses the folder NAME as the home folder even if it contains files",
-    "--former-access keep|end": "add: keeps or revokes others' access to the folder",
-    "--keep-folder": "remove: keeps the user's folder",
-    "--heir NAME": "remove: new owner of the kept folder",
-    "--trash-folder": "remove: moves the user's home folder to the trash",
-  },
+  flags: userFlags,
   run: (command) => runOrder(command, { verb: "user", orders }),
 };
 
@@ -107,7 +89,7 @@ async function list({ client, terminal }: Command): Promise<void> {
   terminal.table([["name", "role", "used", "login", "groups"], ...rows], { items });
 }
 
-async function add(command: Command, [name = ""]: readonly string[]): Promise<void> {
+async function add(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const quota = quotaOf(command);
   const password = newPassword(command, `Password for ${name}`);
@@ -146,12 +128,9 @@ async function show(command: Command, [name = ""]: readonly string[]): Promise<v
   print(command, await command.client.json(...requestFor(userApi.getUser, { params: { name } })));
 }
 
-async function set(command: Command, [name = ""]: readonly string[]): Promise<void> {
+async function set(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
   const { client, args: { flags } } = command;
-  const [role, seed] = [roles.find((one) => one === flags.get("role")), flags.get("seed")];
-  if (role !== flags.get("role")) throw misuse("Expected --role admin or member");
-  if (![undefined, "yes", "no"].includes(seed)) throw misuse("Expected --seed yes or no");
-  const factor = flags.get("second-factor");
+  const [role, seed, factor] = [flags.get("role"), flags.get("seed"), flags.get("second-factor")];
   if (![undefined, "required", "optional"].includes(factor)) {
     throw misuse("Expected --second-factor required or optional");
   }
@@ -191,7 +170,7 @@ async function grant(command: Command, [name = "", ...right]: readonly string[])
   );
 }
 
-async function remove(command: Command, [name = ""]: readonly string[]): Promise<void> {
+async function remove(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const heir = flags.get("heir");
   const folder = await fateOfFolder(command, name);
@@ -209,7 +188,7 @@ async function remove(command: Command, [name = ""]: readonly string[]): Promise
 }
 
 async function fateOfFolder(
-  { client, terminal, signal, args: { flags } }: Command,
+  { client, terminal, signal, args: { flags } }: Command<UserFlags>,
   name: string,
 ): Promise<UserRemoval["folder"]> {
   const [keeps, trashes] = [
@@ -241,7 +220,7 @@ async function switchSharing(
   terminal.report(line, json);
 }
 
-function quotaOf({ args: { flags } }: Command): { quota?: number | null } {
+function quotaOf({ args: { flags } }: Command<UserFlags>): { quota?: number | null } {
   const text = flags.get("quota");
   if (text === undefined) return {};
   const quota = readQuota(text);

@@ -11,13 +11,20 @@ import { requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { tableLines } from "../../../command/terminal.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const stateShape = allFieldsOf(votersAnswer);
 const planShape = allFieldsOf(votersPlanAnswer);
 const pollMs = 300;
 
+const votersFlags = {
+  "--dry-run": "shows the plan and changes nothing",
+  "--detach": "does not wait for the new voters to synchronize",
+};
+type VotersFlags = FlagsOf<typeof votersFlags>;
+
 /** The verb `voters`. */
-export const votersVerb: Verb = {
+export const votersVerb: Verb<typeof votersFlags> = {
   group: "Pool",
   usage: "voters [3 | 5] [--dry-run] [--detach]",
   help: "shows or sets the number of voters for each write",
@@ -26,18 +33,15 @@ export const votersVerb: Verb = {
     "spreads voters across zones, regardless of zone capacity.",
   examples: ["voters", "voters 5 --dry-run", "voters 5"],
   operands: [0, 1],
-  flagHelp: {
-    "--dry-run": "shows the plan and changes nothing",
-    "--detach": "does not wait for the new voters to synchronize",
-  },
+  flags: votersFlags,
   run: voters,
 };
 
-async function voters(command: Command): Promise<void> {
+async function voters(command: Command<VotersFlags>): Promise<void> {
   const { operands: [count], flags } = command.args;
   if (count === "3" || count === "5") return await change(command, count === "3" ? 3 : 5);
   if (count !== undefined) throw misuse(`Cannot have ${count} voters: choose 3 or 5`);
-  const flag = ["dry-run", "detach"].find((one) => flags.has(one));
+  const [flag] = flags.among(["dry-run", "detach"]);
   if (flag !== undefined) throw misuse(`Cannot use --${flag} without a number of voters (3 or 5)`);
   const state = await stateOf(command);
   command.terminal.table(writingRows([state.writing]), state);
@@ -48,7 +52,7 @@ async function stateOf({ client }: Command) {
   return readShape(stateShape, await client.json(...requestFor(settingApi.getVoters)));
 }
 
-async function change(command: Command, count: 3 | 5): Promise<void> {
+async function change(command: Command<VotersFlags>, count: 3 | 5): Promise<void> {
   const { client, terminal, signal, args: { flags } } = command;
   const isDry = flags.has("dry-run");
   const request = requestFor(settingApi.setVoters, {

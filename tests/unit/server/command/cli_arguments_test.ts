@@ -10,7 +10,12 @@ const verbs: Record<string, VerbUsage> = {
     help: "",
     examples: [],
     operands: [1, 3],
-    flags: { recursive: "switch", replicas: "value" },
+    flags: {
+      "-r, --recursive": "",
+      "--replicas N": { help: "", read: (text) => Number(text) || undefined, expected: "a count" },
+      "--hold on|off": "",
+      "--exclude PATTERN...": "",
+    },
   },
   ls: { usage: "ls", help: "", examples: [], operands: [0, 1], flags: {} },
 };
@@ -30,11 +35,24 @@ Deno.test("parseCliArguments() takes flags anywhere, and -- ends them", () => {
   const parsed = parseCliArguments(args, verbs);
   assert.equal(parsed.verb, "push");
   assert.deepEqual(parsed.operands, ["a", "--b", "push"]);
-  assert.deepEqual(Object.fromEntries(parsed.flags), {
+  assert.deepEqual(Object.fromEntries(parsed.texts), {
     node: "http://a:1",
     recursive: "true",
     replicas: "5",
   });
+});
+
+Deno.test("parseCliArguments() gives each flag its declared type", () => {
+  const words = ["push", "a", "--replicas=5", "--hold=off", "--exclude=x", "--exclude=y"];
+  const { flags } = parseCliArguments(words, verbs);
+  assert.deepEqual(["replicas", "hold", "exclude"].map(flags.get), [5, "off", ["x", "y"]]);
+  assert.deepEqual(flags.among(["recursive", "hold", "replicas"]), ["hold", "replicas"]);
+  for (const [flag, expected] of [["replicas", "a count"], ["hold", "on or off"]]) {
+    assert.equal(
+      refusal(["push", "a", `--${flag}=x`]),
+      `Cannot use --${flag} x: expected ${expected}`,
+    );
+  }
 });
 
 Deno.test("parseCliArguments() takes a lone dash as an operand", () => {

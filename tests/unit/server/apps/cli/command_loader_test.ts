@@ -1,18 +1,24 @@
 import assert from "node:assert/strict";
 import { loadCommand, quickVerbs } from "../../../../../server/apps/cli/command_loader.ts";
 import { verbs } from "../../../../../server/apps/cli/verb_table.ts";
-import { parseCliArguments } from "../../../../../server/command/cli_arguments.ts";
+import { flagsOf, parseCliArguments } from "../../../../../server/command/cli_arguments.ts";
+
+const lineOf = ({ verb, operands, texts }) => ({ verb, operands, texts });
 
 Deno.test("loadCommand() gives the results and errors of the full table", async () => {
   for (const [name, load] of quickVerbs) {
     assert.equal(await load(), verbs[name], name);
-    const flags = Object.keys(verbs[name].flagHelp ?? {}).map((flag) => flag.split(" ")[0]);
+    const flags = Object.keys(flagsOf(verbs[name])).map((flag) => `--${flag}`);
     const lines = [...flags, "--jsno", "--watch", "--node --watch", "--json"]
       .flatMap((flag) => [`${name} ${flag} a -h`, `${name} ${flag}=a ${flag}=b -h`]);
     for (const line of [...lines, name, `--json ${name} a`, `${name}x`]) {
       const args = line.split(" ");
-      const expected = await Promise.try(() => parseCliArguments(args, verbs)).catch(String);
-      assert.deepEqual(await loadCommand(args).then(({ typed }) => typed, String), expected, line);
+      const expected = await Promise.try(() => parseCliArguments(args, verbs)).then(lineOf, String);
+      assert.deepEqual(
+        await loadCommand(args).then(({ typed }) => lineOf(typed), String),
+        expected,
+        line,
+      );
     }
   }
 });

@@ -1,0 +1,18 @@
+// The flags of `download`, which its plan reads too.
+
+import type { FlagsOf } from "../command/verb_flags.ts";
+import { excludeFlags } from "./local/ignore_rules.ts";
+import { staleFlags } from "../command/remote_file.ts";
+
+/** The flags of `download`. */
+export const pullFlags = {
+  "-r, --recursive":
+    "downloads a folder; FOLDER/@TIME, such as Pictures/@2h, is its state at that time",
+  "--force": "overwrites differing local files without asking",
+  "--skip-existing": "keeps existing local files that differ",
+  "--decrypt": "decrypts with a passphrase (SKYRING_PASSPHRASE or a prompt)",
+  "--identity KEYS": "decrypts with the age private keys in this file",
+  ...staleFlags,
+  ...excludeFlags,
+};
+export type PullFlags = FlagsOf<typeof pullFlags>;
