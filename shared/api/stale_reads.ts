@@ -38,14 +38,9 @@ export function staleRefusal(
   });
 }
 
-/** Whether a query opts in. If it has no `stale`, the node's --stale-reads decides. */
-export function asksStale(query: Fields, staleReads = false): boolean {
-  return switchValue(query.get("stale") ?? String(staleReads)) === true;
-}
-
-/** Whether a query names a version that cannot change. An upload can replace the version "null". */
-export function namesFixedVersion(query: Fields): boolean {
-  return query.get("version") !== null || (query.get("version-id") ?? "null") !== "null";
+/** Whether a version ID names a version that cannot change. An upload can replace "null". */
+export function isFixedVersionId(id: string | undefined): boolean {
+  return id !== undefined && id !== "null";
 }
 
 /** False for listings, which report that they are incomplete instead of failing. */
@@ -58,10 +53,10 @@ export function isReadByName({ method, path }: Target): boolean {
 /** Whether a response may be outdated although its request did not accept that. */
 export function isUnaskedStale(target: Target, headers: Fields): boolean {
   if (headers.get("skyring-stale") === null || !isReadByName(target)) return false;
-  const query = {
-    get: (name: string) => new RegExp(`\\?(?:.*&)?${name}=([^&]*)`).exec(target.path)?.[1] ?? null,
-  };
-  return !asksStale(query) && !namesFixedVersion(query);
+  const given = (name: string): string | undefined =>
+    new RegExp(`\\?(?:.*&)?${name}=([^&]*)`).exec(target.path)?.[1];
+  const isFixed = given("version") !== undefined || isFixedVersionId(given("version-id"));
+  return !isFixed && switchValue(given("stale") ?? null) !== true;
 }
 
 /** The same for a proxy, which passes on what a node's --stale-reads has allowed. */

@@ -1,5 +1,8 @@
 // Reading through a link: one file, a list of fixed versions, or a folder as it is now.
 
+import { blockListView } from "../../../shared/api/edge_protocol.ts";
+import type { Parsed } from "../../../shared/api/endpoint.ts";
+import { visitApi } from "../../../shared/api/endpoints/visit_endpoints.ts";
 import { pageLimitMax } from "../../../shared/api/parameters.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
@@ -19,13 +22,15 @@ import {
 } from "../../engine/access/links/linked_folder.ts";
 import { lastPart, type PickedFile } from "../../engine/access/links/picked_files.ts";
 import { contentHeaders } from "../../../shared/files/media_types.ts";
+import { parseParameters } from "../http/parameter_values.ts";
+import { urlOf } from "../http/plain_request.ts";
 import { previewKind } from "../http/previews.ts";
-import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
+import { encodeCursor, pageIn } from "../http/requests.ts";
 import { hasTokenSession } from "../app/login.ts";
 import { answerCrowd, crowdScript, isCrowdRequest, noCrowd } from "./link_crowd.ts";
 import { isLinkVisit } from "../../../shared/peer/link_request.ts";
 import { archiveOf } from "../rest/files/archive.ts";
-import { sendBlockList, wantsBlockList } from "../rest/files/block_list.ts";
+import { sendBlockList } from "../rest/files/block_list.ts";
 import { sendFile } from "../rest/files/file_pull.ts";
 import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { isThumbnailView, thumbnailResponse } from "../rest/files/thumbnail.ts";
@@ -55,17 +60,18 @@ export async function answerRead(visit: LinkVisit): Promise<Response> {
 
 async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   const { request, link } = visit;
-  const { pathname, searchParams } = new URL(request.url);
-  const name = lastPart(link.record?.fileId === undefined ? visit.name : file.info.name);
-  if (isThumbnailView(searchParams.get("view"))) {
-    return await thumbnailResponse(file, { request, thumbnails: visit.services.thumbnails });
-  }
-  if (wantsBlockList(searchParams)) {
-    return await sendBlockList(file, { query: searchParams, pool: visit.services.pool });
-  }
   if (isCrowdRequest(request)) return await answerCrowd(visit, file.info);
+  const { pathname } = urlOf(request);
+  const query = queryOf(request);
+  const name = lastPart(link.record?.fileId === undefined ? visit.name : file.info.name);
+  if (isThumbnailView(query.view)) {
+    return await thumbnailResponse(file, { request, query, thumbnails: visit.services.thumbnails });
+  }
+  if (query.view === blockListView) {
+    return await sendBlockList(file, { page: query.page, pool: visit.services.pool });
+  }
   if (!isLinkVisit(request)) {
-    const headers = contentHeaders(name, { download: searchParams.has("download") });
+    const headers = contentHeaders(name, { download: query.download });
     return await sendFile({ ...file, info: { ...file.info, name } }, { request, headers });
   }
   const { size, cid } = file.info;
@@ -105,8 +111,9 @@ async function answerFolder(visit: LinkVisit, path: LinkedPath): Promise<Respons
   const [{ request, root }, { maker: { pool }, top, name }] = [visit, path];
   const folder = top + name;
   const title = lastPart(folder);
-  const { after } = pageOf(request.url);
-  const { rows, next, isSplit } = await listLinkedFolder(path, { after, limit: pageLimitMax });
+  const { cursor: given, from } = queryOf(request);
+  const { after, limit } = pageIn({ limit: pageLimitMax, cursor: given });
+  const { rows, next, isSplit } = await listLinkedFolder(path, { after, limit });
   if (rows.length === 0 && name !== "" && after === undefined) throw missing(name);
   if (!isLinkVisit(request)) {
     const files = await allLinkedFiles(path);
@@ -119,8 +126,6 @@ async function answerFolder(visit: LinkVisit, path: LinkedPath): Promise<Respons
   const view = { title, above: foldersAbove(visit), isWhole: next === null && after === undefined };
   // Entries come in the order of bytes, so a folder of several pages is sorted as a whole.
   if (!view.isWhole && after === undefined && !isSplit) {
-    const asked = new URL(request.url).searchParams.get("from") ?? "0";
-    const from = queryInteger(asked, { name: "from", min: 0, max: 2 ** 31 });
     const [level, to] = [await pool.level(folder, { from, limit: sortedRows }), from + sortedRows];
     const links = [...level.folders, ...level.files]
       .map((one) => "prefix" in one ? rowOf(one.prefix, null) : rowOf(one.name, one.size));
@@ -152,7 +157,7 @@ function listPage(
   const isFile = ({ size }: SharedRow) => Number(size !== null);
   const links = view.links.filter((row) => !isFinderFile(row));
   const files = links.filter(isFile);
-  const look = lookOf(new URL(request.url).searchParams.get("look"));
+  const look = lookOf(queryOf(request).look ?? null);
   const isGrid = look === "" ? isAlbum(files, links.length - files.length) : look === "grid";
   const html = SharedListPage({
     isPlainHttp: usesPlainHttp(visit),
@@ -176,6 +181,10 @@ function foldersAbove({ link, root, name }: LinkVisit): { name: string; href: st
   return [lastPart(link.record?.folder ?? ""), ...parts].map((name, depth) => (
     { name, href: root + parts.slice(0, depth).map((one) => `${encodeName(one)}/`).join("") }
   ));
+}
+
+function queryOf(request: Request): Parsed<typeof visitApi.visitLink>["query"] {
+  return parseParameters(visitApi.visitLink.query, urlOf(request).searchParams);
 }
 
 function missing(name: string): SkyringError {

@@ -1,7 +1,7 @@
 // An upload link over HTTP: its page, one file by PUT, and the form of a browser without script.
 
 import page from "../../../web/static/link_upload.js" with { type: "text" };
-import { mtimeParameter } from "../../../shared/api/upload_parameters.ts";
+import { visitApi } from "../../../shared/api/endpoints/visit_endpoints.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkUploadPage } from "../../../web/pages/access/link_upload.tsx";
 import type { LinkUploads } from "../../engine/access/links/link_uploads.ts";
@@ -22,7 +22,10 @@ export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Prom
   const { request, link, name } = visit;
   const { method, signal, headers } = request;
   if (method === "PUT") {
-    const { mtime } = parseParameters({ mtime: mtimeParameter }, urlOf(request).searchParams);
+    const { mtime } = parseParameters(
+      visitApi.uploadThroughLink.query,
+      urlOf(request).searchParams,
+    );
     const file = { name, mtime, bytes: chunksOf(request), contentLength: contentLength(headers) };
     return jsonResponse({ size: await uploads.store({ link, signal, ...file }) }, { status: 201 });
   }

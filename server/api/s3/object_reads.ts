@@ -1,9 +1,11 @@
 // GetObject and HeadObject.
 
+import { blockListParameters } from "../../../shared/api/read_parameters.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import type { FileInfo, OpenFile } from "../../engine/files/pool.ts";
 import { chooseRange } from "../../../shared/files/byte_ranges.ts";
+import { parseParameters } from "../http/parameter_values.ts";
 import { piecesResponse, staleHeader } from "../http/responses.ts";
 import { sectionResponse } from "../rest/files/file_pull.ts";
 import { objectHeaders } from "./object_headers.ts";
@@ -64,7 +66,10 @@ async function getObject(request: S3Request, ports: S3Ports): Promise<Response> 
     const query = new URLSearchParams(request.target.split("?")[1]);
     const encoding = headers["content-encoding"];
     if (encoding === undefined) {
-      if (wantsBlockList(query)) return await sendBlockList(file, { query, pool: ports.pool });
+      if (wantsBlockList(query)) {
+        const { page } = parseParameters(blockListParameters, query);
+        return await sendBlockList(file, { page, pool: ports.pool });
+      }
       headers[cidHeader] = info.cid;
     } else if (query.has(rawContentParameter)) {
       headers[encodingHeader] = encoding;

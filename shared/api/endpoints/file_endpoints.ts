@@ -15,8 +15,13 @@ import {
   required,
   staleParameter,
   withDefault,
-  writtenTime,
 } from "../parameters.ts";
+import {
+  atParameter,
+  blockListParameters,
+  downloadParameter,
+  thumbnailParameters,
+} from "../read_parameters.ts";
 import { uploadsAnswer } from "../upload_batch.ts";
 import { uploadParameters } from "../upload_parameters.ts";
 
@@ -33,7 +38,10 @@ const findBody = v.strictObject({
 const findBytesMax = 2 * namesAtOnceMax * nameBytesMax;
 
 const params = { name: required(text, "The file's name, which may contain slashes") };
-const at = optional(writtenTime, "Selects the state at an earlier time, in ms or ISO 8601");
+const copies = optional(
+  v.picklist(["1", "true", "0", "false", "estimate"], "expected 1, true, 0, false or estimate"),
+  "Whether to count the copies; `estimate` limits that work for `view=info`",
+);
 
 const views = ["info", "blocks", "versions", "thumbnail", "preview", blockListView] as const;
 const downloadQuery = {
@@ -41,14 +49,13 @@ const downloadQuery = {
     v.picklist(views, "expected info, versions, blocks, thumbnail or preview"),
     "Returns this view instead of the content",
   ),
-  screen: optional(text, "For a preview: the short side of the screen, in pixels"),
-  page: optional(text, "For an edge node's block list: the page, from 0"),
-  copies: optional(text, "For `info`: 0 does not count the copies, and `estimate` estimates them"),
-  v: optional(text, "For a thumbnail: the mark of the version, which lets browsers cache it"),
+  ...thumbnailParameters,
+  ...blockListParameters,
+  copies,
   version: optional(text, "Selects the version with this CID"),
   "version-id": optional(text, "Selects the kept version with this ID"),
-  at,
-  download: optional(text, "With any value, asks browsers to save the file"),
+  at: atParameter,
+  download: downloadParameter,
   stale: staleParameter,
   ...pageParameters,
 };
@@ -62,8 +69,8 @@ export const fileApi = declareApi("Files", {
     query: {
       prefix: withDefault(text, "", "Selects the names that begin with this"),
       words: withDefault(text, "", "Selects the names that contain all of these words"),
-      copies: optional(text, "0 does not count the copies, which is faster"),
-      at,
+      copies,
+      at: atParameter,
       ...pageParameters,
     },
     gives: fileListAnswer,

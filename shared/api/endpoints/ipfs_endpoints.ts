@@ -1,8 +1,11 @@
 // The IPFS gateway and Delegated Routing. Source: specs.ipfs.tech
 
+import * as v from "valibot";
+import { blockListView } from "../edge_protocol.ts";
 import { bytesType, declareApi } from "../endpoint.ts";
 import { text } from "../fields.ts";
 import { optional, required } from "../parameters.ts";
+import { blockListParameters, downloadParameter } from "../read_parameters.ts";
 import { providersAnswer } from "../ring_answers.ts";
 
 /** The operations, by their IDs. */
@@ -11,7 +14,6 @@ export const ipfsApi = declareApi("IPFS", {
     at: "GET /ipns/*",
     summary: "Always refused: IPNS is not supported",
     access: "admin",
-    isUnparsed: true,
     params: { name: required(text, "An IPNS name") },
     statuses: [501],
   },
@@ -19,14 +21,13 @@ export const ipfsApi = declareApi("IPFS", {
     at: "GET /ipfs/*",
     summary: "IPFS gateway: raw blocks, CARs, files with ranges, and folders",
     access: "member",
-    isUnparsed: true,
     params: { path: required(text, "A CID, and optionally a path below it") },
     query: {
       format: optional(text, "`raw` for a block, or `car`"),
       filename: optional(text, "The name under which browsers save the content"),
-      download: optional(text, "`true` asks browsers to save the content"),
-      view: optional(text, "Returns a block list for an edge node"),
-      page: optional(text, "The page of a block list, from 0"),
+      download: downloadParameter,
+      view: optional(v.picklist([blockListView]), "Returns a block list for an edge node"),
+      ...blockListParameters,
       "dag-scope": optional(text, "For a CAR: `block`, `entity` or `all`"),
       "entity-bytes": optional(text, "For a CAR: a range of the file, as FROM:TO"),
       "car-version": optional(text, "For a CAR: 1"),

@@ -1,13 +1,14 @@
 // The operations on background jobs, and those that start one for the whole pool.
 
 import { declareApi } from "../endpoint.ts";
-import { text } from "../fields.ts";
+import { text, whole } from "../fields.ts";
 import { jobAnswer, jobListAnswer, startedJobAnswer } from "../job_answers.ts";
-import { onOff, pageParameters, required } from "../parameters.ts";
+import { jobWaitMsMax, onOff, pageParameters, required, withDefault } from "../parameters.ts";
 
 const oneJob = {
   access: "member",
   params: { id: required(text, "The job's ID") },
+  query: { wait: withDefault(whole(0, jobWaitMsMax), 0, "How long to wait for its end, in ms") },
   gives: jobAnswer,
 } as const;
 
@@ -20,7 +21,11 @@ export const jobApi = declareApi("Jobs", {
     query: { ...pageParameters, ended: onOff("Adds the past jobs of a member's key") },
     gives: jobListAnswer,
   },
-  getJob: { ...oneJob, at: "GET /api/jobs/:id", summary: "One job" },
+  getJob: {
+    ...oneJob,
+    at: "GET /api/jobs/:id",
+    summary: "One job; `wait` delays the response until it ends",
+  },
   getCopyJob: { ...oneJob, at: "GET /api/copy/:id", summary: "Another name for /api/jobs/{id}" },
   getUndoJob: { ...oneJob, at: "GET /api/undo/:id", summary: "Another name for /api/jobs/{id}" },
   cancelJob: {

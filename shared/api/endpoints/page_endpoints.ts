@@ -12,6 +12,7 @@ export const pageApi = declareApi("Pages", {
     summary: "The dashboard",
     access: "admin",
     isUnparsed: true,
+    // The login exchanges it for a cookie before any route runs.
     query: { token: optional(text, "A one-time login code, or the admin token") },
     answers: "text/html",
     statuses: [200, 303],

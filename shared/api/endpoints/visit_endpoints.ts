@@ -1,9 +1,13 @@
-// What the visitors of a link request. Their browsers get errors as pages.
+// What the visitors of a link request. Their browsers get errors as pages, so the handlers apply
+// these declarations themselves. They ignore unknown parameters, which mail programs add to links.
 
+import * as v from "valibot";
+import { blockListView } from "../edge_protocol.ts";
 import { bytesType, declareApi } from "../endpoint.ts";
-import { text } from "../fields.ts";
+import { text, whole } from "../fields.ts";
 import { linkUploadAnswer } from "../link_answers.ts";
-import { optional, required } from "../parameters.ts";
+import { optional, required, withDefault } from "../parameters.ts";
+import { blockListParameters, downloadParameter, thumbnailParameters } from "../read_parameters.ts";
 import { mtimeParameter } from "../upload_parameters.ts";
 
 const params = {
@@ -20,10 +24,16 @@ export const visitApi = declareApi("Link visits", {
     isUnparsed: true,
     params,
     query: {
-      download: optional(text, "With any value, asks browsers to save the file"),
+      download: downloadParameter,
+      view: optional(
+        v.picklist(["thumbnail", "preview", blockListView, "leaves"]),
+        "Returns this view of a file instead of its content",
+      ),
+      ...thumbnailParameters,
+      ...blockListParameters,
       cursor: optional(text, "The next page of a folder"),
-      view: optional(text, "Returns a thumbnail, a preview or a block list instead"),
-      page: optional(text, "The page of a block list, from 0"),
+      from: withDefault(whole(0, 2 ** 31), 0, "The first row of a page of a sorted folder"),
+      look: optional(text, "Shows a folder as a `list` or a `grid`"),
     },
     answers: bytesType,
     statuses: [200, 206, 304],
@@ -46,7 +56,7 @@ export const visitApi = declareApi("Link visits", {
     access: "public",
     isUnparsed: true,
     params,
-    query: { view: optional(text, "`crowd` for a report of transfers") },
+    query: { view: optional(v.picklist(["crowd"]), "Marks a report of transfers") },
     takes: "application/x-www-form-urlencoded",
     statuses: [200, 303],
   },

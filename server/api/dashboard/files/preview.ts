@@ -5,6 +5,10 @@
 //
 // Invariant: no answer has a type that can run scripts in the dashboard's origin.
 
+import { staleParameter } from "../../../../shared/api/parameters.ts";
+import { atParameter } from "../../../../shared/api/read_parameters.ts";
+import { parseParameters } from "../../http/parameter_values.ts";
+import { urlOf } from "../../http/plain_request.ts";
 import { bytesResponse, staleHeader } from "../../http/responses.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { poolAsked } from "../../rest/files/asked_pool.ts";
@@ -22,7 +26,9 @@ export function routePreview(app: App, services: Services): void {
     const request = context.req.raw;
     refuseServiceWorker(request.headers);
     const name = nameFromPath(request.url, 2);
-    const file = await poolAsked(services, request).open(name);
+    const declared = { at: atParameter, stale: staleParameter };
+    const query = parseParameters(declared, urlOf(request).searchParams);
+    const file = await poolAsked(services, { request, query }).open(name);
     const common = {
       "content-disposition": dispositionOf("inline", name),
       "cross-origin-resource-policy": "same-origin",

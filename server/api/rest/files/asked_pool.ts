@@ -2,23 +2,20 @@
 // earlier time.
 
 import { writtenTime } from "../../../../shared/api/parameters.ts";
-import { asksStale } from "../../../../shared/api/stale_reads.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { withStale } from "../../../engine/files/pool_reads.ts";
 import type { Services } from "../../app/services.ts";
-import { urlOf } from "../../http/plain_request.ts";
 import { validate } from "../../http/requests.ts";
 
-/** The time in a request's `at`; undefined without one. @throws {SkyringError} bad_setting */
-function timeAsked(request: Request): number | undefined {
-  const at = urlOf(request).searchParams.get("at");
-  return at === null ? undefined : readAt(at);
-}
-
-/** The pool whose files a request opens: with `at`, those of that time. @throws as timeAsked() */
-export function poolAsked(services: Services, request: Request): Pool {
-  const at = timeAsked(request);
-  const stale = asksStale(urlOf(request).searchParams, services.config.staleReads);
+/** The pool whose files a request opens: with `at`, those of that time. */
+export function poolAsked(
+  services: Services,
+  { request, query }: {
+    readonly request: Request;
+    readonly query: { readonly at?: number | undefined; readonly stale?: boolean | undefined };
+  },
+): Pool {
+  const { at, stale = services.config.staleReads ?? false } = query;
   if (at === undefined) return withStale(services.pool, stale);
   const cid = /^"(.+)"$/.exec(request.headers.get("if-range") ?? "")?.[1];
   const open = (name: string) =>

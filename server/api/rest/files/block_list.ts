@@ -4,7 +4,6 @@
 import { blockListType, blockListView, cidHeader } from "../../../../shared/api/edge_protocol.ts";
 import { listBlockPage } from "../../../engine/blocks/block_page.ts";
 import type { OpenFile, Pool } from "../../../engine/files/pool.ts";
-import { queryInteger } from "../../http/requests.ts";
 import { textResponse } from "../../http/responses.ts";
 
 /** Whether a request asks for the block list instead of the content. */
@@ -15,12 +14,8 @@ export function wantsBlockList(query: Pick<URLSearchParams, "get">): boolean {
 /** Responds with one page of the list. @throws {SkyringError} bad_setting, unavailable */
 export async function sendBlockList(
   { info: { cid, size } }: OpenFile,
-  { query, pool }: {
-    readonly query: Pick<URLSearchParams, "get">;
-    readonly pool: Pick<Pool, "block">;
-  },
+  { page, pool }: { readonly page: number; readonly pool: Pick<Pool, "block"> },
 ): Promise<Response> {
-  const page = queryInteger(query.get("page") ?? "0", { name: "page", min: 0, max: 2 ** 24 });
   const list = await listBlockPage({ cid, size, page }, (inner) => pool.block(inner));
   const headers = { "cache-control": "no-store", [cidHeader]: cid };
   return textResponse(JSON.stringify(list), { type: blockListType, headers });

@@ -3,8 +3,11 @@
 // Invariants: the headers follow from the record alone, so HEAD and failed conditions fetch no
 // block. A body that fails breaks the connection: no client takes half a file for a whole one.
 
+import { blockListView } from "../../../../shared/api/edge_protocol.ts";
+import type { Parsed } from "../../../../shared/api/endpoint.ts";
+import type { fileApi } from "../../../../shared/api/endpoints/file_endpoints.ts";
 import { atHeader } from "../../../../shared/api/undo_answers.ts";
-import { namesFixedVersion } from "../../../../shared/api/stale_reads.ts";
+import { isFixedVersionId } from "../../../../shared/api/stale_reads.ts";
 import { joined } from "../../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
@@ -22,13 +25,12 @@ import {
 } from "../../http/conditions.ts";
 import { knownDigest } from "../../http/digests.ts";
 import { contentHeaders } from "../../../../shared/files/media_types.ts";
-import { urlOf } from "../../http/plain_request.ts";
 import { problemResponse } from "../../http/problems.ts";
 import { chooseRange } from "../../../../shared/files/byte_ranges.ts";
 import { httpDate } from "../../../../shared/base/times.ts";
 import { parseCid, refuseServiceWorker } from "../../http/requests.ts";
 import { bytesResponse, piecesResponse, staleHeader } from "../../http/responses.ts";
-import { sendBlockList, wantsBlockList } from "./block_list.ts";
+import { sendBlockList } from "./block_list.ts";
 
 /** Such a file is sent in one piece, because a stream would cost more than its bytes. */
 const wholeBytesMax = 64 * KiB;
@@ -36,27 +38,24 @@ const wholeBytesMax = 64 * KiB;
 /** Answers with a named file. @throws {SkyringError} not_found and others of the pool */
 export async function pullFile(
   name: string,
-  options: { readonly request: Request; readonly pool: Pool },
+  { request, pool, query }: {
+    readonly request: Request;
+    readonly pool: Pool;
+    readonly query: Parsed<typeof fileApi.getFile>["query"];
+  },
 ): Promise<Response> {
-  const { request, pool } = options;
   refuseServiceWorker(request.headers);
-  const query = urlOf(request).searchParams;
-  const version = query.get("version");
-  const { signal } = request;
-  const file = version === null
-    ? await pool.open(name, {
-      versionId: query.get("version-id") ?? undefined,
-      ...namesFixedVersion(query) && { stale: true },
-    })
-    : await openVersion(name, { pool, cid: parseCid(version), signal });
-  if (wantsBlockList(query)) return await sendBlockList(file, { query, pool });
-  const [download, at] = [query.has("download"), query.get("at")];
+  const { version, "version-id": versionId, view, page, download, at } = query;
+  const file = version === undefined
+    ? await pool.open(name, { versionId, ...isFixedVersionId(versionId) && { stale: true } })
+    : await openVersion(name, { pool, cid: parseCid(version), signal: request.signal });
+  if (view === blockListView) return await sendBlockList(file, { page, pool });
   return await sendFile(file, {
     request,
     dates: datesOf(file, ({ modifiedAt }) => modifiedAt),
     headers: {
       ...contentHeaders(file.info.name, { download }),
-      ...at !== null && { [atHeader]: at },
+      ...at !== undefined && { [atHeader]: String(at) },
     },
   });
 }

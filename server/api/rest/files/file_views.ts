@@ -2,6 +2,7 @@
 
 import type { Parsed } from "../../../../shared/api/endpoint.ts";
 import type { fileApi } from "../../../../shared/api/endpoints/file_endpoints.ts";
+import { switchValue } from "../../../../shared/api/parameters.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { nameBytesMax } from "../../../../shared/base/limits.ts";
 import type { fileListAnswer, versionsShape } from "../../../../shared/api/file_answers.ts";
@@ -34,7 +35,7 @@ export async function listFiles(
   const prefix = checkedPrefix(query.prefix, nameBytesMax);
   const words = wordsIn(query.words);
   // Only the first page waits for other nodes; later pages continue the same list.
-  const counted = query.copies !== "0";
+  const counted = switchValue(query.copies ?? null) !== false;
   const fresh = after === undefined;
   const page = await pool.list({ prefix, words, after, limit, fresh, counted });
   const body = { items: page.items, next: encodeCursor(page.next) };
@@ -81,11 +82,11 @@ export async function viewFile(
   },
 ): Promise<Response> {
   const { request, pool, query } = options;
-  const { view, version: cid, copies: asked } = query;
+  const { view, version: cid, copies: asked = "1" } = query;
   if (view === "info") {
     const version = cid === undefined ? undefined : parseCid(cid);
     if (version !== undefined) await requireVisibleVersion(name, { pool, cid: version });
-    const copies = asked === "0" ? "none" : asked === "estimate" ? asked : "exact";
+    const copies = asked === "estimate" ? asked : switchValue(asked) ? "exact" : "none";
     const info = await pool.stat(name, { copies, version, signal: request.signal });
     return infoResponse(info, options.known && copies !== "none" && !info.replicas.uncertain);
   }

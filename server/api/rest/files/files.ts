@@ -46,13 +46,15 @@ export function routeFiles(app: App, services: Services): void {
   // The framework routes HEAD to GET.
   serve(app, fileApi.getFile, ({ params, query, request }) => {
     const name = checkedName(params.name, checkOldName);
-    const pool = poolAsked(services, request);
+    const pool = poolAsked(services, { request, query });
     const { view } = query;
-    if (isThumbnailView(view ?? null)) {
-      return pool.open(name).then((file) => thumbnailResponse(file, { request, thumbnails }));
+    if (isThumbnailView(view)) {
+      return pool.open(name).then((file) =>
+        thumbnailResponse(file, { request, query, thumbnails })
+      );
     }
     return view === undefined || view === blockListView
-      ? pullFile(name, { request, pool })
+      ? pullFile(name, { request, pool, query })
       : viewFile(name, { request, pool, query, known: copiesKnown() });
   });
   serve(app, fileApi.deleteFile, async ({ params, query, request }) => {

@@ -1,5 +1,7 @@
 // Answers with the thumbnail or preview of a picture, for a file's address and for links.
 
+import type { Parsed } from "../../../../shared/api/endpoint.ts";
+import type { fileApi } from "../../../../shared/api/endpoints/file_endpoints.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   previewSideFor,
@@ -10,12 +12,10 @@ import type { OpenFile } from "../../../engine/files/pool.ts";
 import type { Thumbnails } from "../../../engine/files/thumbnails/thumbnails.ts";
 import { lasting } from "../../http/caching.ts";
 import { etagOf, isNotModified } from "../../http/conditions.ts";
-import { urlOf } from "../../http/plain_request.ts";
 import { bytesResponse } from "../../http/responses.ts";
-import { queryInteger } from "../../http/requests.ts";
 
 /** Whether thumbnailResponse() serves this value of the `view` parameter. */
-export function isThumbnailView(view: string | null): boolean {
+export function isThumbnailView(view: string | undefined): boolean {
   return view === "thumbnail" || view === "preview";
 }
 
@@ -25,19 +25,19 @@ export function isThumbnailView(view: string | null): boolean {
  */
 export async function thumbnailResponse(
   file: OpenFile,
-  { request, thumbnails }: {
+  { request, query, thumbnails }: {
     readonly request: Request;
+    readonly query: Pick<Parsed<typeof fileApi.getFile>["query"], "screen" | "v"> & {
+      readonly view?: string | undefined;
+    };
     readonly thumbnails: Pick<Thumbnails, "of">;
   },
 ): Promise<Response> {
   const { cid } = file.info;
-  const query = urlOf(request).searchParams;
-  const isPreview = query.get("view") === "preview";
-  const shortSide = isPreview
-    ? previewSideFor(queryInteger(query.get("screen") ?? "1", { name: "screen", min: 1, max: 1e5 }))
-    : tileSide;
+  const isPreview = query.view === "preview";
+  const shortSide = isPreview ? previewSideFor(query.screen) : tileSide;
   const tag = isPreview ? `${cid}.preview${shortSide}` : `${cid}.thumbnail`;
-  const isLasting = query.get("v") === versionMarkOf(cid);
+  const isLasting = query.v === versionMarkOf(cid);
   const headers = {
     ...isLasting && lasting({ open: false }),
     etag: etagOf(tag),

@@ -2,6 +2,7 @@
 // pages of folders. Other formats are refused with 406.
 // Source: specs.ipfs.tech/http-gateways (path and trustless gateway)
 
+import type { Parsed } from "../../../../shared/api/endpoint.ts";
 import { ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
@@ -11,7 +12,7 @@ import { FolderPage } from "../../../../web/pages/files/ipfs_folder.tsx";
 
 import type { App } from "../../app/routes.ts";
 import { serve } from "../../app/serve.ts";
-import { sendBlockList, wantsBlockList } from "../files/block_list.ts";
+import { sendBlockList } from "../files/block_list.ts";
 import { rawBlockType } from "./blocks.ts";
 import { lasting } from "../../http/caching.ts";
 import { sendFile, type SentFile } from "../files/file_pull.ts";
@@ -23,6 +24,7 @@ import { decodeSegments, parseCid, refuseServiceWorker } from "../../http/reques
 import { bytesResponse, textResponse } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
 
+type Query = Parsed<typeof ipfsApi.getIpfsPath>["query"];
 type Format = "raw" | "car" | "file" | "refused";
 
 /** The empty identity CID. Clients ask for it to find out whether they talk to a gateway. */
@@ -39,7 +41,7 @@ export function routeIpfs(app: App, services: Services): void {
     );
     return problemResponse(error, 501);
   });
-  serve(app, ipfsApi.getIpfsPath, async ({ request }) => {
+  serve(app, ipfsApi.getIpfsPath, async ({ request, query }) => {
     refuseServiceWorker(request.headers);
     const format = formatOf(request);
     if (format === "refused") {
@@ -61,12 +63,12 @@ export function routeIpfs(app: App, services: Services): void {
       "x-ipfs-roots": roots.join(","),
       ...locationOf(request, format),
     };
-    const options = { request, headers, block };
+    const options = { request, query, headers, block };
     if (format === "raw") return await sendRaw(cid, options);
     if (format === "car") {
       return await sendCar(resolved, {
         ...options,
-        name: fileNameOf(request) ?? `${cid}.car`,
+        name: fileNameOf(query) ?? `${cid}.car`,
       });
     }
     const node = await nodeAt(cid, block);
@@ -147,6 +149,7 @@ function refuseUncached(
 
 interface SendOptions {
   readonly request: Request;
+  readonly query: Query;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -165,7 +168,7 @@ async function sendRaw(
       "x-content-type-options": "nosniff",
       "content-disposition": dispositionOf(
         "attachment",
-        fileNameOf(options.request) ?? `${cid}.bin`,
+        fileNameOf(options.query) ?? `${cid}.bin`,
       ),
     },
   });
@@ -214,10 +217,9 @@ async function sendContent(
   options: SendOptions & { readonly services: Services; readonly name: string },
 ): Promise<Response> {
   const { cid, node } = content;
-  const { request, services } = options;
-  const name = fileNameOf(request) ?? options.name;
-  const query = new URL(request.url).searchParams;
-  const download = query.get("download") === "true";
+  const { request, query, services } = options;
+  const name = fileNameOf(query) ?? options.name;
+  const { download, view, page } = query;
   if (node?.kind === "symlink" && node.data !== undefined) {
     const type = "inode/symlink";
     const headers = { ...options.headers, ...contentHeaders(name, { type, download: true }) };
@@ -227,14 +229,13 @@ async function sendContent(
     throw new SkyringError("not_found", "Cannot show that CID: it is not a file");
   }
   const file = await orNotFound(cid, services.pool.openCid(cid, request.signal));
-  if (wantsBlockList(query)) return await sendBlockList(file, { query, pool: services.pool });
+  if (view !== undefined) return await sendBlockList(file, { page, pool: services.pool });
   const headers = { ...options.headers, ...contentHeaders(name, { download }) };
   return await sendFile(file, { request, headers });
 }
 
-function fileNameOf(request: Request): string | undefined {
-  const name = new URL(request.url).searchParams.get("filename");
-  return name === null || name === "" || name.length > 255 ? undefined : name;
+function fileNameOf({ filename = "" }: Query): string | undefined {
+  return filename === "" || filename.length > 255 ? undefined : filename;
 }
 
 /** A block in memory as an opened file, so that the same code answers its ranges. */

@@ -2,6 +2,8 @@
 // client checks them, so it need not trust this node.
 // Source: specs.ipfs.tech/http-gateways/trustless-gateway
 
+import type { Parsed } from "../../../../shared/api/endpoint.ts";
+import type { ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { encodeCarHeader, encodeCarSection } from "../../../../shared/blocks/car.ts";
@@ -14,19 +16,19 @@ import type { ResolvedPath } from "./ipfs_path.ts";
 export const carType = "application/vnd.ipld.car";
 const scopes = ["block", "entity", "all"] as const;
 
-export interface CarRequest extends Pick<ExportOptions, "scope" | "range" | "repeats"> {
+type Query = Parsed<typeof ipfsApi.getIpfsPath>["query"];
+
+interface CarRequest extends Pick<ExportOptions, "scope" | "range" | "repeats"> {
   /** What tells this answer from other ones about the same CID. */
   readonly variant: string;
 }
 
 /** Reads the parameters of a CAR request. @throws {SkyringError} bad_request */
-export function carRequestOf({ url, headers }: Request): CarRequest {
-  const query = new URL(url).searchParams;
+function carRequestOf(query: Query, headers: Headers): CarRequest {
   const accepted = parametersOf(headers.get("accept") ?? "");
-  const asked = (name: string) => query.get(`car-${name}`) ?? accepted.get(name);
-  const bytes = query.get("entity-bytes");
-  const named = query.get("dag-scope") ?? "all";
-  const scope = bytes === null ? scopes.find((each) => each === named) : "entity";
+  const asked = (name: "dups" | "version" | "order") => query[`car-${name}`] ?? accepted.get(name);
+  const { "entity-bytes": bytes, "dag-scope": named = "all" } = query;
+  const scope = bytes === undefined ? scopes.find((each) => each === named) : "entity";
   const dups = asked("dups") ?? "n";
   const isKnown = scope !== undefined && /^[yn]$/.test(dups) && (asked("version") ?? "1") === "1" &&
     /^(dfs|unk)$/.test(asked("order") ?? "dfs");
@@ -36,7 +38,7 @@ export function carRequestOf({ url, headers }: Request): CarRequest {
       "and dag-scope=block|entity|all";
     throw new SkyringError("bad_request", text);
   }
-  const range = bytes === null ? {} : { range: rangeOf(bytes) };
+  const range = bytes === undefined ? {} : { range: rangeOf(bytes) };
   return { scope, repeats: dups === "y", ...range, variant: `${scope}.${dups}.${bytes ?? ""}` };
 }
 
@@ -45,13 +47,14 @@ export async function sendCar(
   { cid, trail }: ResolvedPath,
   options: {
     readonly request: Request;
+    readonly query: Query;
     readonly headers: Readonly<Record<string, string>>;
     readonly block: (cid: Cid) => Promise<Uint8Array>;
     readonly name: string;
   },
 ): Promise<Response> {
   const { request, block } = options;
-  const { variant, ...asked } = carRequestOf(request);
+  const { variant, ...asked } = carRequestOf(options.query, options.request.headers);
   const tag = `${cid}.car.${variant}`;
   const headers = {
     ...options.headers,

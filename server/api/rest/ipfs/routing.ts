@@ -2,6 +2,7 @@
 // the pool has the content, this node can serve it by /ipfs, so it names itself first.
 // Source: specs.ipfs.tech/routing/http-routing-v1, IPIP-484 (filters), IPIP-513 (empty lists)
 
+import type { Parsed } from "../../../../shared/api/endpoint.ts";
 import { ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
 import type { providersAnswer } from "../../../../shared/api/ring_answers.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
@@ -21,16 +22,15 @@ type PeerRecord = Shaped<typeof providersAnswer>["Providers"][number];
 /** Adds the route. */
 export function routeRouting(app: App, services: Services): void {
   const { providers, holders } = services;
-  serve(app, ipfsApi.findProviders, async ({ params, request }) => {
+  serve(app, ipfsApi.findProviders, async ({ params, query, request }) => {
     const cid = parseCid(params.cid);
-    const url = new URL(request.url);
     const [held = []] = await holders([cid]);
     const visited = new URL(visitedOrigin(request, services.config));
     const found = await providers(cid, request.signal);
     const records = [
       ...(held.length === 0 ? [] : [gatewayRecord(services.status().id, visited)]),
       ...found.map(({ id, addresses }) => recordOf(id, addresses)),
-    ].flatMap((record) => filtered(record, url.searchParams));
+    ].flatMap((record) => filtered(record, query));
     const headers = brief(keptSeconds, { open: services.config.isPublic });
     if (/application\/x-ndjson/i.test(request.headers.get("accept") ?? "")) {
       const lines = records.map((record) => `${JSON.stringify(record)}\n`).join("");
@@ -59,8 +59,12 @@ function gatewayRecord(id: string, { protocol, hostname, port }: URL): PeerRecor
 }
 
 /** The record with the addresses that the client wants; none if it wants no part of it. */
-function filtered(record: PeerRecord, query: URLSearchParams): readonly PeerRecord[] {
-  const wanted = (name: string) => query.get(name)?.toLowerCase().split(",").filter(Boolean) ?? [];
+function filtered(
+  record: PeerRecord,
+  query: Parsed<typeof ipfsApi.findProviders>["query"],
+): readonly PeerRecord[] {
+  const wanted = (name: keyof typeof query) =>
+    query[name]?.toLowerCase().split(",").filter(Boolean) ?? [];
   const protocols = wanted("filter-protocols");
   const own = record.Protocols.length === 0 ? ["unknown"] : record.Protocols;
   if (protocols.length > 0 && !own.some((name) => protocols.includes(name))) return [];

@@ -1,21 +1,17 @@
 // Leave, stop, forget and resize of any node, through any node. ?dry-run=1 answers the plan and
 // changes nothing. ?force=1 goes on where the order would be refused. A job answers 202 and the
-// address that shows its progress. Here are also the jobs of all nodes, and two orders to the pool:
-// collect, which is a job, and heal, which answers a stream of lines with a report at the end.
+// address that shows its progress.
 
 import type { Parsed } from "../../../../shared/api/endpoint.ts";
-import { jobApi } from "../../../../shared/api/endpoints/job_endpoints.ts";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { orderedAnswer, startedJobAnswer } from "../../../../shared/api/job_answers.ts";
+import type { orderedAnswer } from "../../../../shared/api/job_answers.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
-import { streamOf } from "../../../../shared/peer/byte_stream.ts";
 import type { Ordered, OrderOptions } from "../../../engine/upkeep/admin/node_actions.ts";
 import { serve } from "../../app/serve.ts";
-import { jsonLines, type JsonResponse, jsonResponse } from "../../http/responses.ts";
+import { type JsonResponse, jsonResponse } from "../../http/responses.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { listOf } from "./nodes.ts";
+import { startedJob } from "./jobs.ts";
 
 /** Adds the routes. */
 export function routeNodeActions(app: App, { nodeActions: actions }: Services): void {
@@ -47,14 +43,6 @@ export function routeNodeActions(app: App, { nodeActions: actions }: Services): 
   });
 }
 
-/** An accepted job: its id, its state, and the address of its progress. */
-function startedJob(
-  job: Extract<Ordered, { kind: "job" }>["job"],
-): JsonResponse<Shaped<typeof startedJobAnswer>> {
-  const location = `/api/jobs/${job.id}`;
-  return jsonResponse({ ...job, job: job.id }, { status: 202, headers: { location } });
-}
-
 function answerOf(ordered: Ordered): JsonResponse<Shaped<typeof orderedAnswer>> {
   switch (ordered.kind) {
     case "plan":
@@ -70,30 +58,4 @@ function answerOf(ordered: Ordered): JsonResponse<Shaped<typeof orderedAnswer>> 
 
 function optionsOf(query: Parsed<typeof nodeApi.stopNode>["query"]): OrderOptions {
   return { dryRun: query["dry-run"], force: query.force };
-}
-
-/** Adds the routes. */
-export function routeJobs(app: App, services: Services): void {
-  const { nodeActions: actions, heal, caller } = services;
-  serve(app, jobApi.listJobs, ({ query }) => {
-    const keyOf = (job: { readonly startedAt: number; readonly id: string }) =>
-      `${String(job.startedAt).padStart(16, "0")} ${job.id}`;
-    const includesEnded = caller.kind !== "user" || query.ended;
-    return listOf(includesEnded ? actions.jobs() : actions.jobsOf(caller), { query, keyOf });
-  });
-  for (const endpoint of [jobApi.getJob, jobApi.getCopyJob, jobApi.getUndoJob]) {
-    serve(app, endpoint, async ({ params }) => jsonResponse(await actions.job(params.id)));
-  }
-  serve(app, jobApi.cancelJob, async ({ params }) => jsonResponse(await actions.cancel(params.id)));
-  serve(app, jobApi.collect, async ({ query }) => startedJob(await actions.collect(query)));
-  serve(app, jobApi.verifyBlocks, async () => startedJob(await actions.checkAll()));
-  serve(app, jobApi.heal, ({ request }) => {
-    const stop = services.health.report().problems.find(({ code }) => code === "no_quorum");
-    if (stop !== undefined) {
-      throw new SkyringError("read_only", `Cannot heal: ${stop.message}`, { retriable: true });
-    }
-    return new Response(streamOf(jsonLines(heal(request.signal))), {
-      headers: { "content-type": "application/x-ndjson" },
-    });
-  });
 }
