@@ -16,7 +16,7 @@ const syncPollMs = 50;
 /** The accounts over a node's catalog. */
 export function makeAccounts(
   { config, network, seat, log }: EngineParts,
-  { own, catalog, sync }: NodeCatalog & { readonly own: OwnRecords },
+  { own, catalog, sync }: Pick<NodeCatalog, "catalog" | "sync"> & { readonly own: OwnRecords },
 ): Accounts {
   const deadline = performance.now() + firstSyncMsMax;
   return new Accounts({
