@@ -91,7 +91,6 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const wholePool = createPool({ ...files, isOwn: true });
   const own: OwnRecords = new OwnRecords(wholePool, {
     catalog,
-    freshCatalog,
     spread,
     useFeature,
     isFeatureKnown: (name) => features.isKnown(name),
