@@ -35,7 +35,7 @@ export const gapWaitMs = dayMs;
 const listedDays = 9;
 const gapsMax = 32;
 /** Members report their gaps in whole hours. */
-const reportedGapErrorMs = 3_600_000;
+export const reportedGapErrorMs = 3_600_000;
 /** 2020-01-01. A machine without a battery shows an earlier time until it has asked a server. */
 const setClockMsMin = 1_577_836_800_000;
 
@@ -43,7 +43,10 @@ const setClockMsMin = 1_577_836_800_000;
 export const timeEvidenceShape = v.object({
   /** The wall clock at the last reading. */
   wallMs: v.number(),
-  /** The long gaps that are not believed yet, oldest first, with the running time still needed. */
+  /**
+   * The long gaps that are not believed yet, oldest first, with the running time still needed.
+   * `isStep` marks a suspect one: this clock was set ahead, or a member gave reason for doubt.
+   */
   gaps: v.array(v.object({ ms: v.number(), waitMs: v.number(), isStep: v.boolean() })),
   /** How long the node has run with a clock that is far behind the trusted time. */
   behindMs: v.number(),
@@ -54,6 +57,10 @@ export const timeEvidenceShape = v.object({
   /** The node knows nothing about gaps before this time, at which its evidence began. */
   sinceMs: v.optional(v.number(), 0),
 });
+
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+/** A node's gaps as it reports them: their length, the remaining wait, and its current hour. */
+export const timeGapShape = v.object({ hours: count, waitHours: count, at: v.optional(count) });
 
 /** What a node knows about the passing of time. */
 export interface TimeEvidence extends Readonly<Omit<Stored, "gaps" | "days">> {
@@ -123,9 +130,14 @@ export function withMembersGap(
   if (startMs + reportedGapErrorMs >= evidence.sinceMs) return evidence;
   const missingMs = ms - lengthOf(evidence.gaps);
   if (missingMs <= reportedGapErrorMs) return evidence;
-  // As after a step of the clock, only a member that believes the time can confirm it.
-  const gaps = [{ ms: missingMs, waitMs, isStep: true }, ...evidence.gaps];
+  const gaps = [{ ms: missingMs, waitMs, isStep: false }, ...evidence.gaps];
   return { ...evidence, gaps, confirmedMs: 0, sinceMs: startMs };
+}
+
+/** Marks all gaps as suspect, so that only a member that saw them pass can confirm them. */
+export function withSuspicion(evidence: TimeEvidence): TimeEvidence {
+  if (evidence.gaps.every(({ isStep }) => isStep)) return evidence;
+  return { ...evidence, gaps: evidence.gaps.map((gap) => ({ ...gap, isStep: true })) };
 }
 
 /** Each gap has its own wait. Beyond the limit, the two newest share the longer one. */

@@ -103,22 +103,25 @@ simulatedTest("a single node loses nothing while its clock is a year ahead", asy
 });
 
 const sharedClocks = [
-  { name: "start in one zone", zones: ["same", "same"], isOff: true },
-  { name: "start in two zones", zones: ["one", "other"], isOff: true },
-  { name: "run in two zones", zones: ["one", "other"], isOff: false },
+  { name: "start in one zone", zones: ["same", "same"], off: 2 },
+  { name: "start in containers", zones: ["one", "other"], off: 2, bootId: "host" },
+  { name: "run in two zones", zones: ["one", "other"], off: 0 },
+  { name: "get it at a start and while running", zones: ["one", "other"], off: 1 },
 ];
-for (const { name, zones, isOff } of sharedClocks) {
+for (const { name, zones, off, bootId } of sharedClocks) {
   simulatedTest(`two nodes that share a wrong clock confirm nothing if they ${name}`, async () => {
     await using pool = new LocalPool(await Deno.makeTempDir(), []);
     for (const zone of zones) await pool.add([`--zone=${zone}`]);
     await pool.settled();
     const client = clientOf(pool, pool.node(1));
     const lockedId = await fill(client);
-    if (isOff) await Promise.all(pool.nodes.map((node) => node.stop()));
-    // Machines that boot together have one uptime, like containers on one host.
-    if (isOff && zones[0] !== zones[1]) { for (const node of pool.nodes) node.machine.cutPower(); }
-    for (const node of pool.nodes) node.machine.skewMs = 365 * day;
-    if (isOff) await Promise.all(pool.nodes.map((node) => node.start()));
+    const stopped = pool.nodes.slice(0, off);
+    await Promise.all(stopped.map((node) => node.stop()));
+    for (const { machine } of pool.nodes) {
+      machine.skewMs = 365 * day;
+      machine.bootId = bootId ?? machine.bootId;
+    }
+    await Promise.all(stopped.map((node) => node.start()));
     await waitFor(wrongMs);
     await client.run("collect");
     await correctClocks(pool, pool.nodes);

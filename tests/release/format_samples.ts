@@ -150,6 +150,7 @@ const controlRequests = [
   ...["time", "look", "release", "settings", "stamp"].map((kind) => ({ kind })),
   { kind: "trustedTime" },
   { kind: "uptime" },
+  { kind: "clock" },
 ];
 // deno-fmt-ignore
 const plan = {
@@ -167,6 +168,17 @@ const controlReplies = [
   { kind: "job", job },
   { kind: "jobs", jobs: [job] },
   { kind: "time", at },
+  {
+    kind: "clock",
+    at,
+    evidence: {
+      timeGap: { hours: 96, waitHours: 3, at },
+      isSuspect: true,
+      sinceMs: at,
+      uptimeMs: 9_000,
+      bootId: id,
+    },
+  },
   { kind: "done" },
   { kind: "looked", look },
   { kind: "collecting", done: 1, total: 2 },

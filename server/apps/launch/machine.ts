@@ -18,6 +18,8 @@ export interface MachineFacts {
 
 /** The launcher passes the zone on in this variable, since a node may not read those ids. */
 export const machineZoneVariable = "SKYRING_MACHINE_ZONE";
+/** The same for the boot ID. */
+export const bootIdVariable = "SKYRING_MACHINE_BOOT";
 
 /** Docker calls a machine by the id of its container. */
 export const containerId = /^[0-9a-f]{12}$/;
@@ -44,8 +46,14 @@ export function machineZone(advertise: readonly string[]): string {
   return process.env[machineZoneVariable] ?? zoneOf({
     hostname: hostname(),
     machineId: readSystemFile("/etc/machine-id").trim() || undefined,
-    bootId: readSystemFile("/proc/sys/kernel/random/boot_id").trim() || undefined,
+    bootId: machineBootId(),
   }, advertise);
+}
+
+/** The ID that Linux draws at each boot; undefined on other systems. */
+export function machineBootId(): string | undefined {
+  const id = process.env[bootIdVariable] ?? readSystemFile("/proc/sys/kernel/random/boot_id");
+  return id.trim().slice(0, 64) || undefined;
 }
 
 /** The host of a multiaddr or a URL; empty if the text is neither. */

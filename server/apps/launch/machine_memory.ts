@@ -2,7 +2,7 @@
 // with a limit. Node.js loads this file, too.
 // Source: the kernel's admin guide, "Control Group v2" and "Memory Resource Controller"
 
-import { readFileSync } from "node:fs";
+import fs from "node:fs";
 import { totalmem } from "node:os";
 import { posix } from "node:path";
 import process from "node:process";
@@ -36,7 +36,7 @@ export function groupLimit(read: (path: string) => string = readSystemFile): num
 /** The text of a file that only some Linux systems have; empty if it cannot be read. */
 export function readSystemFile(path: string): string {
   try {
-    return readFileSync(path, "utf8");
+    return fs.readFileSync(path, "utf8");
   } catch {
     return ""; // another system, or a group without a limit
   }

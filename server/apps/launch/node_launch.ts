@@ -18,7 +18,7 @@ import type { Config } from "./config.ts";
 import { argumentsOfDisk, diskNumberVariable, siblingVariable } from "./disk_plan.ts";
 import { type DenoChild, startDeno } from "./deno_program.ts";
 import { readSettings, rightsOfNode, storagePaths } from "./launch.ts";
-import { machineZone, machineZoneVariable } from "./machine.ts";
+import { bootIdVariable, machineBootId, machineZone, machineZoneVariable } from "./machine.ts";
 import { memoryVariable, nodeMemory } from "./machine_memory.ts";
 import { namedLine } from "./plain_or_json.ts";
 import { partArguments, programFile } from "../../platform/program/program.ts";
@@ -135,6 +135,7 @@ function startNode(
     ...more,
     ...spaceUnitVariables(storagePaths(readSettings(args).config)),
     [machineZoneVariable]: machineZone(config.advertise),
+    [bootIdVariable]: machineBootId() ?? "",
     [memoryVariable]: String(Math.floor(nodeMemory() / Math.max(1, config.disks.length))),
   };
   const program = partArguments(programFile("node"), rightsOfNode(args));

@@ -2,9 +2,8 @@
 
 import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { ClockWatch } from "../../engine/cluster/consensus/clock_watch.ts";
+import { ClockWatch, type MemberClock } from "../../engine/cluster/consensus/clock_watch.ts";
 import type { Control } from "../../engine/upkeep/admin/control.ts";
-import { uptimeMs } from "../../platform/disk/last_run.ts";
 import type { NodeNetwork } from "./node_network.ts";
 
 const askMs = 2_000;
@@ -25,22 +24,18 @@ export function makeClock(network: NodeNetwork, control: Control): ClockWatch {
     const [own, other] = [zonesOf(self), zonesOf(peer)];
     return own && other && !own.some((zone) => other.includes(zone));
   };
-  const askTime = async (...request: Parameters<Control["ask"]>): Promise<number | undefined> => {
-    const reply = await undefinedIf(isSkyringError, control.ask(...request));
-    return reply?.kind === "time" ? reply.at : undefined;
-  };
   const watch = new ClockWatch({
     clock,
     peers: () => netmap.aliveOthers(),
-    ask: (peer, signal) => askTime(peer, { kind: "time" }, { timeoutMs: askMs, signal }),
-    askTrusted: (peer, signal) =>
-      askTime(peer, { kind: "trustedTime" }, { timeoutMs: askMs, signal }),
-    askUptime: async (peer, signal) =>
-      await askTime(peer, { kind: "uptime" }, { timeoutMs: askMs, signal }) || undefined,
-    uptime: uptimeMs,
+    members: () => (netmap.roster()?.members ?? []).map(({ id }) => id).filter((id) => id !== self),
+    ask: (peer, signal) => undefinedIf(isSkyringError, askClock(control, { peer, signal })),
     isElsewhere,
     trustedClock,
-    askLastStamp: (peer) => askTime(peer, { kind: "stamp" }, { timeoutMs: stampAskMs }),
+    async askLastStamp(peer) {
+      const request = control.ask(peer, { kind: "stamp" }, { timeoutMs: stampAskMs });
+      const reply = await undefinedIf(isSkyringError, request);
+      return reply?.kind === "time" ? reply.at : undefined;
+    },
     now: Date.now,
     monotonic: () => performance.now(),
   });
@@ -56,4 +51,15 @@ export function makeClock(network: NodeNetwork, control: Control): ClockWatch {
     watch.wake(event.kind === "state" ? event.id : undefined);
   });
   return watch;
+}
+
+/** @throws as Control.ask() */
+async function askClock(
+  control: Control,
+  { peer, signal }: { readonly peer: NodeId; readonly signal: AbortSignal },
+): Promise<MemberClock | undefined> {
+  const ask = (kind: "clock" | "time") => control.ask(peer, { kind }, { timeoutMs: askMs, signal });
+  // A node of 0.10.0 refuses the first request.
+  const reply = await undefinedIf("bad_message", ask("clock")) ?? await ask("time");
+  return reply.kind === "clock" || reply.kind === "time" ? reply : undefined;
 }

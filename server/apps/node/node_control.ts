@@ -40,7 +40,6 @@ import { incompleteMembers } from "../../engine/blocks/place.ts";
 import type { NodeTokens } from "./node_tokens.ts";
 import { isRestartable } from "../launch/start_command.ts";
 import { requestStart } from "./start_requests.ts";
-import { uptimeMs } from "../../platform/disk/last_run.ts";
 import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
 
 export interface NodeControlOptions extends CommonParts, Pick<NodeTokens, "tokens"> {
@@ -105,8 +104,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     open: config.control === "any",
     now: Date.now,
     lastStampMs: () => options.network.clock.lastStampMs,
-    trustedNow: options.network.clock.trusted,
-    uptimeMs,
+    clockEvidence: () => network.trustedClock.evidence(),
     obey: (order) => {
       options.network.scheduler.noteActivity();
       return local.obey(order);

@@ -12,8 +12,9 @@ import { readComparedAt } from "../../engine/names/catalog_table.ts";
 import { readClockMark } from "../../engine/names/records.ts";
 import type { HealthFile } from "../../engine/upkeep/health/health_file.ts";
 import type { Database } from "../../platform/disk/database.ts";
-import { bootTime } from "../../platform/disk/last_run.ts";
+import { uptimeMs } from "../../platform/disk/last_run.ts";
 import type { Log } from "../../platform/work/log.ts";
+import { machineBootId } from "../launch/machine.ts";
 import type { NodeDisk } from "./node_disk.ts";
 import type { Seat } from "./seat.ts";
 
@@ -36,7 +37,8 @@ export async function openTrustedClock(
     },
     wall: Date.now,
     running: awake.now,
-    bootTime: () => bootTime(Date.now()),
+    uptime: uptimeMs,
+    bootId: machineBootId(),
     shared() {
       const profiles = netmap.aliveOthers().map((id) => netmap.profileOf(id))
         .filter((profile) => profile?.zone === seat.zone);

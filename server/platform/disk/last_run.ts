@@ -71,7 +71,7 @@ export async function runFactsOf(folder: string): Promise<RunFacts> {
 }
 
 /** When the machine started, by the wall clock that shows `now`; null if that is unknown. */
-export function bootTime(now: number): number | null {
+function bootTime(now: number): number | null {
   const ms = uptimeMs();
   return ms === undefined ? null : now - ms;
 }

@@ -7,6 +7,7 @@
 // report the time at which something began, never its duration, and round measurements.
 
 import * as v from "valibot";
+import { timeGapShape } from "../../base/trusted_time.ts";
 import { claimStates } from "./name_claim.ts";
 
 /** Other nodes that one field may name. The whole profile must fit in `profileBytesMax`. */
@@ -136,11 +137,8 @@ export const nodeReportShape = v.object({
   diskCapacity: fact(count),
   /** Present while the clock is wrong: how far it is ahead of the others (negative: behind). */
   clock: fact(v.object({ aheadMs: v.pipe(v.number(), v.safeInteger()) })),
-  /**
-   * Present while a gap in its clock is not believed: its length, the remaining wait, and the start
-   * of the current hour on that clock.
-   */
-  timeGap: fact(v.object({ hours: count, waitHours: count, at: v.optional(time) })),
+  /** Present while a gap in its clock is not believed. */
+  timeGap: fact(timeGapShape),
   /** Its strict time (trusted_time.ts), while only members on the same machine could confirm it. */
   strictTime: fact(time),
   /** Present while its HTTPS certificate ends soon, or has ended. */

@@ -12,6 +12,7 @@ import * as v from "valibot";
 import { decodeCbor } from "../../base/cbor.ts";
 import type { ErrorCode } from "../../base/errors.ts";
 import { controlJobsMax } from "../../base/limits.ts";
+import { clockEvidenceShape } from "../../cluster/consensus/clock_witnesses.ts";
 import { whole } from "../../cluster/consensus/register_value.ts";
 import { jobId, jobShape, planShape, text } from "./job.ts";
 import { type CallName, nodeCalls } from "./node_calls.ts";
@@ -107,12 +108,13 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("cancel"), id: jobId }),
   /** News about a job of the asker. */
   v.strictObject({ kind: v.literal("told"), job: jobShape }),
+  /** Its time, and what it knows about its clock. */
+  v.strictObject({ kind: v.literal("clock") }),
   v.strictObject({ kind: v.literal("time") }),
   /** The time of the newest stamp that the asked node knows. */
   v.strictObject({ kind: v.literal("stamp") }),
-  /** Its trusted time (trusted_time.ts). */
+  /** From 0.10.0: its time and its machine's uptime in ms; 0 if it cannot vouch for its clock. */
   v.strictObject({ kind: v.literal("trustedTime") }),
-  /** Its machine's uptime in ms, or 0 if that is unknown. */
   v.strictObject({ kind: v.literal("uptime") }),
   /** What the asked node does now. */
   v.strictObject({ kind: v.literal("look") }),
@@ -151,6 +153,7 @@ const reply = v.variant("kind", [
     jobs: v.pipe(v.array(jobShape), v.maxLength(controlJobsMax), v.readonly()),
   }),
   v.strictObject({ kind: v.literal("time"), at: whole }),
+  v.strictObject({ kind: v.literal("clock"), at: whole, evidence: clockEvidenceShape }),
   v.strictObject({ kind: v.literal("done") }),
   /** The collection is still running, and has walked this many records. */
   v.strictObject({ kind: v.literal("collecting"), done: whole, total: whole }),

@@ -64,9 +64,12 @@ function simulateDescriptors(overrides: Overrides): void {
   };
   overrides.value(fs, "open", promised(open));
   overrides.value(fs, "read", promised(read));
+  const { readFileSync } = fs;
   overrides.methods(fs, {
     closeSync: ({ isAlive }, descriptor) =>
       isAlive && (closers.get(descriptor) ?? closeSync)(descriptor),
+    readFileSync: ({ machine }, path, ...options) =>
+      path === "/proc/sys/kernel/random/boot_id" ? machine.bootId : readFileSync(path, ...options),
     statfsSync({ machine }, path) {
       real.statSync(path);
       const bytes = machine.disk.freeBytes?.();

@@ -26,6 +26,8 @@ export class Machine {
   skewMs = 0;
   /** The virtual time of its boot; undefined while it has no power. */
   bootedAt: number | undefined = -86_400_000;
+  /** Give two machines one ID to make them containers on one host. */
+  bootId: string;
   readonly disk: Disk;
   readonly processes = new Set<Process>();
   readonly #suspensions = new Set<{ readonly freezes: (thread: Process) => boolean }>();
@@ -34,6 +36,7 @@ export class Machine {
   #epochAtBoot: number;
 
   constructor(readonly world: World, readonly name: string) {
+    this.bootId = `boot of ${name}`;
     this.disk = new Disk(world, name);
     this.#epochAtBoot = world.epochMs;
   }

@@ -8,6 +8,12 @@
 // another machine confirms the time.
 
 import type { ClockReading, HybridClock } from "../../../../shared/cluster/consensus/clock.ts";
+import {
+  castsSuspicion,
+  type ClockEvidence,
+  isClockConfirmed,
+  type Witness,
+} from "../../../../shared/cluster/consensus/clock_witnesses.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
@@ -17,22 +23,27 @@ import type { StepReport, WorkerOptions } from "../../../platform/work/workers.t
 import type { ClockVerdict } from "../../../../shared/base/trusted_time.ts";
 import type { TrustedClock } from "./trusted_clock.ts";
 
+/** A member's time in ms since the epoch. A node of 0.10.0 sends no evidence. */
+export interface MemberClock {
+  readonly at: number;
+  readonly evidence?: ClockEvidence;
+}
+
 export interface ClockWatchOptions {
   /** Other members that this node can ask now. */
   readonly peers: () => readonly NodeId[];
-  /** A member's time in ms since the epoch; undefined when it did not answer. */
-  readonly ask: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
+  /** All other members of the roster, including those that are offline. */
+  readonly members: () => readonly NodeId[];
+  /** Reads a member's clock; undefined when it did not answer. */
+  readonly ask: (peer: NodeId, signal: AbortSignal) => Promise<MemberClock | undefined>;
   /** The time of the newest stamp that a member knows; undefined when it did not answer. */
   readonly askLastStamp: (peer: NodeId) => Promise<number | undefined>;
-  /** A member's trusted time; undefined when it did not answer. */
-  readonly askTrusted: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
-  /** The uptime of a member's machine in ms; undefined when it did not answer or does not know. */
-  readonly askUptime: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
-  /** The same for this machine. */
-  readonly uptime: () => number | undefined;
   /** Whether a member runs on another machine, as far as the zones tell; undefined if unknown. */
   readonly isElsewhere: (peer: NodeId) => boolean | undefined;
-  readonly trustedClock: Pick<TrustedClock, "follow" | "hasGap" | "wasStepped">;
+  readonly trustedClock: Pick<
+    TrustedClock,
+    "evidence" | "follow" | "hasGap" | "observe" | "suspect" | "trusted"
+  >;
   readonly clock: Pick<HybridClock, "follow" | "observe">;
   /** Milliseconds since the epoch, and milliseconds that never go back. */
   readonly now: () => number;
@@ -50,8 +61,6 @@ const askedMax = 7;
 const jumpMsMin = 1_000;
 /** Half of the difference that others refuse, so this node notices first. */
 const offMsMin = stampAheadMsMax / 2;
-/** The system reports its uptime in whole seconds. */
-const uptimeStepMs = 1_000;
 
 /** Compares the clocks in a loop. fault() tells what is wrong. */
 export class ClockWatch {
@@ -150,55 +159,50 @@ export class ClockWatch {
     return this.#options.now() - this.#options.monotonic();
   }
 
-  /** The first members, with one on another machine if there is any. */
+  /**
+   * The first members, with one on another machine if there is any. All of them if they can confirm
+   * a gap together.
+   */
   #peersToAsk(): readonly NodeId[] {
-    const { peers, isElsewhere } = this.#options;
+    const { peers, members, isElsewhere, trustedClock } = this.#options;
     const [all, first] = [peers(), peers().slice(0, askedMax)];
+    if (all.length >= members().length && trustedClock.hasGap()) return all;
     const elsewhere = first.some(isElsewhere) ? undefined : all.find(isElsewhere);
     return elsewhere === undefined ? first : first.with(-1, elsewhere);
   }
 
-  /** Whether one of these members, whose wall clocks match this one, has a clock of its own. */
-  async #isConfirmedBy(agreeing: readonly NodeId[], signal: AbortSignal): Promise<boolean> {
-    const { isElsewhere, trustedClock, askTrusted, now } = this.#options;
-    const witnesses = agreeing.filter(isElsewhere);
-    if (!trustedClock.hasGap()) return witnesses.length > 0;
-    if (!trustedClock.wasStepped()) return await this.#hasOtherUptime(witnesses, signal);
-    // Nodes whose clocks were set ahead together share a clock, whatever their zones say.
-    const times = await Promise.all(witnesses.map((peer) => askTrusted(peer, signal)));
-    return times.some((at) => at !== undefined && Math.abs(now() - at) <= offMsMin);
-  }
-
-  /** Containers on one host can have different zones, but share its clock and its uptime. */
-  async #hasOtherUptime(peers: readonly NodeId[], signal: AbortSignal): Promise<boolean> {
-    const { askUptime, uptime } = this.#options;
-    const before = uptime();
-    const others = await Promise.all(peers.map((peer) => askUptime(peer, signal)));
-    const after = uptime();
-    if (before === undefined || after === undefined) return false;
-    return others.some((ms) =>
-      ms !== undefined && (ms < before - uptimeStepMs || ms > after + uptimeStepMs)
-    );
+  /** Adopts the witnesses' doubts. @returns whether they confirm this clock nevertheless */
+  #weigh(responses: ReadonlyMap<NodeId, Witness>, tookMs: number): boolean {
+    const { members, trustedClock, now } = this.#options;
+    const witnesses = [...responses.values()];
+    for (const { evidence } of witnesses) if (evidence) trustedClock.observe(evidence);
+    const doubter = witnesses.find((witness) => castsSuspicion(witness, now()));
+    const isAlone = !witnesses.some(({ agrees }) => agrees);
+    if (doubter) trustedClock.suspect(isAlone ? doubter.wallMs : undefined);
+    const isComplete = members().length > 0 && members().every((id) => responses.has(id));
+    const [own, trustedMs] = [trustedClock.evidence(), trustedClock.trusted()];
+    return isClockConfirmed({ own, trustedMs, tookMs, witnesses, isComplete });
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { ask, isElsewhere, now, monotonic } = this.#options;
     const asked = this.#asked = this.#peersToAsk();
     const areZonesKnown = asked.every((peer) => isElsewhere(peer) !== undefined);
-    const drift = this.#drift();
+    const [drift, startedAt] = [this.#drift(), monotonic()];
     const readings: ClockReading[] = [];
-    const agreeing: NodeId[] = [];
+    const witnesses = new Map<NodeId, Witness>();
     const ahead = (await Promise.all(asked.map(async (peer) => {
       const from = monotonic();
-      const at = await ask(peer, signal);
+      const { at, evidence } = await ask(peer, signal) ?? {};
       // Nobody knows at which moment of a long wait the member read its clock.
       if (at === undefined || monotonic() - from > offMsMin) return undefined;
       readings.push({ ms: at, at: monotonic() });
       const aheadMs = now() - at - (monotonic() - from) / 2;
-      if (Math.abs(aheadMs) <= offMsMin) agreeing.push(peer);
+      const agrees = Math.abs(aheadMs) <= offMsMin;
+      witnesses.set(peer, { wallMs: at, agrees, isElsewhere: !!isElsewhere(peer), evidence });
       return aheadMs;
     }))).filter((one) => one !== undefined).sort((one, other) => one - other);
-    this.#confirmedDrift = await this.#isConfirmedBy(agreeing, signal) ? drift : undefined;
+    this.#confirmedDrift = this.#weigh(witnesses, monotonic() - startedAt) ? drift : undefined;
     this.#options.clock.follow(fastestOf(readings, { ms: now(), at: monotonic() }));
     if (ahead.length === 0) {
       if (asked.length === 0) this.#base = this.#drift();

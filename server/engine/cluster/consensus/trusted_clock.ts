@@ -8,6 +8,7 @@ import {
   asTrustedTime,
   believedGapMsMax,
   type ClockVerdict,
+  gapWaitMs,
   lengthOf,
   type StrictTime,
   strictTimeOf,
@@ -17,7 +18,9 @@ import {
   type TrustedTimes,
   withMembersGap,
   withReading,
+  withSuspicion,
 } from "../../../../shared/base/trusted_time.ts";
+import type { ClockEvidence } from "../../../../shared/cluster/consensus/clock_witnesses.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 
 export interface TrustedClockPorts {
@@ -29,8 +32,10 @@ export interface TrustedClockPorts {
   readonly wall: () => number;
   /** Milliseconds that this process has run. */
   readonly running: () => number;
-  /** The wall clock minus the machine's uptime; null if unknown. Only a clock step changes it. */
-  readonly bootTime: () => number | null;
+  /** The machine's uptime in ms; undefined if unknown. A clock step does not change it. */
+  readonly uptime: () => number | undefined;
+  /** The ID of the running kernel, which containers share; undefined if unknown. */
+  readonly bootId: string | undefined;
   /** The strict times that the other members on this machine report; undefined without members. */
   readonly shared: () => readonly number[] | undefined;
 }
@@ -47,14 +52,14 @@ export class TrustedClock implements TrustedTimes {
   #evidence: TimeEvidence;
   #saved: { readonly evidence: TimeEvidence; readonly running: number };
   #last: { readonly wallMs: number; readonly running: number };
-  #bootTime: number | null;
+  #bootTime: number | undefined;
   #verdict: () => ClockVerdict = () => "unknown";
   #sharedMs = 0;
 
   constructor(ports: TrustedClockPorts) {
     const { saved, followsCrash } = this.#ports = ports;
     const { wallMs, running } = this.#last = { wallMs: ports.wall(), running: ports.running() };
-    this.#bootTime = ports.bootTime();
+    this.#followBootTime(wallMs);
     this.#saved = { evidence: saved, running };
     this.#evidence = withReading(saved, { wallMs, ranMs: 0, verdict: "unknown", followsCrash });
   }
@@ -76,10 +81,28 @@ export class TrustedClock implements TrustedTimes {
     return this.#evidence.gaps.length > 0;
   }
 
-  /** Whether the clock was set far ahead while this node ran, and that is not believed yet. */
-  wasStepped(): boolean {
-    this.#readIfDue();
-    return this.#evidence.gaps.some(({ isStep }) => isStep);
+  /** What a member needs to judge this node as a witness of its own clock. */
+  evidence(): ClockEvidence {
+    const { timeGap } = this.report();
+    const { gaps, sinceMs } = this.#evidence;
+    const [uptimeMs, { bootId }] = [this.#ports.uptime(), this.#ports];
+    return {
+      ...timeGap && { timeGap },
+      isSuspect: gaps.some(({ isStep }) => isStep),
+      sinceMs: Math.max(0, Math.round(sinceMs)),
+      ...uptimeMs !== undefined && { uptimeMs },
+      ...bootId !== undefined && { bootId },
+    };
+  }
+
+  /**
+   * Records that a member gave reason to doubt the time after the current gaps. `membersMs` is the
+   * members' time, if none has this node's: a folder that began with a wrong time has no gap yet.
+   */
+  suspect(membersMs?: number): void {
+    const wallMs = this.#readIfDue();
+    const gap = { ms: wallMs - (membersMs ?? wallMs), waitMs: gapWaitMs };
+    this.#adopt(withSuspicion(withMembersGap(this.#evidence, gap)));
   }
 
   /** Takes the other nodes' verdict from `source`, now and at each later reading. */
@@ -94,12 +117,7 @@ export class TrustedClock implements TrustedTimes {
     // The gap of a member with another time says nothing about this clock.
     if (Math.abs(this.#readIfDue() - timeGap.at) > 2 * hourMs) return;
     const gap = { ms: timeGap.hours * hourMs, waitMs: timeGap.waitHours * hourMs };
-    const evidence = withMembersGap(this.#evidence, gap);
-    if (evidence === this.#evidence) return;
-    this.#evidence = evidence;
-    // A confirmation from before the gap was known needed less proof.
-    this.#verdict = () => "unknown";
-    void this.save();
+    this.#adopt(withMembersGap(this.#evidence, gap));
   }
 
   /** Saves the evidence if it has changed enough. Call it every few seconds. */
@@ -137,6 +155,14 @@ export class TrustedClock implements TrustedTimes {
     return { timeGap, strictTime: strictTime || undefined };
   }
 
+  #adopt(evidence: TimeEvidence): void {
+    if (evidence === this.#evidence) return;
+    this.#evidence = evidence;
+    // A confirmation from before this was known needed less proof.
+    this.#verdict = () => "unknown";
+    void this.save();
+  }
+
   /** @returns the wall clock */
   #readIfDue(): number {
     const wallMs = this.#ports.wall();
@@ -146,16 +172,16 @@ export class TrustedClock implements TrustedTimes {
 
   #read(wallMs: number): void {
     const running = this.#ports.running();
-    const isStep = this.#followBootTime() > believedGapMsMax;
+    const isStep = this.#followBootTime(wallMs) > believedGapMsMax;
     const reading = { wallMs, ranMs: running - this.#last.running, isStep };
     this.#last = { wallMs, running };
     this.#evidence = withReading(this.#evidence, { ...reading, verdict: this.#verdict() });
   }
 
   /** @returns how far the clock was set ahead since the last reading; 0 if that is unknown */
-  #followBootTime(): number {
-    const [before, now] = [this.#bootTime, this.#ports.bootTime()];
-    this.#bootTime = now;
-    return before === null || now === null ? 0 : now - before;
+  #followBootTime(wallMs: number): number {
+    const [before, uptimeMs] = [this.#bootTime, this.#ports.uptime()];
+    const now = this.#bootTime = uptimeMs === undefined ? undefined : wallMs - uptimeMs;
+    return before === undefined || now === undefined ? 0 : now - before;
   }
 }

@@ -4,6 +4,7 @@
 // Invariant: every message gets an answer; a refusal carries its code. The channel never sends a
 // request again, so no order runs twice.
 
+import type { ClockEvidence } from "../../../../shared/cluster/consensus/clock_witnesses.ts";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import {
@@ -12,6 +13,7 @@ import {
   jobsToldMax,
 } from "../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import { gapWaitMs } from "../../../../shared/base/trusted_time.ts";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import {
   type ControlReply,
@@ -46,9 +48,7 @@ export interface ControlOptions {
   readonly open: boolean;
   readonly now: () => number;
   readonly lastStampMs: () => number;
-  readonly trustedNow: () => number;
-  /** The machine's uptime; undefined if it is unknown. */
-  readonly uptimeMs: () => number | undefined;
+  readonly clockEvidence: () => ClockEvidence;
   /** Carries out an order. @throws {SkyringError} why not */
   readonly obey: (order: Order) => Promise<ControlReply>;
   readonly jobs: () => readonly JobSnapshot[];
@@ -161,12 +161,21 @@ export class Control {
     switch (request.kind) {
       case "time":
         return { kind: "time", at: Math.max(0, Math.round(now())) };
+      case "clock": {
+        // The evidence is read last, so that it includes any jump that `at` shows.
+        const at = Math.max(0, Math.round(now()));
+        return { kind: "clock", at, evidence: this.#options.clockEvidence() };
+      }
       case "stamp":
         return { kind: "time", at: this.#options.lastStampMs() };
       case "trustedTime":
-        return { kind: "time", at: Math.max(0, Math.round(this.#options.trustedNow())) };
-      case "uptime":
-        return { kind: "time", at: this.#options.uptimeMs() ?? 0 };
+      case "uptime": {
+        // The asker would take a doubted clock, or that of a new data folder, as a confirmation.
+        const at = Math.round(now());
+        const { timeGap, sinceMs, uptimeMs = 0 } = this.#options.clockEvidence();
+        if (timeGap !== undefined || at - sinceMs < gapWaitMs) return { kind: "time", at: 0 };
+        return { kind: "time", at: request.kind === "uptime" ? uptimeMs : at };
+      }
       case "look":
         return { kind: "looked", look: this.#options.look() };
       case "settings":

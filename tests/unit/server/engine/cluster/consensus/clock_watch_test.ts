@@ -7,6 +7,11 @@ import { asNodeId } from "../../../../../../shared/base/ids.ts";
 
 const hour = 3_600_000;
 
+function trustedClockOf(evidence = {}) {
+  const idle = { follow() {}, observe() {}, suspect() {}, trusted: () => 0 };
+  return { ...idle, hasGap: () => "timeGap" in evidence, evidence: () => evidence };
+}
+
 function watchOf(others: readonly (number | undefined)[], changes = {}) {
   const time = { wall: 1_700_000_000_000, steady: 0 };
   let woken = 0;
@@ -17,10 +22,11 @@ function watchOf(others: readonly (number | undefined)[], changes = {}) {
     askLastStamp: () => Promise.resolve(time.wall + 9_000),
     peers: () => ids,
     isElsewhere: () => true,
-    trustedClock: { follow() {}, hasGap: () => false, wasStepped: () => false },
+    members: () => ids,
+    trustedClock: trustedClockOf(),
     ask: (peer) => {
       const ahead = others[ids.indexOf(peer)];
-      return Promise.resolve(ahead === undefined ? undefined : time.wall + ahead);
+      return Promise.resolve(ahead === undefined ? undefined : { at: time.wall + ahead });
     },
     now: () => time.wall,
     monotonic: () => time.steady,
@@ -63,26 +69,34 @@ Deno.test("ClockWatch takes a confirmation only from another machine with the sa
   assert.equal(await verdict([hour]), "disputed");
   assert.equal(await verdict([0, hour], onlyOn("node-1")), "unknown");
   assert.equal(await verdict(new Array(20).fill(0), onlyOn("node-19")), "confirmed");
-  const steppedWith = (trusted: number | undefined) => ({
-    trustedClock: { follow() {}, hasGap: () => true, wasStepped: () => true },
+  const timeGap = { hours: 100, waitHours: 24 };
+  const afterGap = (own: object, evidence: object | undefined) => ({
+    trustedClock: trustedClockOf({ timeGap, isSuspect: false, uptimeMs: hour, ...own }),
     now: () => 0,
-    ask: () => Promise.resolve(0),
-    askTrusted: () => Promise.resolve(trusted),
+    ask: () => Promise.resolve({ at: 0, evidence }),
   });
-  assert.equal(await verdict([0], steppedWith(0)), "confirmed");
-  assert.equal(await verdict([0], steppedWith(-100 * hour)), "unknown", "both clocks were set");
-  assert.equal(await verdict([0], steppedWith(undefined)), "unknown", "a node of 0.9.0");
-  const afterGap = (own: number | undefined, other: number | undefined) => ({
-    trustedClock: { follow() {}, hasGap: () => true, wasStepped: () => false },
-    uptime: () => own,
-    askUptime: () => Promise.resolve(other),
-  });
-  assert.equal(await verdict([0], afterGap(hour, hour + 2_000)), "confirmed");
-  assert.equal(await verdict([0], afterGap(hour, hour - 2_000)), "confirmed");
-  assert.equal(await verdict([0], afterGap(hour, hour + 1_000)), "unknown", "the same host");
-  assert.equal(await verdict([0], afterGap(hour, hour - 1_000)), "unknown", "the same host");
-  assert.equal(await verdict([0], afterGap(hour, undefined)), "unknown", "a node of 0.9.0");
-  assert.equal(await verdict([0], afterGap(undefined, hour)), "unknown");
+  const waiting = { timeGap, isSuspect: false, sinceMs: 0, uptimeMs: 2 * hour };
+  for (
+    const [expected, own, other, why] of [
+      ["confirmed", { isSuspect: true }, { sinceMs: 0 }, "it saw the time pass"],
+      ["unknown", { isSuspect: true }, { sinceMs: 2 * hour }, "a new data folder"],
+      ["unknown", { isSuspect: true }, waiting, "this clock was set"],
+      ["unknown", {}, { ...waiting, isSuspect: true }, "that clock was set"],
+      ["unknown", {}, undefined, "a node of 0.10.0"],
+      ["confirmed", {}, { ...waiting, uptimeMs: hour + 2_000 }, "another uptime"],
+      ["confirmed", {}, { ...waiting, uptimeMs: hour - 2_000 }, "another uptime"],
+      ["unknown", {}, { ...waiting, uptimeMs: hour + 1_000 }, "the same host"],
+      ["unknown", {}, { ...waiting, uptimeMs: hour - 1_000 }, "the same host"],
+      ["unknown", { bootId: "a" }, { ...waiting, bootId: "a" }, "the same kernel"],
+      ["unknown", {}, { ...waiting, uptimeMs: undefined }, "no uptime"],
+      ["unknown", { uptimeMs: undefined }, waiting, "no uptime"],
+    ]
+  ) assert.equal(await verdict([0], afterGap(own, other)), expected, why);
+  assert.equal(await verdict(new Array(20).fill(0), afterGap({}, waiting)), "confirmed");
+  const oneIsOff = { ...afterGap({}, waiting), members: () => ["node-0", "off"] };
+  assert.equal(await verdict([0], oneIsOff), "unknown");
+  const doubter = { now: () => 0, ask: () => Promise.resolve({ at: 0, evidence: waiting }) };
+  assert.equal(await verdict([0], doubter), "unknown", "it doubts its own clock");
 });
 
 Deno.test("ClockWatch compares again soon while a member's machine is unknown", async () => {

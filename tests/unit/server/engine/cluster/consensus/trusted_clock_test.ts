@@ -16,7 +16,7 @@ function machine() {
       save: (saved) => Promise.resolve(void Object.assign(state, { saved }).saves++),
       wall: () => state.wall,
       running: () => state.running,
-      bootTime: () => state.bootTime,
+      uptime: () => state.wall - state.bootTime,
       shared: () => undefined,
       ...ports,
     });
@@ -85,10 +85,10 @@ Deno.test("TrustedClock tells a clock that was set from a machine that slept", (
   const { state, start } = machine();
   const clock = start();
   state.wall += 45 * day;
-  assert.equal(clock.wasStepped(), false);
+  assert.equal(clock.evidence().isSuspect, false);
   state.wall += 45 * day;
   state.bootTime += 45 * day;
-  assert.equal(clock.wasStepped(), true);
+  assert.equal(clock.evidence().isSuspect, true);
 });
 
 Deno.test("TrustedClock notices a step that follows the correction of another", () => {
@@ -97,7 +97,7 @@ Deno.test("TrustedClock notices a step that follows the correction of another", 
   const seen = [45, -45, 45, -2, -2, -41, 4].map((days) => {
     state.wall += days * day;
     state.bootTime += days * day;
-    return clock.wasStepped();
+    return clock.evidence().isSuspect;
   });
   assert.deepEqual(seen, [true, false, true, true, true, false, true]);
 });
