@@ -202,3 +202,16 @@ Deno.test("a log that may lack recent changes cannot rule out a rename", async (
   isFresh = false;
   assert.equal(await feed.mayBeRenamed("a/x", { cursor, signal }), true);
 });
+
+Deno.test("the feed does not name a deleted file when it is moved or purged", () =>
+  withOffice(async ({ anna, admin, order }) => {
+    const [from, to] = ["team/offers/sub/", "team/offers/new/"];
+    for (const name of ["kept", "layoffs"]) await order(`PUT /api/files/${from}${name}`, "c");
+    await order(`DELETE /api/files/${from}layoffs`);
+    const read = await follow(anna);
+    assert.equal((await rename(admin, { from, to, confirm: true })).status, 200);
+    await order(`DELETE /api/trash?prefix=${to}`);
+    const page = JSON.stringify(await read());
+    assert.match(page, /new\/kept/);
+    assert.doesNotMatch(page, /layoffs/);
+  }));

@@ -29,6 +29,15 @@ const weightOf = (...columns: string[]): string =>
   `(1 + (${columns.map((one) => `ifnull(octet_length(${one}), 0)`).join(" + ")}) / 128)`;
 const entryWeight = weightOf("name", "old_body", "new_body");
 const lastSeq = "ifnull((SELECT max(seq) FROM change_log), 0)";
+/**
+ * A purge or a move of the trash changes a name that has no file. Logging it would show that name to
+ * users whose permission is newer than the deletion. If this node has missed a change in between,
+ * the name may have had a file, so it is logged.
+ */
+const staysDeleted = `new.deleted = 1 AND ifnull(
+  (SELECT deleted = 1 AND (n + 1 = new.n OR version = new.version)
+     FROM catalog WHERE kind = 'file' AND name = new.name),
+  new.n = 1)`;
 
 /** The change log's schema. Pass it to openDatabase() after the catalog's migrations. */
 export const changeLogMigrations: Migrations = {
@@ -42,7 +51,7 @@ export const changeLogMigrations: Migrations = {
       number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, run TEXT NOT NULL, start INTEGER NOT NULL
     );
     CREATE TEMP TRIGGER log_file_change BEFORE INSERT ON main.catalog
-      WHEN new.kind = 'file' AND new.name NOT GLOB '${ownFolder}*'
+      WHEN new.kind = 'file' AND new.name NOT GLOB '${ownFolder}*' AND NOT (${staysDeleted})
       BEGIN
         INSERT INTO change_log (seq, name) VALUES (${lastSeq} + ${weightOf("new.name")}, new.name);
       END;

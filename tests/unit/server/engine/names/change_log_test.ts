@@ -83,3 +83,16 @@ Deno.test("ChangeLog keeps at most 32 MB of large entries, and knows where they 
   assert.ok(length > 790 && length <= 803, `${length} entries of 40 kB`);
   assert.deepEqual(positions.filter((one) => log.covers(one)), positions.slice(-length));
 });
+
+Deno.test("ChangeLog logs a deleted name again only if it may have had a file", async () => {
+  const { start, database } = emptyLog();
+  const log = await start(1);
+  const logged = [];
+  for (const n of [1, 2, 4]) {
+    const { key, value } = entryOf("a", fileOfSize(1));
+    const entry = { key, value: { ...value, deleted: true, n, version: [1, n, "node", 1] } };
+    await database.write([putEntry(entry, markOf(entry))]);
+    logged.push((await log.read({ after: 0, through: 100 })).length);
+  }
+  assert.deepEqual(logged, [0, 0, 1]);
+});
