@@ -14,7 +14,16 @@ export const routeDetails: Readonly<Record<Endpoint["at"], string>> = {
     case the policy applies. ?from=CID&like=OTHER copies a file, and stores it like the file OTHER.
     ?from=CID&formerly=OLD&move=1 renames OLD atomically if it has that content, and answers with
     "moved". Without move=1, OLD keeps a copy with a new ID, which you must delete; a second such
-    copy counts toward the quota.`,
+    copy counts toward the quota.
+
+    To find out later whether an upload was applied, send it with ?operation=ID. Then GET with
+    ?view=versions maps that ID to the stored CID in "operations", while the version is kept. An
+    upload that changes neither content, mtime nor mode records no ID.
+
+    If you may write to the name, two more fields of that response cover your own uploads, and those
+    without a single known author. "movedOperations" lists the IDs of moved uploads. "purgedUntil" is
+    the last time at which a purged upload was the current version. If no version remains, both are
+    in the "data" of the 404 response for 30 days.`,
   "PATCH /api/files/*": `If the conversion times out after a minute, repeat the request to resume
     it.`,
   "GET /api/files/*": `After a 503, add ?stale=1 to get the last version that the node knows.
@@ -80,7 +89,14 @@ export const routeDetails: Readonly<Record<Endpoint["at"], string>> = {
     Cursors survive restarts. The "reason" of a 410 is "scope" if the prefix or your permissions
     under it changed. It is "history" after 250,000 changes (fewer with long names), or if the node
     lost its record of them. It is "node" if the cursor's node is offline; you first get 503 for 10
-    seconds, or up to two minutes for a large prefix.`,
+    seconds, or up to two minutes for a large prefix. After a pool gets its first secret, a cursor
+    stays valid if you use it within seven days, on a node that was already a member.
+
+    To learn of the folder renames that an expired cursor has missed, add ?checkpoint=1, and save
+    "checkpoint" once "more" is false. After listing again, pass its "token" as ?replay=. Any node
+    then returns the later renames below the prefix in "replayed", oldest first. Skip those whose
+    "id" is in the checkpoint's "seen", or that you have already applied. "replayed" is absent if
+    the pool no longer knows all of them, or if your permissions have changed.`,
   "GET /health": `To tell a slow request from a frozen node, send that request with the header
     Skyring-Request: ID, using any random ID, and this one with Skyring-Pending: ID. The response
     has Skyring-Pending: true while the node is working on it.`,
