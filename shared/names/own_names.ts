@@ -81,6 +81,9 @@ export const deviceLoginFolder = `${ownFolders.secret}device-logins/` as const;
 /** The sessions and tokens with which browser peers requested their tickets. */
 export const tabLoginFolder = `${ownFolders.secret}tab-logins/` as const;
 
+/** The receipts of recently sent forms. */
+export const receiptFolder = `${ownFolders.secret}form-receipts/` as const;
+
 /** The progress and checklist of each revocation. */
 export const revocationFolder = `${ownFolders.secret}revocations/` as const;
 

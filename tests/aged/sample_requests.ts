@@ -1,5 +1,6 @@
 // Sends the requests of route_samples.ts.
 
+import { consentIn, stamped } from "../http/html_forms.ts";
 import { type Ask, asking } from "../http/team.ts";
 import { signS3 } from "../pool/stories/visitor.ts";
 import type { Sample } from "./route_samples.ts";
@@ -14,13 +15,20 @@ export async function sendSample(
   const [method = "", target = ""] = fill(request).split(" ");
   const value = body &&
     JSON.parse(fill(JSON.stringify(body).replace(/"(\$(start|tomorrow))"/g, "$1")));
-  const { status, text, json } = await ask(`${method} ${target}`, {
+  const sent = {
     headers: {
       depth: method === "PROPFIND" ? "1" : "infinity",
       destination: endpoint + fill("/dav/$dir/moved/"),
     },
     ...value && { body: /^\/(api|dav|s)\//.test(target) ? value : new URLSearchParams(value) },
-  });
+    ...target.startsWith("/ui/forms/") && { body: stamped(value) },
+  };
+  let answer = await ask(`${method} ${target}`, sent);
+  const _consent = consentIn(answer.text);
+  if (_consent) {
+    answer = await ask(`${method} ${target}`, { body: stamped({ ...value, _consent }) });
+  }
+  const { status, text, json } = answer;
   for (const [name, path] of Object.entries(saves)) {
     variables[name] = path.split(".").reduce((part, field) => part?.[field], json) ??
       (name === "url" ? "/none" : "none");

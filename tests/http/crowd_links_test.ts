@@ -6,6 +6,7 @@ import { canSeed } from "../../server/api/app/tab_bundle.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { now } from "./app_fixture.ts";
+import { stamped } from "./html_forms.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 
 const expires = now + 60_000;
@@ -146,8 +147,15 @@ Deno.test("the dashboard creates a crowd link, and shows its counts only to its 
   withRealFixture(async (fixture) => {
     const { report } = await helpersOf(fixture);
     const { send } = fixture;
-    const body = new URLSearchParams({ name: "d/large.bin", days: "1", crowd: "on" });
-    const place = (await send("POST /ui/links", { body })).headers.get("location") ?? "";
+    const body = stamped({
+      _page: "/ui/links",
+      name: "d/large.bin",
+      kind: "files",
+      days: 1,
+      crowd: true,
+    });
+    const place = (await send("POST /ui/forms/links/create", { body })).headers.get("location") ??
+      "";
     const [{ id, url, crowd }] = JSON.parse((await send("GET /api/links")).text).items;
     assert.equal(crowd, true);
     assert.match((await send(`GET ${place}`)).text, /hx-get="\/ui\/part\/crowd\?id=/);

@@ -87,7 +87,10 @@ Deno.test("a member follows an invitation, and finds only pages that work and ar
     await fixture.send("PATCH /api/users/anna", { body: { quota: 50 } });
     assert.match(await anna("/ui/files?prefix=anna/"), / 40 B is free/);
     const link = { name: "anna", kind: "upload", size: "100", days: "1" };
-    assert.match(await anna("/ui/links", link), /^200 .*Upload to anna\//s);
+    assert.match(
+      await anna("/ui/forms/links/create", { ...link, _page: "/ui/links", _once: "a" }),
+      /^200 .*Upload to anna\//s,
+    );
     assert.match(await anna("/ui/account/key", { label: "nas" }), /value="sky_\w+"/);
     const paths = new Set(["/", "/ui/part/find?q=e"]);
     for (const path of paths) {

@@ -10,6 +10,7 @@ import { acceptsEncoding } from "../http/compression.ts";
 import { poolCaPath } from "../http/managed_https.ts";
 import { bytesResponse } from "../http/responses.ts";
 import { isNotModified } from "../http/conditions.ts";
+import { sentParameters, stampForms } from "./form_stamps.ts";
 
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
   "media-src 'self'; connect-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'none'; " +
@@ -23,8 +24,10 @@ export function uiResponse(
   options: { readonly request: Request; readonly status?: number },
 ): Response {
   const { request, status = 200 } = options;
-  const bytes = new TextEncoder().encode(html);
+  const bytes = new TextEncoder().encode(stampForms(html, request));
   const tag = `W/"${createHash("sha256").update(bytes).digest("base64url").slice(0, 22)}"`;
+  const showsResult = request.method === "POST" ||
+    new URL(request.url).searchParams.has(sentParameters.receipt);
   const headers: Record<string, string> = {
     "content-type": "text/html; charset=utf-8",
     "content-security-policy": policy,
@@ -32,8 +35,8 @@ export function uiResponse(
     // Forms need their Origin header, which `no-referrer` would turn into `null`.
     "referrer-policy": "same-origin",
     vary: "Accept-Encoding, HX-Request",
-    // The response to a form may contain a new secret or link. Without a tag, no cache stores it.
-    ...(status === 200 && request.method !== "POST" ? { etag: tag } : {}),
+    // The result of a form may be a new secret or link. Without a tag, no cache stores it.
+    ...(status === 200 && !showsResult ? { etag: tag } : {}),
   };
   const cached = request.method === "GET" && status === 200 &&
     isNotModified(request.headers, { etag: tag });

@@ -16,7 +16,7 @@ import { type App, openTo } from "../app/routes.ts";
 import { isSecure } from "../http/auth.ts";
 import { seeOther } from "../app/page_answer.ts";
 import { nameIn, newNameIn, readForm, requireNoSlash } from "../app/form_fields.ts";
-import { linkByForm } from "./access/links.ts";
+import { linkByForm, linkChoicesIn } from "./access/links.ts";
 import { page, part, type Ui } from "./base/page_routes.ts";
 import { themeCookie } from "./views/pool_views.ts";
 
@@ -122,7 +122,7 @@ function routeShareForm(app: App, ui: Ui): void {
     const name = nameIn(fields, "name");
     // If this failed after the link was created, the user would never see that link.
     const file = await ui.services.pool.stat(name, { copies: "estimate" });
-    const asked = { request: req.raw, fields, names: [name] };
+    const asked = { request: req.raw, ...linkChoicesIn(fields), names: [name] };
     const { share } = await linkByForm(ui, {
       ...asked,
       kind: "files",

@@ -87,6 +87,24 @@ export function loginMarkOf(headers: Headers): string {
   return hash("sha256", `login mark ${sessions.join(" ")}`).slice(0, 16);
 }
 
+/** Everything with which a request identifies its sender, as one text. */
+export function credentialsIn(headers: Headers): string {
+  const sessions = sessionsIn(headers).map(({ value }) => value).filter(Boolean).sort();
+  return [headers.get("authorization") ?? "", ...sessions].join(" ");
+}
+
+/** The headers of a browser's next request, after it has received these Set-Cookie values. */
+export function withCookies(headers: Headers, cookies: readonly string[]): Headers {
+  const jar = new Map(cookiesIn(headers).map(({ name, value }) => [name, value]));
+  for (const cookie of cookies) {
+    const [, name = "", value = ""] = /^([^=]*)=([^;]*)/.exec(cookie) ?? [];
+    jar.set(name, value);
+  }
+  const next = new Headers([...headers]);
+  next.set("cookie", [...jar].map((pair) => pair.join("=")).join("; "));
+  return next;
+}
+
 /** The sessions of users that a request carries. Nothing about them is checked. */
 export function userSessionsIn(headers: Headers): string[] {
   return sessionsIn(headers).map(({ value }) => value).filter((value) => value.includes("~"));

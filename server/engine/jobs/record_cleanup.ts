@@ -9,6 +9,7 @@ import { isRefusal, messageOf } from "../../../shared/base/errors.ts";
 import { dailyTaskOverdueMs } from "../../../shared/base/task_ledger.ts";
 import { removeExpiredLinks } from "../access/links/new_links.ts";
 import { dropOldEntries } from "../access/people/audit.ts";
+import { removeOldReceipts } from "../access/people/form_receipts.ts";
 import type { OwnRecords } from "../files/own/own_records.ts";
 import { removeOldUndoRecords } from "./bulk/job_records.ts";
 import { removeOldRenames } from "./folders/rename_records.ts";
@@ -57,6 +58,7 @@ async function removeBatch(
   now: StrictTime,
 ): Promise<number> {
   await removeOldRestores(own, now);
+  await removeOldReceipts(own, now);
   return await dropOldEntries(own, now) +
     await removeExpiredLinks({ own, now: () => now }) +
     await removeOldRenames(own, { now, retentionMs: retentionMs() }) +

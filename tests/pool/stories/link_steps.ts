@@ -3,12 +3,37 @@
 import { checkLinkAddress } from "./address_steps.ts";
 import { sendInParts } from "./api_parts.ts";
 import { crowdBytes } from "./crowd_visits.ts";
-import { type Credential, dayMs, endCredentials, endWithin, isAdmin, isLive } from "./model.ts";
-import { copyOf, inherits, may, type Model, owns, parentOf, token } from "./model.ts";
+import {
+  copyOf,
+  type Credential,
+  dayMs,
+  endCredentials,
+  endWithin,
+  inherits,
+  isAdmin,
+  isLive,
+  may,
+  type Model,
+  owns,
+  parentOf,
+  token,
+} from "./model.ts";
 import { putFile, putFileAsAdmin } from "./model_files.ts";
 import { followedFiles } from "./model_links.ts";
-import { allOf, byQuota, filePath, newContent, pickActor, pickFile, pickFolder } from "./step.ts";
-import { type Act, type Actor, pickTarget, type Step, Violation } from "./step.ts";
+import {
+  type Act,
+  type Actor,
+  allOf,
+  byQuota,
+  filePath,
+  newContent,
+  pickActor,
+  pickFile,
+  pickFolder,
+  pickTarget,
+  type Step,
+  Violation,
+} from "./step.ts";
 import { Visitor } from "./visitor.ts";
 
 /** It outlasts one short jump of time, and no long one. */
@@ -54,7 +79,9 @@ export function makeLink(
       ? await visitor.cli("share", `--for=${days}d`, flag, crowd && "--crowd", name)
       : way === "api"
       ? await visitor.json("POST", "/api/links", wish)
-      : await visitor.form("/ui/links", {
+      : await visitor.form("/ui/forms/links/create", {
+        _page: "/ui/links",
+        _consent: "yes",
         kind: follow ? "folder" : kind,
         name,
         days,
@@ -189,7 +216,9 @@ const end: Step = {
           throw new Violation("result", `${who.title} does not see ${link.title} in the list`);
         }
         if (way === "cli") return visitor.cli("links", "end", visitor.url + path);
-        if (way === "dashboard") return visitor.form("/ui/links/end", { link: visitor.url + path });
+        if (way === "dashboard") {
+          return visitor.form("/ui/forms/links/revoke-address", { link: visitor.url + path });
+        }
         visitor.stage.remember("LINK_ID", { value, source: `echo $${link.id} | cut -d. -f2` });
         return visitor.api("DELETE", `/api/links/${value}`);
       },

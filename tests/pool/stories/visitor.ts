@@ -4,6 +4,7 @@
 import { Buffer } from "node:buffer";
 import { createHash, createHmac } from "node:crypto";
 import { dirname, join } from "node:path";
+import { consentIn, stamped } from "../../http/html_forms.ts";
 import { type Folders, SkyringClient, SkyringError } from "../../../web/client/skyring_client.ts";
 import { until } from "../../e2e/until.ts";
 import { runVerb } from "../local_verbs.ts";
@@ -113,8 +114,24 @@ export class Visitor {
     });
   }
 
-  /** Sends a form. It was taken if it leads to another page, or if its page matches `done`. */
+  /**
+   * Sends a form. It was taken if it leads to another page, or if its page matches `done`. With
+   * `done`, a declared form's redirect is followed. `_consent: "yes"` accepts its warnings.
+   */
   async form(path: string, fields: Fields, done?: RegExp): Promise<Answer> {
+    if (!path.startsWith("/ui/forms/")) return await this.#post(path, fields, done);
+    const stamp = Object.fromEntries(stamped());
+    let answer = await this.#post(path, { ...stamp, ...fields, _consent: undefined });
+    for (let _consent; fields["_consent"] && (_consent = consentIn(answer.text));) {
+      answer = await this.#post(path, { ...stamp, ...fields, _consent });
+    }
+    const next = answer.headers.get("location")?.replace(/#.*/, "");
+    if (done === undefined || next === undefined) return answer;
+    const page = await this.api("GET", next);
+    return { ...page, ok: page.ok && done.test(page.text) };
+  }
+
+  async #post(path: string, fields: Fields, done?: RegExp): Promise<Answer> {
     const body = new URLSearchParams();
     const flags = Object.entries(fields).flatMap(([name, value]) => {
       if (value === undefined) return [];

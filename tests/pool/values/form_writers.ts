@@ -28,7 +28,7 @@ const exemptions: Exemptions = {
   "it confirms a plan, with the same fields as its REST route": /\/(policies|node\/resize)$/,
   "dav_writers.ts covers it": /^\/dav\//,
   "its field is for a button that does the same as /ui/share": /\/files\/move \(days\)$/,
-  "it only refers to something that exists": /\/links\/end$/,
+  "it only refers to something that exists": /\/links\/revoke-address$/,
 };
 
 /** What to type in, by path and field, or by field or setting. The default is "a". */
@@ -40,8 +40,8 @@ const examples: Readonly<Record<string, string>> = {
   "/ui/file/rename as": "b.txt",
   "/ui/files/move as": "b.txt",
   "/ui/file/copies replicas": "1",
-  "/ui/links name": "anna/docs/",
-  "/ui/links kind": "upload",
+  "/ui/forms/links/create name": "anna/docs/",
+  "/ui/forms/links/create kind": "upload",
   "keep-versions": "9",
   "versions-share": "9",
   "repair-rate": "1MB",
@@ -130,6 +130,9 @@ function formWriter(
       const fields = controls.map((control) => {
         const { name, value } = control;
         if (name === change?.field) return [name, change.value];
+        if (name === "_once") return [name, crypto.randomUUID()];
+        // Every field counts as edited, so that no earlier call conflicts with this one.
+        if (name === "_shown") return [name, "{}"];
         return [name, optional.test(name) ? value : exampleOf(control)];
       });
       if (flag !== undefined) fields.push(["confirmed", "1"]);

@@ -2,19 +2,20 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import type { CrowdCounts } from "../../../shared/cluster/membership/node_report.ts";
-import { InputField } from "../base/fields.tsx";
+import { FormNotice } from "../base/form.tsx";
 import { CrowdCountsPart } from "./crowd_counts.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { Section, Until } from "../base/picture.tsx";
+import { Until } from "../base/picture.tsx";
+import { ShareAddress } from "../files/share_box.tsx";
 import {
-  LinkCrowd,
-  LinkDays,
-  LinkPassword,
-  RevokeLink,
-  ShareAddress,
-} from "../files/share_box.tsx";
+  NewLink,
+  newLinkForm,
+  type NewLinkView,
+  RenewLink,
+  RevokeByAddress,
+  RevokeListed,
+} from "./link_forms.tsx";
 import { Table } from "../base/table.tsx";
 import { counted, sizeOf } from "../base/words.ts";
 
@@ -53,21 +54,14 @@ export interface LinksView {
   readonly crowd?: CrowdCounts | undefined;
   /** How many of the visitor's links a revocation has paused. */
   readonly pausedCount?: number;
-  /** What the form begins with. */
-  readonly form: { readonly kind: string; readonly name: string; readonly crowd?: boolean };
+  readonly form: NewLinkView;
 }
 
-const kinds = [
-  ["files", "Current version of the files", "Visitors do not see later changes."],
-  ["folder", "Live view of a file or folder", "Visitors always see its current contents."],
-  ["upload", "Uploads into a folder", "Visitors can add files but cannot see any."],
-] as const;
-
 /** The whole page. */
-export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
+export function LinksPage({ view, frame }: PageProps<LinksView>) {
   const { items, next, shown, pausedCount = 0 } = view;
   const count = items.length === 0 ? "No links" : counted(items.length, "link");
-  const isAsked = view.form.name !== "" || view.refusal !== null;
+  const isAsked = view.form.name !== "" || frame.forms.refused?.action === newLinkForm.action;
   return (
     <Page view={frame} title="Links" page="links">
       <Head
@@ -76,7 +70,7 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
           ? "Some nodes did not respond, so links may be missing."
           : "Links let people without an account download or upload files."}
       />
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       {pausedCount > 0 && (
         <p class="block-end">
           <b>
@@ -96,19 +90,19 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
               <CrowdCountsPart counts={view.crowd} />
             </Live>
           )}
-          <RenewForm link={shown} />
-          <RevokeForm link={shown} />
+          <RenewLink link={shown.id} frame={frame} />
+          <RevokeListed link={shown.id} title={titleOf(shown)} />
         </section>
       )}
-      {isAsked && <NewLink view={view} />}
+      {isAsked && <NewLink view={view.form} frame={frame} />}
       {items.length > 0 && <LinkTable view={view} user={frame.user?.name} />}
       {next !== null && (
         <div class="tools block-s">
           <a class="btn" href={`/ui/links?${new URLSearchParams({ cursor: next })}`}>Next page</a>
         </div>
       )}
-      {!isAsked && <NewLink view={view} />}
-      {view.seesAll && <EndByAddress />}
+      {!isAsked && <NewLink view={view.form} frame={frame} />}
+      {view.seesAll && <RevokeByAddress frame={frame} />}
     </Page>
   );
 }
@@ -177,95 +171,11 @@ function LinkTable(
               <Until at={link.expiresAt} now={now} />
             </td>
             <td class="num">
-              <RevokeForm link={link} />
+              <RevokeListed link={link.id} title={titleOf(link)} />
             </td>
           </tr>
         ))}
       </Table>
     </div>
-  );
-}
-
-function RenewForm({ link }: { readonly link: LinkRow }) {
-  return (
-    <form method="post" action="/ui/links/renew" class="tools">
-      <input type="hidden" name="link" value={link.id} />
-      <label class="field">
-        <span>From now, valid for</span>
-        <LinkDays />
-      </label>
-      <button type="submit" class="btn">Change expiry</button>
-    </form>
-  );
-}
-
-function RevokeForm({ link }: { readonly link: LinkRow }) {
-  return (
-    <form method="post" action="/ui/links/end">
-      <input type="hidden" name="link" value={link.id} />
-      <RevokeLink title={titleOf(link)} />
-    </form>
-  );
-}
-
-function NewLink({ view: { form } }: { readonly view: LinksView }) {
-  return (
-    <Section id="new-link" title="New link">
-      <form method="post" action="/ui/links" class="form new-link">
-        <InputField
-          label="File or folder"
-          name="name"
-          value={form.name}
-          required
-          autocapitalize="none"
-        />
-        <fieldset>
-          <legend>The link is for</legend>
-          {kinds.map(([kind, label, says]) => (
-            <label class="check">
-              <input type="radio" name="kind" value={kind} checked={kind === form.kind} required />
-              <span>
-                {label}. <span class="soft">{says}</span>
-              </span>
-            </label>
-          ))}
-        </fieldset>
-        <div class="tools">
-          <label class="field">
-            <span>Valid for</span>
-            <LinkDays />
-          </label>
-          <label class="field for-upload">
-            <span>Upload limit</span>
-            <select class="select" name="size">
-              {[1e8, 1e9, 1e10, 1e11, 1e12].map((bytes) => (
-                <option value={bytes} selected={bytes === 1e9}>{formatSize(bytes)}</option>
-              ))}
-            </select>
-          </label>
-          <LinkPassword />
-        </div>
-        <LinkCrowd isChecked={form.crowd ?? false} />
-        <button type="submit" class="btn btn-main">Create link</button>
-      </form>
-    </Section>
-  );
-}
-
-function EndByAddress() {
-  return (
-    <details class="block">
-      <summary>Revoke a link that is not listed</summary>
-      <form method="post" action="/ui/links/end" class="tools">
-        <InputField
-          label="Its address"
-          name="link"
-          required
-          autocomplete="off"
-          grows
-        />
-        <button type="submit" class="btn btn-risk">Revoke that link</button>
-      </form>
-    </details>
   );
 }

@@ -1,10 +1,16 @@
 // Labelled form fields.
 
 import type { Child, JSX } from "hono/jsx";
+import { refusalId, type TypedValues } from "./form_spec.ts";
 
-type InputAttributes = JSX.IntrinsicElements["input"];
+type InputAttributes = JSX.IntrinsicElements["input"] & Refusable;
 
-interface FieldProps {
+/** bindForm() sets it for the field whose value was refused. */
+interface Refusable {
+  readonly "data-refusal"?: string | undefined;
+}
+
+interface FieldProps extends Refusable {
   readonly label: string;
   readonly name: string;
   readonly value?: string | undefined;
@@ -23,15 +29,37 @@ export function InputField(
   { label, grows, ...input }: InputAttributes & { readonly label: string; readonly grows?: true },
 ) {
   return (
-    <label class={grows ? "field grow" : "field"}>
-      <span>{label}</span>
-      <input class="input" {...input} />
-    </label>
+    <>
+      <label class={grows ? "field grow" : "field"}>
+        <span>{label}</span>
+        <input class="input" {...input} />
+      </label>
+      <FieldRefusal {...input} />
+    </>
+  );
+}
+
+/** The reason why a field's value was refused. It follows the field's label. */
+export function FieldRefusal({ "data-refusal": text }: Refusable) {
+  if (text === undefined) return null;
+  return <p id={refusalId} class="field-refusal" role="alert">{text}</p>;
+}
+
+/** A field for a folder, which suggests `folders`. Its handler checks it with typedFolder(). */
+export function FolderField(
+  { folders, ...input }: Parameters<typeof InputField>[0] & { readonly folders: readonly string[] },
+) {
+  const list = `folders-${input.name}`;
+  return (
+    <>
+      <InputField {...verbatim} {...input} list={list} />
+      <datalist id={list}>{folders.map((folder) => <option value={folder} />)}</datalist>
+    </>
   );
 }
 
 /** A labelled single-line input for technical text, such as an address. */
-export function TextField(props: FieldProps) {
+export function TextField(props: Parameters<typeof InputField>[0]) {
   return <InputField {...verbatim} {...props} />;
 }
 
@@ -69,20 +97,23 @@ export function Checkbox({ children, ...input }: InputAttributes & { readonly ch
 }
 
 /** A choice among `options`, each a value and its text, or among `<option>` children. */
-export function SelectField({ label, name, value, options = [], children }: FieldProps & {
+export function SelectField({ label, value, options = [], children, ...select }: FieldProps & {
   readonly options?: Iterable<readonly [string | number, string]>;
   readonly children?: Child;
 }) {
   return (
-    <label class="field">
-      <span>{label}</span>
-      <select class="select" name={name}>
-        {[...options].map(([one, text]) => (
-          <option value={one} selected={String(one) === value}>{text}</option>
-        ))}
-        {children}
-      </select>
-    </label>
+    <>
+      <label class="field">
+        <span>{label}</span>
+        <select class="select" {...select}>
+          {[...options].map(([one, text]) => (
+            <option value={one} selected={String(one) === value}>{text}</option>
+          ))}
+          {children}
+        </select>
+      </label>
+      <FieldRefusal {...select} />
+    </>
   );
 }
 
@@ -91,14 +122,15 @@ export function SelectField({ label, name, value, options = [], children }: Fiel
  * file_field.js. The server reads the submitted value with pastedOrUploaded().
  */
 export function PasteOrUpload(
-  { label, name, value, fileLabel }: FieldProps & { readonly fileLabel: string },
+  { label, name, value, fileLabel, ...area }: FieldProps & { readonly fileLabel: string },
 ) {
   return (
     <>
       <label class="field">
         <span>{label}</span>
-        <textarea class="input" name={name} rows={2} {...verbatim}>{value}</textarea>
+        <textarea class="input" name={name} rows={2} {...verbatim} {...area}>{value}</textarea>
       </label>
+      <FieldRefusal {...area} />
       <label class="field" data-script hidden>
         <span>{fileLabel}</span>
         <input type="file" data-file-field />
@@ -113,13 +145,14 @@ export function Shown({ field, value }: Readonly<Record<"field" | "value", strin
   return <input type="hidden" name={`shown-${field}`} value={value} />;
 }
 
-/** Values that a form sends without showing them. */
-export function Hidden(values: Readonly<Record<string, string | number>>) {
+/** Values that a form sends without showing them. A list is sent once for each item. */
+export function Hidden(values: Readonly<Record<string, TypedValues[string] | number>>) {
   return (
     <>
-      {Object.entries(values).map(([name, value]) => (
-        <input type="hidden" name={name} value={value} />
-      ))}
+      {Object.entries(values).flatMap(([name, given]) =>
+        (typeof given === "boolean" ? given ? ["on"] : [] : [given].flat())
+          .map((value) => <input type="hidden" name={name} value={value} />)
+      )}
     </>
   );
 }

@@ -4,6 +4,8 @@ import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
 import { groupDefault } from "../../../shared/base/limits.ts";
 import { FindBox, FindButton } from "./find.tsx";
+import { withFormNotice } from "./form.tsx";
+import { type PageForms, stampMarks } from "./form_spec.ts";
 import { helpHref } from "./help_topics.ts";
 import { type PageName, type Place, placesOf, type Visitor } from "./menu.ts";
 import { PoolState, type PoolStateView, TitleAndIcon } from "./pool_state.tsx";
@@ -31,6 +33,7 @@ export interface FrameView extends Omit<PoolStateView, "user">, Visitor {
   readonly lacksScripts?: boolean;
   /** The address of this page; a form returns to it. */
   readonly here: string;
+  readonly forms: PageForms;
   /** The HTTPS base URL to which this page moves, if the browser trusts the pool CA. */
   readonly https?: { readonly url: string } | undefined;
   /** True over HTTP from another machine, where browsers allow no service worker. */
@@ -113,7 +116,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           <CutNotice name={view.node.name} />
           <SyncQuestionNotice view={view} />
           {view.lacksScripts && <MissingScriptsNotice isMember={view.user?.isMember === true} />}
-          {children}
+          {withFormNotice(children, view)}
           <Foot view={view} />
           <FindBox />
           <p id="plain-download" aria-live="polite" data-text={plainDownloadAdvice}></p>
@@ -394,6 +397,7 @@ export function Live(
       hx-get={part}
       hx-trigger={`every ${seconds}s, pool-changed`}
       hx-include={include}
+      hx-headers={stampMarks.live}
       hx-swap="innerMorph"
       data-live
     >

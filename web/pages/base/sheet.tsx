@@ -2,6 +2,8 @@
 
 import type { Child } from "hono/jsx";
 import { Hidden } from "./fields.tsx";
+import { Form, type FormProps, FormRefusal } from "./form.tsx";
+import { refusalId } from "./form_spec.ts";
 
 interface SheetProps {
   /** Also the end of the link that opens it. */
@@ -34,6 +36,36 @@ export function Sheet(
           <button type="submit" class={`btn ${risky ? "btn-risk" : "btn-main"}`}>{deed}</button>
         </div>
       </form>
+    </dialog>
+  );
+}
+
+/** The dialog of a declared form. After a refusal it is open. Its first button changes nothing. */
+export function FormSheet(
+  { id, form, title, says, deed, risky = false, children }:
+    & Omit<SheetProps, "action" | "given">
+    & { readonly form: FormProps },
+) {
+  const { refused } = form;
+  const isAtField = refused && String(<>{children}</>).includes(` id="${refusalId}"`);
+  return (
+    <dialog class="sheet" id={id} aria-labelledby={`${id}-h`} open={refused !== undefined}>
+      <Form {...form} look="">
+        <div class="sheet-head">
+          <h2 class="sheet-title" id={`${id}-h`}>{title}</h2>
+          {says !== undefined && <p>{says}</p>}
+        </div>
+        {(children !== undefined || refused) && (
+          <div class="sheet-body">
+            {!isAtField && <FormRefusal refused={refused} />}
+            {children}
+          </div>
+        )}
+        <div class="sheet-foot">
+          <a class="btn" href={refused?.page ?? "#main"} data-close>Cancel</a>
+          <button type="submit" class={`btn ${risky ? "btn-risk" : "btn-main"}`}>{deed}</button>
+        </div>
+      </Form>
     </dialog>
   );
 }

@@ -4,7 +4,10 @@
 import type { Child } from "hono/jsx";
 import { crowdFileBytesMin } from "../../../shared/base/crowd_limits.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
-import { Checkbox, InputField } from "../base/fields.tsx";
+import { wholeNumber } from "../base/field_shapes.ts";
+import { Checkbox, TextField } from "../base/fields.tsx";
+import { ActionButton } from "../base/form.tsx";
+import type { FormSpec } from "../base/form_spec.ts";
 import { ReachNote } from "../base/reach_note.tsx";
 import { holdersFor } from "./file_holders.ts";
 import type { LinkAddress, ShareLink } from "../base/file_view.ts";
@@ -70,28 +73,33 @@ export function ShareBox(
   );
 }
 
+/** The field of LinkDays. */
+export const linkDaysShape = wholeNumber({ min: 1, max: 365 });
+
+/** The button that revokes a link, by its ID. */
+export const revokeLinkForm = {
+  action: "/ui/forms/links/revoke",
+  subject: ["link"],
+  fields: {},
+} as const satisfies FormSpec;
+
 /** How long a new link works. */
-export function LinkDays({ label }: { readonly label?: string }) {
+export function LinkDays(
+  { label, value = "7" }: { readonly label?: string; readonly value?: string },
+) {
+  const spans = { 1: "1 day", 7: "7 days", 30: "30 days", 365: "1 year" };
   return (
     <select class="select" name="days" aria-label={label}>
-      <option value="1">1 day</option>
-      <option value="7" selected>7 days</option>
-      <option value="30">30 days</option>
-      <option value="365">1 year</option>
+      {Object.entries(spans).map(([days, text]) => (
+        <option value={days} selected={days === value}>{text}</option>
+      ))}
     </select>
   );
 }
 
 /** The password of a new link. */
-export function LinkPassword() {
-  return (
-    <InputField
-      label="Password (optional)"
-      name="password"
-      autocomplete="off"
-      autocapitalize="none"
-    />
-  );
+export function LinkPassword(field: { readonly value?: string }) {
+  return <TextField label="Password (optional)" name="password" {...field} data-secret />;
 }
 
 /** The checkbox that chooses whether a link shows later edits or stays on today's version. */
@@ -114,10 +122,9 @@ export function PausedLink({ id, names }: LinkToDeleted) {
   return (
     <Notice sign="leaving">
       <p>{`A link to ${names.join(", ")} is paused, and resumes after a restore.`}</p>
-      <form method="post" action="/ui/links/end">
-        <input type="hidden" name="link" value={id} />
-        <button type="submit" class="btn btn-risk">Revoke link</button>
-      </form>
+      <ActionButton spec={revokeLinkForm} given={{ link: id }} look="btn btn-risk">
+        Revoke link
+      </ActionButton>
     </Notice>
   );
 }

@@ -1,10 +1,15 @@
 // The page of links, and what all forms share that create one.
 
-import { linkKinds } from "../../../../shared/api/link_answers.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
 import type { CrowdCounts } from "../../../../shared/cluster/membership/node_report.ts";
 import { CrowdCountsPart } from "../../../../web/pages/access/crowd_counts.tsx";
+import {
+  newLinkForm,
+  renewLinkForm,
+  revokeAddressForm,
+} from "../../../../web/pages/access/link_forms.tsx";
+import { revokeLinkForm } from "../../../../web/pages/files/share_box.tsx";
 import { LinksPage, type LinksView } from "../../../../web/pages/access/links.tsx";
 import {
   changeExpiry,
@@ -18,85 +23,98 @@ import { createLink, type LinkWish } from "../../../engine/access/links/new_link
 import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
 import { linkMakerOf, linkPortsOf, ownerOf } from "../../links/link_ports.ts";
 import { type App, openTo } from "../../app/routes.ts";
-import { type Asked, formPage } from "../base/form_page.ts";
+import { atField } from "../base/form_values.ts";
+import { type FormContext, type FormDone, type FormInput, serveForm } from "../base/serve_form.ts";
+import { folderSuggestions, fullNameOf, typedFolder } from "../base/typed_folders.ts";
 import { linkAddress } from "../../app/shared_urls.ts";
-import { part, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { page, part, type Ui, unlessRefused } from "../base/page_routes.ts";
 
 const dayMs = 86_400_000;
 
 /** Adds the page. */
 export function routeLinkPage(app: App, ui: Ui): void {
   const { services } = ui;
-  const { form } = formPage(app, {
-    ui,
-    path: "/ui/links",
-    access: "member",
-    done: {
-      ended: "The link was revoked and no longer works.",
-      renewed: "The link's expiry was changed.",
-    },
-    async render({ frame, outcome, ...asked }) {
-      const { paused } = services.revocations.status(services.caller);
-      const pausedCount = paused.filter(({ kind }) => kind === "link").length;
-      return LinksPage({ frame, view: { ...outcome, pausedCount, ...await viewOf(ui, asked) } });
-    },
+  openTo(app, "member").get("/ui/links", async ({ req: { raw } }) => {
+    const view = await viewOf(ui, raw);
+    return await page(ui, raw, (frame) => LinksPage({ frame, view }));
   });
   openTo(app, "member").get("/ui/part/crowd", async ({ req }) => {
     const asked = { id: req.query("id") ?? "", ...ownerOf(services) };
     const { id } = await findLink(linkPortsOf(services), asked);
     return part(req.raw, CrowdCountsPart({ counts: crowdOf(ui, id) }));
   });
-  form("/ui/links", async ({ fields, request }) => {
-    const kind = linkKinds.find((one) => one === fields.get("kind")) ?? "files";
-    const typed = (fields.get("name") ?? "").trim().replace(/^\/+/, "");
-    const isFile = kind !== "upload" && !typed.endsWith("/") &&
-      (await services.pool.find([typed])).items.length > 0 &&
-      // As in `share --follow`, a folder takes precedence over a file with the same name.
-      (kind === "files" ||
-        (await services.pool.entries({ prefix: `${typed}/`, limit: 1 })).items.length === 0);
-    const names = [isFile ? typed : typed.replace(/\/?$/, "/")];
-    const size = { name: "size", min: 1, max: 1e15 };
-    const bytesMax = kind === "upload" ? queryInteger(fields.get("size") ?? "", size) : undefined;
-    const what = isFile
-      ? { kind: "files", follow: kind === "folder" } as const
-      : { kind, bytesMax };
-    const { id } = await linkByForm(ui, { request, fields, names, ...what });
-    return `/ui/links?id=${id}`;
+  serveForm(app, { ui, spec: newLinkForm, access: "member", run: (input) => addLink(ui, input) });
+  serveForm(app, {
+    ui,
+    spec: renewLinkForm,
+    access: "member",
+    async run({ subject: { link }, values: { days }, request: { signal } }) {
+      const change = { link, expiresAt: services.now() + days * dayMs, signal };
+      await changeExpiry(linkPortsOf(services), { ...change, ...ownerOf(services) });
+      return { told: "The link's expiry was changed." };
+    },
   });
-  form("/ui/links/renew", async ({ fields, request: { signal } }) => {
-    const change = { link: fields.get("link") ?? "", expiresAt: expiryIn(fields, services.now()) };
-    const { id } = await changeExpiry(linkPortsOf(services), {
-      ...change,
-      signal,
-      ...ownerOf(services),
-    });
-    return `/ui/links?id=${id}&done=renewed`;
-  });
-  form("/ui/links/end", async ({ fields, request: { signal } }) => {
-    const link = (fields.get("link") ?? "").trim();
+  const revoke = async (link: string, { request: { signal }, page }: FormContext) => {
     await endLink(linkPortsOf(services), { link, signal, ...ownerOf(services) });
-    return "/ui/links?done=ended";
+    const query = page.pathname === "/ui/links" ? { id: null } : {};
+    return { told: "The link was revoked and no longer works.", query };
+  };
+  serveForm(app, {
+    ui,
+    spec: revokeLinkForm,
+    access: "member",
+    run: (input) => revoke(input.subject.link, input),
+  });
+  serveForm(app, {
+    ui,
+    spec: revokeAddressForm,
+    access: "member",
+    run: (input) => atField("link", revoke(input.values.link, input)),
   });
 }
 
-/** Creates a link with the `days`, `password` and `crowd` of a form. @throws as createLink() */
+async function addLink(
+  ui: Ui,
+  { values: { name, kind, size, ...choices }, confirm, request }: FormInput<typeof newLinkForm>,
+): Promise<FormDone<typeof newLinkForm>> {
+  const { pool } = ui.services;
+  const typed = kind === "upload"
+    ? await typedFolder(ui.services, { field: "name", typed: name, confirm })
+    : await fullNameOf(ui.services, name);
+  const create = async () => {
+    const isFile = !typed.endsWith("/") && (await pool.find([typed])).items.length > 0 &&
+      // As in `share --follow`, a folder takes precedence over a file with the same name.
+      (kind === "files" ||
+        (await pool.entries({ prefix: `${typed}/`, limit: 1 })).items.length === 0);
+    const what = isFile ? { kind: "files", follow: kind === "folder", names: [typed] } as const : {
+      kind,
+      bytesMax: kind === "upload" ? size : undefined,
+      names: [typed.replace(/\/?$/, "/")],
+    };
+    return await linkByForm(ui, { request, ...choices, ...what });
+  };
+  const { id } = await atField("name", create());
+  return { query: { id, name: null, folder: null, kind: null } };
+}
+
+/** Creates a link with the choices of a form. @throws as createLink() */
 export async function linkByForm(
   ui: Ui,
-  { request, fields, ...what }: Pick<LinkWish, "kind" | "names" | "bytesMax" | "follow"> & {
-    readonly request: Request;
-    readonly fields: URLSearchParams;
-  },
+  { request, days, password, crowd, ...what }:
+    & Pick<LinkWish, "kind" | "names" | "bytesMax" | "follow" | "password" | "crowd">
+    & { readonly request: Request; readonly days: number },
 ): Promise<ListedLink & { readonly share: ShareLink }> {
   const { services } = ui;
-
-  const password = fields.get("password") || undefined;
-  // The form hides the checkbox for an upload link, but still sends it.
-  const crowd = fields.has("crowd") && what.kind !== "upload";
+  const wish = {
+    ...what,
+    password: password || undefined,
+    // The form hides the checkbox for an upload link, but still sends it.
+    crowd: crowd && what.kind !== "upload",
+    expiresAt: services.now() + days * dayMs,
+  };
+  const maker = linkMakerOf(services, request.signal);
   const create = (follow: boolean): Promise<ListedLink> =>
-    createLink(linkPortsOf(services), {
-      wish: { ...what, follow, password, crowd, expiresAt: expiryIn(fields, services.now()) },
-      maker: linkMakerOf(services, request.signal),
-    });
+    createLink(linkPortsOf(services), { wish: { ...wish, follow }, maker });
   // The pool cannot enable links that follow a file while a dead node's release is unknown.
   const link = what.follow && await undefinedIf("conflict", create(true)) || await create(false);
   return withAddress(link, { ui, request });
@@ -113,8 +131,12 @@ export async function linksToDeleted(
   return links.filter(({ isFileDeleted }) => isFileDeleted);
 }
 
-function expiryIn(fields: URLSearchParams, now: number): number {
-  return now + queryInteger(fields.get("days") ?? "", { name: "days", min: 1, max: 365 }) * dayMs;
+/** The choices of a link form that is not declared. */
+export function linkChoicesIn(
+  fields: URLSearchParams,
+): { days: number; password: string; crowd: boolean } {
+  const days = queryInteger(fields.get("days") ?? "", { name: "days", min: 1, max: 365 });
+  return { days, password: fields.get("password") ?? "", crowd: fields.has("crowd") };
 }
 
 function withAddress(
@@ -139,7 +161,9 @@ function crowdOf({ services }: Ui, id: string | null): CrowdCounts | undefined {
   return services.crowds.inPool().find(({ link }) => link === id);
 }
 
-async function viewOf(ui: Ui, { request, fields }: Asked): Promise<LinksView> {
+async function viewOf(ui: Ui, request: Request): Promise<LinksView> {
+  const fields = new URL(request.url).searchParams;
+  const { paused } = ui.services.revocations.status(ui.services.caller);
   const [ports, owner] = [linkPortsOf(ui.services), ownerOf(ui.services)];
   const { items, next, stale } = await listLinks(ports, { ...pageOf(request.url), ...owner });
   const id = fields.get("id");
@@ -153,8 +177,9 @@ async function viewOf(ui: Ui, { request, fields }: Asked): Promise<LinksView> {
       ? null
       : withAddress(await findLink(ports, { id, ...owner }), { ui, request }),
     crowd: crowdOf(ui, id),
+    pausedCount: paused.filter(({ kind }) => kind === "link").length,
     form: {
-      crowd: fields.has("crowd"),
+      folders: await folderSuggestions(ui.services),
       kind: fields.get("kind") ?? "folder",
       name: fields.get("name") ?? fields.get("folder") ?? "",
     },

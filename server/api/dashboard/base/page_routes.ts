@@ -24,6 +24,7 @@ import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import type { FileViews } from "../views/file_views.ts";
 import { allowHttpsProbe, uiResponse } from "../../app/page_answer.ts";
+import { sentOf } from "../views/page_forms.ts";
 import type { Views } from "../views/pool_views.ts";
 import { waitingComputers } from "../../../engine/team/computers/computer_list.ts";
 
@@ -92,11 +93,17 @@ export async function page(
 /** The frame of a page, with a member's counts of new shares and of uploads through links. */
 export async function frameFor({ services, views }: Ui, request: Request): Promise<FrameView> {
   const visited = visitedOrigin(request, services.config);
+  const plain = views.frame(request);
+  const sent = await sentOf(services, request);
+  // A move to HTTPS would discard the input of a refused form.
+  const mayMove = request.method === "GET" && plain.forms.refused === undefined;
   const frame = {
-    ...views.frame(request),
+    ...plain,
+    forms: { ...plain.forms, sent },
     waitingComputers: waitingComputers(services),
-    // The response to a form must stay open, because it may show a secret only once.
-    https: request.method === "GET" ? httpsOffer("/", request, services.config) : undefined,
+    https: mayMove && sent?.result === undefined
+      ? httpsOffer("/", request, services.config)
+      : undefined,
     isInsecure: visited.startsWith("http:") && reachOf(visited) !== "machine",
   };
   if (!frame.user?.isMember) return frame;

@@ -15,7 +15,7 @@ import type { Pool } from "../../../engine/files/pool.ts";
 import { archiveFilesMax, filesUnder, titleOf } from "../../../engine/access/links/picked_files.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { archiveOf } from "../../rest/files/archive.ts";
-import { linkByForm, linksToDeleted } from "../access/links.ts";
+import { linkByForm, linkChoicesIn, linksToDeleted } from "../access/links.ts";
 import { formParts } from "../../http/form_parts.ts";
 import { readForm, requireNoSlash } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
@@ -323,7 +323,13 @@ async function listAfter(
 async function share(ui: Ui, order: Order): Promise<Response> {
   const { request, fields, picks: names, folder } = order;
   const follow = names.length === 1 && !names[0]?.endsWith("/");
-  const { share, files } = await linkByForm(ui, { request, fields, names, kind: "files", follow });
+  const { share, files } = await linkByForm(ui, {
+    request,
+    ...linkChoicesIn(fields),
+    names,
+    kind: "files",
+    follow,
+  });
   const title = `A link to ${counted(files, "file")}`;
   return await listAfter(ui, order, { folder, share: { ...share, title } });
 }

@@ -9,6 +9,7 @@ import type { Services } from "../../app/services.ts";
 import { loginMarkOf } from "../../http/session.ts";
 import { originsFor } from "../../app/shared_urls.ts";
 import { assetAddresses } from "../../app/static_files.ts";
+import { formsOf } from "./page_forms.ts";
 import { createRingReader, type RingReader } from "./ring_view.ts";
 import { canSeed } from "../../app/tab_bundle.ts";
 import { createTrafficLog } from "../../rest/pool/traffic_log.ts";
@@ -153,6 +154,7 @@ function frameOf(services: Services, request: Request): Omit<FrameView, "state">
     emptyPages: (["set", "key"] as const).filter((kind) => services.recordCount(kind) === 0)
       .map((kind) => `${kind}s` as const),
     here: request.method === "GET" ? url.pathname + url.search : "/",
+    forms: formsOf(request),
     loginMark: loginMarkOf(request.headers),
     assets: assetAddresses(),
     lacksScripts: !canSeed(),

@@ -41,6 +41,7 @@ import { PasswordChecks } from "../auth/passwords.ts";
 import { requiresSecondFactor } from "../../../../shared/access/people/login_policy.ts";
 import { Attempts } from "../../../../shared/access/people/attempts.ts";
 import { GuessLimits } from "../auth/guess_limits.ts";
+import { FormReceipts } from "./form_receipts.ts";
 import { IdleSessions } from "./idle_sessions.ts";
 import type { ChallengeContext } from "../auth/challenges.ts";
 import { type TabLogin, TabLogins } from "./tab_logins.ts";
@@ -103,6 +104,7 @@ export class Accounts implements Visitors {
   readonly guesses: GuessLimits;
   readonly idleSessions: IdleSessions;
   readonly tabLogins: TabLogins;
+  readonly receipts: FormReceipts;
   /** Limits each user's wrong codes on the page that approves a computer. */
   readonly deviceAttempts: Attempts = new Attempts("code");
   /** The latest requests of `skyring connect` at this node, by user code. */
@@ -122,6 +124,7 @@ export class Accounts implements Visitors {
     this.guesses = new GuessLimits(options);
     this.idleSessions = new IdleSessions(options);
     this.tabLogins = new TabLogins(options);
+    this.receipts = new FormReceipts(options);
   }
 
   /** All users and groups. @throws as OwnRecords.all(); {SkyringError} not_ready */

@@ -13,7 +13,7 @@ import { plainShape, type savedRecordShape } from "../../../../shared/api/saved_
 import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
-import type { ReadOptions } from "../pool.ts";
+import type { FileInfo, ReadOptions } from "../pool.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { subjectOfRecord } from "../../../../shared/names/own_subjects.ts";
 import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
@@ -29,12 +29,12 @@ import {
   jobFolder,
   linkFolder,
   ownFolders,
+  receiptFolder,
   revocationFolder,
   settingsFolder,
   tabLoginFolder,
   valueHeader,
 } from "../../../../shared/names/own_names.ts";
-import type { FileInfo } from "../pool.ts";
 import type { OwnRecords } from "./own_records.ts";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
 import { settingRecords } from "../../../../shared/upkeep/admin/pool_settings.ts";
@@ -53,6 +53,7 @@ const unsavedFolders = [
   tabLoginFolder,
   addressFolder,
   revocationFolder,
+  receiptFolder,
 ];
 
 /** A record in a backup. */

@@ -31,6 +31,7 @@ import {
 import { auditRecords } from "../../access/people/audit.ts";
 import { computerRecords } from "../../access/people/computer_records.ts";
 import { decisionRecords } from "../../access/people/device_logins.ts";
+import { receiptRecords } from "../../access/people/form_receipts.ts";
 import { sessionUseRecords } from "../../access/people/idle_sessions.ts";
 import { pendingRecords } from "../../access/people/pending_commands.ts";
 import { seederRecords } from "../../access/people/seeders.ts";
@@ -139,6 +140,7 @@ const entries: readonly KindEntry[] = [
   { kind: tabLoginRecords, noun: "a browser peer's login", effect: barred },
   { kind: guessRecords, noun: "failed logins", effect: deleted },
   { kind: sessionUseRecords, noun: "session activity", effect: deleted },
+  { kind: receiptRecords, noun: "form receipts", effect: deleted },
   { kind: keyUseRecords, noun: "a key's last use", effect: deleted },
   { kind: activityRecords, noun: "a user's activity", effect: deleted },
 ];

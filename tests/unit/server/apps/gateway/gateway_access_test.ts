@@ -1,6 +1,8 @@
 // Who may do what through a gateway, and what it passes on unchanged: sessions, events, upgrades.
 
 import assert from "node:assert/strict";
+import { postForm } from "../../../../http/html_forms.ts";
+import { teamAt } from "../../../../http/team.ts";
 import { rawSocket } from "../../../../http/socket.ts";
 import { fetchWithToken, testToken, tokenHeader } from "../../../../http/token_fetch.ts";
 import { store, withGateway } from "./gateway_bench.ts";
@@ -165,9 +167,11 @@ Deno.test("upgrades are joined to a node both ways; foreign pages are not", asyn
 Deno.test("uploads, folders and passwords of links pass a gateway", async () => {
   await withGateway([{}], async ({ base }) => {
     const create = async (fields: Record<string, string>) => {
-      const body = new URLSearchParams({ name: "in", days: "1", size: "100", ...fields });
-      const answer = await fetchWithToken(`${base}/ui/links`, { method: "POST", body });
-      return /value="(http[^"]+)"/.exec(await answer.text())?.[1] ?? "";
+      const body = { _page: "/ui/links", name: "in", days: "1", size: "100", ...fields };
+      const { text } = await postForm(teamAt(base).admin, "/ui/forms/links/create", body, {
+        accepts: true,
+      });
+      return /value="(http[^"]+)"/.exec(text)?.[1] ?? "";
     };
     const upload = await create({ kind: "upload" });
     const stored = await fetch(`${upload}a.txt`, { method: "PUT", body: "hello" });

@@ -1,0 +1,106 @@
+// Reads a submission by its form's declaration, and names the field of a refusal.
+
+import * as v from "valibot";
+import { type ErrorCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import {
+  type FormSpec,
+  isEdited,
+  listEdit,
+  type RefusedForm,
+  type Typed,
+  type TypedValues,
+} from "../../../../web/pages/base/form_spec.ts";
+
+/** What a browser has sent. */
+export type Submission = Pick<RefusedForm, "action" | "subject" | "typed" | "shown">;
+
+const ownFields = ["_page", "_once", "_shown", "_consent"];
+const shownShape = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.record(v.string(), v.union([v.string(), v.boolean(), v.array(v.string())])),
+);
+/** For a schema without a message of its own, such as that of a select. */
+const message = "Choose one of the offered values";
+
+/** The refusal of one field's value. The form shows `text` at that field. */
+export function fieldError(
+  field: string,
+  text: string,
+  code: ErrorCode = "bad_setting",
+): SkyringError {
+  return new SkyringError(code, text, { data: { field } });
+}
+
+/** Shows a refusal of this work at a field. An outage or a warning concerns no field. */
+export async function atField<Result>(field: string, work: Promise<Result>): Promise<Result> {
+  try {
+    return await work;
+  } catch (error) {
+    if (!isRefusal(error) || error.retriable) throw error;
+    throw new SkyringError(error.code, error.message, { data: { ...error.data, field } });
+  }
+}
+
+/** @throws {SkyringError} conflict if the fields come from no page of this release */
+export function readSubmission(spec: FormSpec, fields: URLSearchParams): Submission {
+  const shown = v.safeParse(shownShape, fields.get("_shown"));
+  const isStamped = fields.has("_page") && (spec.onlyReads || fields.get("_once"));
+  if (!isStamped || (spec.edits && !shown.success)) {
+    throw new SkyringError("conflict", "Cannot use this form: its page is outdated. Reload it");
+  }
+  const typed: Record<string, Typed> = {};
+  for (const [name, { type }] of Object.entries(spec.fields)) {
+    if (type === "array") typed[name] = fields.getAll(name);
+    else if (type === "boolean") typed[name] = fields.has(name);
+    else if (fields.has(name)) typed[name] = fields.get(name) ?? "";
+  }
+  return {
+    action: spec.action,
+    subject: Object.fromEntries(spec.subject.map((name) => [name, fields.get(name) ?? ""])),
+    typed,
+    shown: spec.edits && shown.success ? shown.output : undefined,
+  };
+}
+
+/** Refuses a field that the handler would silently drop. @throws {SkyringError} bad_setting */
+export function refuseStrayFields(spec: FormSpec, fields: URLSearchParams): void {
+  const known = [...ownFields, ...spec.subject, ...Object.keys(spec.fields), ...spec.ignores ?? []];
+  const stray = [...fields.keys()].find((name) => !known.includes(name));
+  if (stray === undefined) return;
+  throw new SkyringError("bad_setting", `This form cannot save the field “${stray.slice(0, 64)}”`);
+}
+
+/** The checked values; of a form that edits, only the edited ones. @throws as fieldError() */
+export function valuesOf(spec: FormSpec, { typed, shown }: Submission): Record<string, unknown> {
+  const values: Record<string, unknown> = {};
+  for (const [name, shape] of Object.entries(spec.fields)) {
+    if (shown !== undefined && !isEdited(shown[name], typed[name])) continue;
+    if (shown !== undefined && shape.type === "array") {
+      values[name] = listEdit(shown[name], typed[name]);
+      continue;
+    }
+    const input = typed[name] ?? (shape.type === "optional" ? undefined : "");
+    const parsed = v.safeParse(shape, input, { abortEarly: true, message });
+    if (!parsed.success) throw fieldError(name, parsed.issues[0].message);
+    values[name] = parsed.output;
+  }
+  return values;
+}
+
+/**
+ * Refuses if the user and someone else have changed one field to different values. The error's
+ * `seen` has the stored value, which the refused form then counts as shown.
+ * @throws {SkyringError} conflict
+ */
+export function refuseConflict({ typed, shown = {} }: Submission, stored: TypedValues): void {
+  for (const [field, now] of Object.entries(stored)) {
+    if (typeof now !== "string" || shown[field] === undefined) continue;
+    if (!isEdited(shown[field], typed[field])) continue;
+    if (!isEdited(shown[field], now) || !isEdited(now, typed[field])) continue;
+    const change = now === "" ? "cleared this field" : `changed this field to “${now}”`;
+    const text = `Someone else has ${change} since you opened the page. ` +
+      "Save again to replace their change with yours";
+    throw new SkyringError("conflict", text, { data: { field, seen: now } });
+  }
+}

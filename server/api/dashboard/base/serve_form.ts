@@ -1,0 +1,271 @@
+// Serves a declared form (web/pages/base/form_spec.ts). It acts once, and redirects to its page. A
+// refusal renders that page again, through the page's own route, with the user's input.
+
+import type * as v from "valibot";
+import type { RouteAccess } from "../../../../shared/api/endpoint.ts";
+import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import {
+  type FormSpec,
+  type ListEdit,
+  refusalId,
+  type RefusedForm,
+  type ResultOf,
+  type Shown,
+  type Subject,
+} from "../../../../web/pages/base/form_spec.ts";
+import { readForm } from "../../app/form_fields.ts";
+import { pageAddressOf, sentParameters } from "../../app/form_stamps.ts";
+import { compressed, seeOther } from "../../app/page_answer.ts";
+import { type App, mayUse, openTo } from "../../app/routes.ts";
+import type { Connection } from "../../http/http_sockets.ts";
+import { statusOf } from "../../http/problems.ts";
+import { withCookies } from "../../http/session.ts";
+import { carriedReceipt, receiptCookies, receiptKey, refusals } from "../views/page_forms.ts";
+import {
+  readSubmission,
+  refuseConflict,
+  refuseStrayFields,
+  type Submission,
+  valuesOf,
+} from "./form_values.ts";
+import type { Ui } from "./page_routes.ts";
+
+/** A copy that arrives later than this was no double click, so its page says that it is a repeat. */
+const doubleClickMs = 30_000;
+
+type Values<Spec extends FormSpec, Fields extends FormSpec["fields"] = Spec["fields"]> =
+  Spec extends { edits: true } ? {
+      readonly [Name in keyof Fields]?: Fields[Name]["type"] extends "array" ? ListEdit
+        : v.InferOutput<Fields[Name]>;
+    }
+    : { readonly [Name in keyof Fields]: v.InferOutput<Fields[Name]> };
+
+/** What a handler gets. */
+export interface FormInput<Spec extends FormSpec> extends FormContext {
+  readonly subject: Subject<Spec>;
+  /** The checked values. If the form edits, only those that the user has changed. */
+  readonly values: Values<Spec>;
+  /** All fields as they were sent, for values that only make sense together. */
+  readonly typed: Partial<Shown<Spec>>;
+}
+
+/** What the handlers of all forms get. */
+export interface FormContext {
+  /** Whether the user has accepted the warning that the handler gives without it. */
+  readonly force: boolean;
+  /** Throws a warning of the form's own, unless the user has accepted it. */
+  readonly confirm: (warning: string) => void;
+  /** The address of the form's page. */
+  readonly page: URL;
+  /** Its signal never aborts, because a double click disconnects the first request. */
+  readonly request: Request;
+  readonly connection: Connection;
+}
+
+/** What a form has done. */
+export interface FormDone<Spec extends FormSpec = FormSpec> {
+  /** The notice on the next page. */
+  readonly told?: string | undefined;
+  /** For resultOf() on the next page, in this session only. It is never stored readably. */
+  readonly result?: ResultOf<Spec> | undefined;
+  /** The next page, if it is not the form's own. It may be only a `#fragment`. */
+  readonly next?: string | undefined;
+  /** Parameters to set in the next page's address, or with null to remove. */
+  readonly query?: Readonly<Record<string, string | null>>;
+  /** Set-Cookie values. */
+  readonly cookies?: readonly string[];
+}
+
+type Handlers<Spec extends FormSpec> =
+  & {
+    /** By default, admins. */
+    readonly access?: RouteAccess;
+    /** Without `force`, it must ask for consent before it changes anything. */
+    run(
+      input: FormInput<Spec>,
+    ): Promise<FormDone<Spec> | (Spec extends { onlyReads: true } ? Response : never)>;
+  }
+  & (Spec extends { edits: true } ? {
+      /** What the form would show now, to detect conflicts. */
+      stored(subject: Subject<Spec>): Promise<Shown<Spec>> | Shown<Spec>;
+    }
+    : unknown);
+
+interface Served {
+  readonly app: App;
+  readonly ui: Ui;
+  readonly spec: FormSpec;
+  run(input: FormInput<FormSpec>): Promise<FormDone | Response>;
+  stored?(subject: Subject<FormSpec>): Promise<Submission["typed"]>;
+}
+
+interface Post {
+  readonly fields: URLSearchParams;
+  readonly submission: Submission;
+  readonly page: URL;
+  readonly request: Request;
+  readonly connection: Connection;
+}
+
+/** Adds the route of a form. */
+export function serveForm<const Spec extends FormSpec>(
+  app: App,
+  options: { readonly ui: Ui; readonly spec: Spec } & NoInfer<Handlers<Spec>>,
+): void {
+  const served = { app, ...options } as unknown as Served;
+  const { spec, access = "admin" } = options;
+  openTo(app, access).post(spec.action, async ({ req: { raw }, env: connection }) => {
+    const fields = await readForm(raw, spec.bytesMax);
+    const post = {
+      fields,
+      submission: readSubmission(spec, fields),
+      page: ownUrl(fields.get("_page") ?? "", new URL(raw.url)),
+      request: new Request(raw.url, { method: "POST", headers: [...raw.headers] }),
+      connection,
+    };
+    try {
+      refuseStrayFields(spec, fields);
+      const values = valuesOf(spec, post.submission);
+      const act = () => runHandler(served, { ...post, values });
+      if (!spec.onlyReads) return await actOnce(served, { ...post, act });
+      const done = await act();
+      return done instanceof Response ? done : redirectAfter(done, post.page);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      return await showRefusal(served, { ...post, error });
+    }
+  });
+}
+
+async function actOnce(
+  { ui: { services }, spec }: Served,
+  { fields, page, request: { headers }, act }: Post & { readonly act: () => Promise<unknown> },
+): Promise<Response> {
+  const sent = digest(`${spec.action}\n${fields}`);
+  const key = receiptKey(services, { sent, headers });
+  const receipt = carriedReceipt(headers, key) ?? await services.accounts.receipts.once(key, {
+    act: async () => ({ action: spec.action, ...await act() as FormDone }),
+    mayStore: services.ready().ready,
+  });
+  const done = (receipt.result ?? {}) as FormDone;
+  const isLate = services.now() - receipt.at > doubleClickMs;
+  const query = {
+    ...done.query,
+    [sentParameters.receipt]: sent,
+    [sentParameters.repeat]: isLate ? "1" : null,
+  };
+  // The next page cannot derive the stored receipt's key if the form has replaced the session.
+  const { cookies = [] } = done;
+  const nextKey = receiptKey(services, { sent, headers: withCookies(headers, cookies) });
+  const isFound = receipt.isStored && nextKey.secret === key.secret;
+  const carrier = isFound ? [] : receiptCookies(receipt, nextKey);
+  return redirectAfter({ ...done, query, cookies: [...cookies, ...carrier] }, page);
+}
+
+async function runHandler(
+  served: Served,
+  { fields, submission, values, ...post }: Post & { readonly values: Record<string, unknown> },
+): Promise<FormDone | Response> {
+  const { subject, typed } = submission;
+  if (served.stored !== undefined) {
+    if (Object.keys(values).length === 0) return { told: "Nothing was changed." };
+    refuseConflict(submission, await served.stored(subject));
+  }
+  const isAccepted = (error: SkyringError) => acceptedIn(fields).includes(consentTo(error) ?? "");
+  const confirm = (warning: string) => {
+    const error = new SkyringError("conflict", warning, { data: { needs: "confirmation" } });
+    if (!isAccepted(error)) throw error;
+  };
+  const input = { ...post, subject, values, typed, confirm } as Omit<FormInput<FormSpec>, "force">;
+  try {
+    return await served.run({ ...input, force: false });
+  } catch (error) {
+    if (!isRefusal(error) || !isAccepted(error)) throw error;
+    return await served.run({ ...input, force: true });
+  }
+}
+
+function redirectAfter({ next, query = {}, cookies = [] }: FormDone, page: URL): Response {
+  const url = next === undefined ? new URL(page) : ownUrl(next, page);
+  for (const [name, value] of Object.entries(query)) {
+    if (value === null) url.searchParams.delete(name);
+    else url.searchParams.set(name, value);
+  }
+  const response = seeOther(url.pathname + url.search + url.hash);
+  for (const cookie of cookies) response.headers.append("set-cookie", cookie);
+  return response;
+}
+
+/** @throws the error, for the page of errors, if the form's own page cannot be shown */
+async function showRefusal(
+  { app, ui, spec }: Served,
+  post: Post & { readonly error: SkyringError },
+): Promise<Response> {
+  const { page, request, connection, error } = post;
+  // `app` has the routes of all roles, and the browser has chosen the page.
+  if (!mayUse(ui.services.caller, app.access.get(`GET ${page.pathname}`))) throw error;
+  const refused = refusalOf(spec, post);
+  const dropped = ["accept-encoding", "if-none-match", "content-length", "content-type"];
+  const headers = [...request.headers].filter(([name]) => !dropped.includes(name));
+  for (const isAtTop of Object.keys(spec.fields).length === 0 ? [true] : [false, true]) {
+    const again = new Request(new URL(pageAddressOf(page), page), { headers });
+    refusals.set(again, { ...refused, page: pageAddressOf(page), isAtTop });
+    const shown = await app.fetch(again, connection);
+    if (shown.status !== 200 || !shown.headers.get("content-type")?.startsWith("text/html")) {
+      await shown.body?.cancel();
+      break;
+    }
+    const html = await shown.text();
+    if (!html.includes(` id="${refusalId}"`)) continue;
+    const kept = [...shown.headers].filter(([name]) => !["etag", "content-length"].includes(name));
+    const answer = { request, status: statusOf(error.code), headers: Object.fromEntries(kept) };
+    return compressed(new TextEncoder().encode(html), answer);
+  }
+  throw error;
+}
+
+function refusalOf(
+  spec: FormSpec,
+  { error, submission, fields }: Post & { readonly error: SkyringError },
+): Omit<RefusedForm, "page" | "isAtTop"> {
+  const [{ data }, consent] = [error, consentTo(error)];
+  const field = typeof data["field"] === "string" ? data["field"] : undefined;
+  const typed = Object.entries(submission.typed)
+    .filter(([name]) => !spec.neverShown?.includes(name));
+  const seen = field !== undefined && typeof data["seen"] === "string" && { [field]: data["seen"] };
+  return {
+    ...submission,
+    typed: Object.fromEntries(typed),
+    shown: submission.shown && { ...submission.shown, ...seen },
+    message: textOf(error),
+    field,
+    consent: consent && [...acceptedIn(fields), consent].join(" "),
+    data,
+  };
+}
+
+function textOf({ message, data }: SkyringError): string {
+  const text = typeof data["warning"] === "string" ? data["warning"] : message;
+  return text.replaceAll("`", "").replace(/[^.?]$/, "$&.");
+}
+
+/** Consent covers one warning. If an edit changes the warning, the form asks again. */
+function consentTo(error: SkyringError): string | undefined {
+  return error.data["needs"] === "confirmation" ? digest(textOf(error)) : undefined;
+}
+
+/** A form may give several warnings in turn, so each box carries the earlier consents too. */
+function acceptedIn(fields: URLSearchParams): string[] {
+  return fields.get("_consent")?.split(" ").filter(Boolean) ?? [];
+}
+
+/** An address on this node. One that leads elsewhere becomes the first page. */
+function ownUrl(address: string, base: URL): URL {
+  const url = /^[/#?]/.test(address) ? URL.parse(address, base) : null;
+  return url?.origin === base.origin ? url : new URL("/", base);
+}
+
+function digest(text: string): string {
+  return toHex(sha256Text(text)).slice(0, 32);
+}
