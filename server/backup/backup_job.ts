@@ -5,7 +5,7 @@ import { dirname } from "node:path";
 import * as v from "valibot";
 import { healthApi } from "../../shared/api/endpoints/health_endpoints.ts";
 import { nodeApi } from "../../shared/api/endpoints/node_endpoints.ts";
-import { parseKeepRule } from "../../shared/backup/keep_rule.ts";
+import { type MinAge, parseKeepRule } from "../../shared/backup/keep_rule.ts";
 import {
   clockToleranceMs,
   lastCheckpointMsMax,
@@ -45,7 +45,6 @@ import { NeededBlocks } from "./packs/needed_blocks.ts";
 import { repairLostIndexes } from "./packs/index_repair.ts";
 import { OwnSnapshot } from "./own_snapshot.ts";
 import { fileCountOf } from "../engine/upkeep/rescue/run_totals.ts";
-import type { MinAge } from "../../shared/backup/keep_rule.ts";
 
 /** What to do, and where. */
 export interface JobOrder {
@@ -176,19 +175,13 @@ export function failureAt(
   return new CliFailure(exitCodes.notEnough, text, { cause: error });
 }
 
-/** The pool's clock minus this computer's, in ms; 0 if the pool does not tell. */
-export async function readSkewMs({ client }: BackupPorts): Promise<number> {
-  const status = await client.request(...requestFor(nodeApi.getStatus)).catch(() => undefined);
-  await status?.arrayBuffer();
-  return status === undefined ? 0 : skewIn(status);
-}
-
 /** Identifies the pool. @throws as the client */
 export async function readLineage({ client }: BackupPorts): Promise<string> {
   return readShape(lineageShape, await client.json(...requestFor(nodeApi.getStatus))).roster
     .lineage;
 }
 
+/** The pool's clock minus this computer's, in ms; 0 if the pool does not tell. */
 function skewIn({ headers }: Pick<Response, "headers">): number {
   return Date.parse(headers.get("date") ?? "") - Date.now() || 0;
 }

@@ -49,10 +49,10 @@ export function sharedLinkIn(
   answer: unknown,
   { client, terminal }: Pick<Command, "client" | "terminal">,
 ): string {
-  if (terminal.json || !terminal.outputIsTerminal) return linkIn(answer, client);
+  if (terminal.json) return linkIn(answer, client);
   const { address, poolAddress } = readShape(loginAnswer, answer);
   const direct = linkIn(answer, client);
-  const link = poolAddress ?? direct;
+  const link = terminal.outputIsTerminal && poolAddress || direct;
   if (link !== address && link !== direct) {
     const fallback = reachOf(direct) === "machine" ? "a node's IP address" : new URL(direct).host;
     terminal.remark(`if a device cannot find ${new URL(link).host}, use ${fallback}`);

@@ -9,7 +9,7 @@ import { attachedWithin, attachmentLine } from "../../shared/jobs/folders/attach
 import type { FolderAttachment, FolderInfo } from "../../web/client/folders.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
-import { agrees } from "./question.ts";
+import { requireConsent } from "./question.ts";
 import { shellCommand } from "../../shared/base/shell.ts";
 
 const hiddenText = "other users' access, which only admins can see";
@@ -69,12 +69,12 @@ export async function withConfirmation<Result>(
     const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
     if (!Array.isArray(obstacles)) throw error;
     for (const line of obstacles) command.terminal.warn(line);
-    const isConfirmed = command.args.flags.has("yes") ||
-      await agrees(command, `Rename ${from} anyway?`);
-    if (isConfirmed) return await rename(true);
-    const message =
-      `Cannot rename ${from} without confirmation: nothing was moved; use --yes to continue`;
-    throw new CliFailure(exitCodes.failed, message, { cause: error });
+    await requireConsent(command, {
+      text: `Rename ${from} anyway?`,
+      flag: "yes",
+      refusal: `Cannot rename ${from} without confirmation: nothing was moved`,
+    });
+    return await rename(true);
   }
 }
 

@@ -5,7 +5,7 @@ import { checkOldName } from "../../shared/base/name.ts";
 import { counted } from "../../shared/base/words.ts";
 import type { Command } from "./command.ts";
 import { someOf } from "./question.ts";
-import { timeOf } from "./read_time.ts";
+import { nowFor, timeOf } from "./read_time.ts";
 import { timeText } from "./terminal.ts";
 
 /** A folder without its slash, and a time in ms since the epoch. */
@@ -16,18 +16,19 @@ export interface PastFolder {
 
 /** The folder and time of an operand; undefined if it has none, or is itself a name of the pool. */
 export async function pastFolderOf(
-  { client: { files }, terminal }: Pick<Command, "client" | "terminal">,
+  { client, client: { files }, terminal }: Pick<Command, "client" | "terminal">,
   operand: string,
 ): Promise<PastFolder | undefined> {
   const [, folder = "", text = ""] = /^(.+)\/@([^/]+)$/s.exec(operand) ?? [];
-  const at = timeOf(text, Date.now());
+  const now = await nowFor(client, text);
+  const at = timeOf(text, now);
   if (at === undefined || !checkOldName(operand).ok) return undefined;
   const isName = async () =>
     (await files.find([operand], { stale: true })).length > 0 ||
     !(await files.list(`${operand}/`, { copies: false }).next()).done;
   if (await undefinedIf("forbidden", isName())) return undefined;
   // Today's date means the end of today, where nothing is left to restore.
-  if (at > Date.now()) {
+  if (at > now) {
     terminal.remark(
       `${text} means ${timeText(at)}, which is in the future: using the current state`,
     );

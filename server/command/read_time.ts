@@ -1,6 +1,7 @@
 // Reads the time that a user gives with `--at`.
 
 import { parseDuration } from "../../shared/base/units.ts";
+import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import { misuse } from "./cli_failure.ts";
 
 /**
@@ -17,6 +18,11 @@ export function readTime(text: string, now: number): number {
 export function timeOf(text: string, now: number): number | undefined {
   const ago = parseDuration(text);
   return ago === undefined ? endOf(text) : now - ago;
+}
+
+/** The `now` for a text. Only a duration needs the pool's clock, which costs a request. */
+export async function nowFor(client: Pick<SkyringClient, "now">, text: string): Promise<number> {
+  return parseDuration(text) === undefined ? Date.now() : await client.now();
 }
 
 /** Parses a date or time as its last millisecond. Text without a zone means local time. */

@@ -40,11 +40,26 @@ const amount = String.raw`(\d{1,16}(?:\.\d{1,6})?|\.\d{1,6})\s*([a-zA-Z]*)`;
 const commaAdvice = "a comma is ambiguous; write 1.5 with a point, and 1500 without a comma";
 
 /** Examples for messages about a size or a duration that cannot be read. */
-export const sizeExamples = "a size such as 512MiB, 2GB or a number of bytes";
+export const sizeExamples = "a size such as 512MiB or 2GB";
 export const durationExamples = "a duration such as 30s, 10min, 12h, 7d or 6mo";
 
-/** Reads a size: a number with B, kB ... PB, KiB ... PiB, K ... P or nothing. @returns bytes */
+/** A smaller number without a unit was probably meant as megabytes or gigabytes. */
+const bareBytesMin = 100_000;
+const unitAdvice = "the unit is missing. Add one, such as MB or GB, or B for bytes";
+
+/**
+ * Reads a size: a number with B, kB ... PB, KiB ... PiB or K ... P. Only 0 and a large number of
+ * bytes need no unit. @returns bytes
+ */
 export function parseSize(text: string): Read {
+  return lacksUnit(text) ? undefined : parseBytes(text);
+}
+
+function lacksUnit(text: string): boolean {
+  return Number(text) > 0 && Number(text) < bareBytesMin;
+}
+
+function parseBytes(text: string): Read {
   const [, number, unit = "?"] = new RegExp(`^${amount}$`).exec(text.trim()) ?? [];
   return whole(Number(number) * (byteUnits.get(unit.toLowerCase()) ?? NaN));
 }
@@ -54,8 +69,8 @@ export function parseRate(text: string): Read {
   if (rateDoubt(text) !== undefined) return undefined;
   const size = text.trim().replace(/\/s(?:ec)?$/i, "").trimEnd().replace(/Bps$/, "B");
   const inBits = /(?:[bB]its?|bps)$/;
-  if (!inBits.test(size)) return parseSize(size);
-  return whole((parseSize(size.replace(inBits, "B")) ?? NaN) / 8);
+  if (!inBits.test(size)) return parseBytes(size);
+  return whole((parseBytes(size.replace(inBits, "B")) ?? NaN) / 8);
 }
 
 /** Reads a duration: numbers with units, the longest unit first; 0 needs none. @returns ms */
@@ -83,11 +98,11 @@ export function sizeDoubt(text: string): string | undefined {
 
 /**
  * Why a typed size or rate is probably a slip; undefined if it is not. Only forms ask this, because
- * scripts rely on `50` for 50 bytes, and on `1.500GB` for 1.5 GB.
+ * scripts rely on `500000` for bytes, and on `1.500GB` for 1.5 GB.
  */
 export function sizeSlip(text: string): string | undefined {
   const size = text.trim().replace(/\/s(?:ec)?$/i, "").trimEnd();
-  if (Number(size) > 0) return "the unit is missing. Add one, such as MB or GB, or B for bytes";
+  if (Number(size) > 0) return unitAdvice;
   // Many languages group thousands with a point.
   const [number] = /^[1-9]\d{0,2}\.\d{3}(?![\d.])/.exec(size) ?? [];
   if (number === undefined) return sizeDoubt(size);
@@ -117,7 +132,7 @@ export function durationDoubt(text: string): string | undefined {
 
 /** What to tell somebody whose size cannot be read. */
 export function sizeAdvice(text: string): string {
-  return sizeDoubt(text) ?? `expected ${sizeExamples}`;
+  return lacksUnit(text) ? unitAdvice : sizeDoubt(text) ?? `expected ${sizeExamples}`;
 }
 
 /** What to tell somebody whose duration cannot be read. */

@@ -104,6 +104,8 @@ export interface TrashSelection {
   readonly pickedSince?: readonly number[] | undefined;
   /** Only files that were deleted at this time or later, in ms since the epoch. */
   readonly since?: number | undefined;
+  /** Only files that were deleted at this time or earlier, in ms since the epoch. */
+  readonly until?: number | undefined;
   /** Only files that this author deleted. "" stands for the admin token, which has no name. */
   readonly by?: string | undefined;
   /** Selects only files deleted by the operation with this ID, ignoring `since` and `by`. */
@@ -122,7 +124,7 @@ export function pickedName(pick: string): string {
 
 /** Returns the test whether a deleted file is selected. */
 export function trashFilter(
-  { picks, pickedSince = [], since = 0, by, operation }: TrashSelection,
+  { picks, pickedSince = [], since = 0, until = Infinity, by, operation }: TrashSelection,
 ): (file: Deleted) => boolean {
   const picked = picks &&
     new Map(picks.map((pick, at) => [pick.normalize("NFC"), pickedSince[at] ?? 0]));
@@ -136,7 +138,7 @@ export function trashFilter(
     operation === undefined
       ? deletedAt >= since && (by === undefined || deletedBy === by)
       : file.operation === operation;
-  return (file) => isOfDeletion(file) && isPicked(file);
+  return (file) => file.deletedAt <= until && isOfDeletion(file) && isPicked(file);
 }
 
 /** Programs that delete file by file send no operation ID, and pause for less than this. */

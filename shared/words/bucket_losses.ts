@@ -11,14 +11,22 @@ export type BucketLimits = Pick<
   "quota" | "expireDays" | "expireVersionDays" | "trashDays"
 >;
 
+/** Whether a change sets a quota or a period. Only such a change can delete data. */
+export function setsLimit(change: BucketLimits): boolean {
+  const { quota, expireDays, expireVersionDays, trashDays } = change;
+  return typeof (quota ?? expireDays ?? expireVersionDays ?? trashDays) === "number";
+}
+
 /**
- * One sentence for each new or lower limit that can delete data. `spareBytes` is an upper bound for
- * the size of the bucket's earlier versions and trash, and `retentionMs` is the pool's retention.
+ * One sentence for each new or lower limit that would delete existing data. `bytes` is the size of
+ * the bucket's files and kept versions, `spareBytes` an upper bound for that of its earlier
+ * versions and trash, and `retentionMs` the pool's retention.
  */
 export function describeLosses(
   change: BucketLimits,
-  { before, spareBytes, retentionMs }: {
+  { before, bytes, spareBytes, retentionMs }: {
     readonly before: BucketLimits;
+    readonly bytes: number;
     readonly spareBytes: number;
     readonly retentionMs: number;
   },
@@ -28,17 +36,17 @@ export function describeLosses(
   const days = (limit: keyof BucketLimits) => counted(change[limit] ?? 0, "day");
   const quota = change.quota ?? Infinity;
   const losses: string[] = [];
-  if (isLowered("expireDays")) {
+  if (isLowered("expireDays") && bytes > 0) {
     losses.push(
       `All files older than ${days("expireDays")} will be deleted, including existing ones`,
     );
   }
-  if (isLowered("expireVersionDays")) {
+  if (isLowered("expireVersionDays") && bytes > 0) {
     losses.push(
       `Kept versions will be deleted ${days("expireVersionDays")} after they were replaced`,
     );
   }
-  if (isLowered("trashDays") && (change.trashDays ?? 0) * dayMs < retentionMs) {
+  if (isLowered("trashDays") && spareBytes > 0 && (change.trashDays ?? 0) * dayMs < retentionMs) {
     losses.push(
       `Earlier versions and the trash, now up to ${formatSize(spareBytes)}, will be ` +
         `permanently deleted after ${days("trashDays")}`,

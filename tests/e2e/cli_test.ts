@@ -291,7 +291,7 @@ Deno.test("cli shows status, nodes and ring", async () => {
   await withServer(async ({ cli }) => {
     assert.match((await cli("status")).out, /^node {7}node-1 of pool skyring/);
     const nodes = await cli("nodes");
-    assert.match(nodes.out, /^name .*\nnode-1 +alive .*\nnode-2 +dead /, nodes.err);
+    assert.match(nodes.out, /^name .*\nnode-1 +alive .*\nnode-2 +offline /, nodes.err);
     assert.equal(JSON.parse((await cli("nodes", "--json")).out).items.length, 2);
     const ring = await cli("ring");
     assert.match(ring.out, /^position .*successor\n/, ring.err);

@@ -238,7 +238,7 @@ Deno.test("cluster --wipe begins with empty folders", async () => {
     await Deno.writeTextFile(kept, "x");
     cluster.child.kill("SIGINT");
     assert.equal((await cluster.child.status).code, 0);
-    const args = ["run", "--no-check", "-A", "tests/e2e/small_cluster.ts", "--wipe"];
+    const args = ["run", "--no-check", "-A", "tests/e2e/small_cluster.ts", "--wipe", "--force"];
     const wiping = new Deno.Command(Deno.execPath(), {
       args: [...args, "--nodes=1", ...portFlags(cluster.basePort)],
       cwd: root,

@@ -23,7 +23,7 @@ Deno.test("a bucket has one Save, which changes only what was edited", () =>
     assert.match((await admin("GET /ui/buckets")).text, />team<\/a><\/td><td class="num">14 B/);
     assert.equal((await admin(`GET ${page}`)).text.match(/>Save</g)?.length, 1);
     const fields = await shownFields(office);
-    await order("PATCH /api/buckets/team", { public: "download", expireDays: 9 });
+    await order("PATCH /api/buckets/team?force=1", { public: "download", expireDays: 9 });
     assert.equal((await post(office, "/ui/buckets", fields)).status, 303);
     await post(office, "/ui/buckets", { ...fields, quota: "1GiB", index: "index.html" });
     const saved = await order("GET /api/buckets/team");
@@ -88,7 +88,7 @@ function hiddenFields(html: string, action: string): string[][] {
   return [...form.matchAll(/type="hidden" name="(.*?)" value="(.*?)"/g)].map((one) => one.slice(1));
 }
 
-Deno.test("forms ask before a limit deletes data, but scripts need no confirmation", () =>
+Deno.test("forms ask before a limit deletes data", () =>
   withOffice(async (office) => {
     const { admin, order } = office;
     for (const folder of ["team", "anna", "dora"]) {
@@ -124,7 +124,6 @@ Deno.test("forms ask before a limit deletes data, but scripts need no confirmati
     // A limit above the pool's retention deletes nothing sooner, and is not the time that applies.
     assert.equal((await submit("/ui/buckets", { name: "team", trashDays: "40" })).status, 303);
     assert.match((await admin("GET /ui/buckets?name=team")).text, /trash 30 days \(the pool/);
-    assert.equal((await post(office, "/ui/buckets", { trashDays: "1", quota: "1" })).status, 303);
   }));
 
 Deno.test("forms refuse a size that is probably a slip, but scripts keep its meaning", () =>
@@ -154,7 +153,7 @@ Deno.test("forms refuse a size that is probably a slip, but scripts keep its mea
         assert.match((await admin(`GET ${page}&${query}`, { headers })).text, advice);
       }
     }
-    for (const [quota, bytes] of [["50", 50], ["1.500GB", 1.5e9]] as const) {
+    for (const [quota, bytes] of [["500000", 500_000], ["1.500GB", 1.5e9]] as const) {
       await admin("POST /ui/person", { body: new URLSearchParams({ name: "anna", quota }) });
       assert.equal((await order("GET /api/users/anna")).quota, bytes);
     }

@@ -148,7 +148,7 @@ officeTest("an emptied folder stays listed if a key or public access opens it", 
     (name) => order(`DELETE /api/files/${name}`),
     (name) => order(`DELETE /api/folders?name=${name.slice(0, -1)}`),
     async () => {
-      await order("PATCH /api/buckets/site", { expireDays: 1 });
+      await order("PATCH /api/buckets/site?force=1", { expireDays: 1 });
       const later = { ...ports, now: () => Date.now() + 3 * 86_400_000 };
       await expireIn(later, { bucket: "site", signal: new AbortController().signal });
     },

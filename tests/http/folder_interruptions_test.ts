@@ -96,7 +96,11 @@ Deno.test("a rename that breaks off after any write opens nothing, and the same 
   await forEachCrashPoint((crash) =>
     withOffice(async (office) => {
       const { admin, anna, carl, order, attached, ports: { pool, own } } = office;
-      await order("PATCH /api/buckets/team", { versioning: "Enabled", quota: 999, expireDays: 9 });
+      await order("PATCH /api/buckets/team?force=1", {
+        versioning: "Enabled",
+        quota: 999,
+        expireDays: 9,
+      });
       await setPolicy(office, "team/");
       const before = await attached("team/");
       const restore = [pool, pool.kept, own.files].map((target) =>

@@ -191,7 +191,7 @@ Deno.test("a shared folder stays visible when all of its files expire", () =>
     await anna("PUT /api/rights", {
       body: { folder: "anna/work/", user: "carl", access: "write" },
     });
-    await order("PATCH /api/buckets/anna", { expireDays: 20 });
+    await order("PATCH /api/buckets/anna?force=1", { expireDays: 20 });
     const later = { ...ports, now: () => Date.now() + 31 * 86_400_000 };
     await expireIn(later, { bucket: "anna", signal: new AbortController().signal });
     assert.equal((await carl("GET /api/files/anna/work/a")).status, 404);

@@ -3,6 +3,8 @@
 import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { GuessLimits } from "../../server/engine/access/auth/guess_limits.ts";
+import { hashPassword } from "../../server/engine/access/auth/passwords.ts";
+import { editUser } from "../../server/engine/access/people/user_changes.ts";
 import { IdleSessions } from "../../server/engine/access/people/idle_sessions.ts";
 import { until } from "../e2e/until.ts";
 import { recoveryCodePattern, totpCode } from "./authenticator.ts";
@@ -66,10 +68,11 @@ async function enroll(user: Ask, code?: string): Promise<{ secret: string; codes
   return { secret: json.secret, codes: recoveryCodes };
 }
 
-Deno.test("forms refuse common passwords, and existing ones keep working", () =>
-  withAnna(async ({ admin, stranger, logIn, browserOf }) => {
+Deno.test("every interface refuses common passwords, and stored ones keep working", () =>
+  withAnna(async ({ admin, anna, stranger, logIn, browserOf, ports }) => {
     const old = "1234567890";
-    await admin("PATCH /api/users/anna", { body: { password: old } });
+    const hash = await hashPassword(old);
+    await editUser(ports.own, { name: "anna", edit: (user) => ({ ...user, password: hash }) });
     const browser = browserOf(await logIn({ password: old }));
     const { url } = (await admin("POST /api/users/anna/invitation")).json;
     const weak = [old, "Password123!", "ｐａｓｓｗｏｒｄ１２３", "zwicklhuber1985", "skyring2024"];
@@ -77,7 +80,13 @@ Deno.test("forms refuse common passwords, and existing ones keep working", () =>
       const fields = form({ old, password: word, again: word });
       assert.match((await stranger(`POST ${url}`, fields)).text, /too common/, word);
       assert.equal((await browser("POST /ui/account/password", fields)).status, 422, word);
+      const body = { password: word };
+      assert.match((await admin("PATCH /api/users/anna", { body })).text, /too common/, word);
+      const own = await anna("PUT /api/me/password", { body: { ...body, old } });
+      assert.match(own.text, /too common/, word);
     }
+    const body = { name: "ben", password: old };
+    assert.match((await admin("POST /api/users", { body })).text, /too common/);
     assert.equal((await stranger(`POST ${url}`, form({ password, again: password }))).status, 303);
     assert.match((await stranger("GET /login")).text, /Forgot your password\?/);
   }));

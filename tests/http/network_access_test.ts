@@ -143,7 +143,7 @@ for (const [how, visit] of Object.entries(visits)) {
     for (const answer of [link, await post("/api/users/anna/invitation")]) {
       const print = (terminal) => sharedLinkIn(answer, { client: { url }, terminal });
       assert.equal(print({ outputIsTerminal: true, remark() {} }), links[0] + answer.url);
-      assert.equal(print({}), url + answer.url);
+      assert.equal(print({ remark() {} }), url + answer.url);
     }
     const overview = await (await ask("/")).text();
     const step = reach === "machine" ? "Open to my network" : "Set up network access";

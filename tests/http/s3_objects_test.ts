@@ -269,10 +269,14 @@ Deno.test("lifecycle rules end what fits them, when it is due, and nothing that 
     assert.deepEqual(await left(), ["c", "tmp/b"]);
     const trash = async () => (await api("GET /api/trash")).json.items.length;
     assert.equal(await trash(), 1);
-    await api("PATCH /api/buckets/media", { trashDays: 1 });
+    await api("PATCH /api/buckets/media?force=1", { trashDays: 1 });
     assert.deepEqual([await after(0), await trash(), await after(1), await trash()], [0, 1, 0, 0]);
 
-    await api("PATCH /api/buckets/media", { lock: {}, expireDays: 5, expireVersionDays: 1 });
+    await api("PATCH /api/buckets/media?force=1", {
+      lock: {},
+      expireDays: 5,
+      expireVersionDays: 1,
+    });
     await (await ask("/api/files/media/e", { method: "PUT", body: "by the API" })).text();
     await put("held", { ObjectLockLegalHoldStatus: "ON" });
     await after(6);

@@ -82,7 +82,17 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
     assert.deepEqual(heldRows.map(([, name]) => name), ["team/"]);
     assert.match(trash, /if-held-picked/);
     assert.doesNotMatch((await admin("GET /ui/trash?q=unrelated")).text, /mass change/);
-    assert.equal((await admin("DELETE /api/trash?prefix=team/&limit=10")).json.files, 10);
+    assert.match(trash, /name="held"/);
+    assert.match((await form(admin, "/ui/trash/empty", { prefix: "team/" })).text, /Kept 100/);
+    assert.equal((await admin("DELETE /api/trash?prefix=team/")).json.held, 100);
+    assert.equal((await bob("DELETE /api/trash?prefix=team/&held=1")).status, 403);
+    const noTrash = await admin("PATCH /api/buckets/team?force=1", { body: { trashDays: 0 } });
+    assert.match(noTrash.text, /Release the hold first/);
+    await withCommandLine(office, async ({ run }) => {
+      await assert.rejects(run("trash", "--empty", "--force", "team"), /100 files.*with --held/);
+      await assert.rejects(run("trash", "--empty", "--held", "team"), /confirm with --force/);
+    });
+    assert.equal((await admin("DELETE /api/trash?prefix=team/&limit=10&held=1")).json.files, 10);
     const [entry] = (await admin("GET /api/audit")).json.items;
     assert.match(`${entry.action} ${entry.detail}`, /^trash.purge 10 files.*10 despite a hold$/);
 

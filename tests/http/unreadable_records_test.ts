@@ -109,7 +109,11 @@ Deno.test("a bucket with unreadable settings is marked, refuses changes, and can
   withOffice(async (office) => {
     const { admin, anna, order, stranger } = office;
     await order("PUT /api/files/anna/f", "f");
-    await order("PATCH /api/buckets/anna", { public: "download", quota: 5_000, expireDays: 90 });
+    await order("PATCH /api/buckets/anna?force=1", {
+      public: "download",
+      quota: 5_000,
+      expireDays: 90,
+    });
     await damageBucket(office, "anna", { trashDays: "soon", blocked: 7 });
     await assertListsWork(office);
     assert.equal((await order("GET /api/users/anna")).isQuotaUnreadable, true);

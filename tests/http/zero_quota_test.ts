@@ -30,7 +30,7 @@ Deno.test("every way to set a quota refuses 0, and leaves nothing behind", () =>
         if (quota < 1) assert.match(text, /use `none`/);
       }
     }
-    for (const quota of ["0", "0.4", "0GB"]) {
+    for (const quota of ["0", "0.4B", "0GB"]) {
       for (const [page, name] of [["people", "dora"], ["person", "anna"], ["buckets", "team"]]) {
         const body = new URLSearchParams({ name, quota });
         assert.match((await admin(`POST /ui/${page}`, { body })).text, /For no limit, use/);

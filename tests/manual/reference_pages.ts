@@ -64,6 +64,15 @@ ${index.join("\n")}
 
 ${helpList(commonFlags)}
 
+## In scripts
+
+- A command that asks at a terminal needs \`--force\` or \`--yes\` without one, as its message says.
+  Only \`upload\` and \`rm\` go ahead, because they keep the old files.
+- A pipe gets the same words as a terminal, except that \`nodes\` prints \`alive\` for \`online\`, and
+  a link has the node's address instead of the pool's \`.local\` name.
+- A size below 100,000 bytes needs a unit, such as \`50B\`.
+- A duration, such as \`--for 1h\` or \`@10min\`, counts from the pool's clock.
+
 ## Exit codes
 
 ${

@@ -89,7 +89,7 @@ async function bucketIn({ run, send, url }: Operator): Promise<TestedBucket> {
       const { items } = await send("GET /api/files?prefix=anna/");
       return items.reduce((sum: number, { size }: { size: number }) => sum + size, 0);
     },
-    setFull: (isFull) => run(`bucket anna --quota ${isFull ? "1kB" : "1GB"}`),
+    setFull: (isFull) => run(`bucket anna --quota ${isFull ? "1kB" : "1GB"} --force`),
   };
 }
 

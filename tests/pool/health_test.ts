@@ -61,7 +61,7 @@ async function throughFaults(pool: LocalPool, posts: readonly string[]): Promise
     summary: /^n2 was removed from the pool, so files have 2 of 3/,
   });
   assert.doesNotMatch(await (await first.fetch("/")).text(), /were recreated in/);
-  assert.match((await cli(first, "nodes")).out, /^n2 +expelled /m);
+  assert.match((await cli(first, "nodes")).out, /^n2 +removed /m);
   await within(postMs + retryMs + reactionMs, posted("problem node_expelled"));
 
   assert.equal((await cli(second, "health", "--accept")).code, 0);

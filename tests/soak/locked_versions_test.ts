@@ -31,7 +31,7 @@ async function tryVerbs(node: NodeChild, id: string): Promise<void> {
     [`copies ${name} 1`, /locked until/],
     [`versions ${name} --id ${id} --delete --bypass`, /locked until/],
     ["bucket safe --versioning off", /object lock/],
-    ["bucket safe --lock governance:1d --expire 1d --expire-versions 1d --trash 0d"],
+    ["bucket safe --lock governance:1d --expire 1d --expire-versions 1d --trash 0d --force"],
     [`mv ${name} elsewhere`],
     [`restore ${name}`],
     ["rm -r --force safe"],

@@ -36,7 +36,7 @@ simulatedTest("without a quorum, revoke needs force, and shuts out every absent 
   assert.equal((await revoke(pool, "n9 --yes")).code, 3);
   assert.match((await revoke(pool, "n2 --dry-run")).text, /Shuts out n2 and n1.*no quorum/s);
   assert.equal((await revoke(pool, "n2 --yes")).code, 4);
-  assert.match((await revoke(pool, "n2 --force")).text, /add --yes/);
+  assert.match((await revoke(pool, "n2 --force")).text, /confirm with --yes/);
   assert.match((await revoke(pool, "n2 --yes --force")).text, /n1 would be shut out too/);
   const { code, text } = await revoke(pool, "n1 n2 --yes --force");
   assert.equal(code, 0, text);

@@ -18,6 +18,7 @@ import { Keys } from "./keys.ts";
 import { Links } from "./links.ts";
 import { NodeList } from "./node_list.ts";
 import { Nodes } from "./nodes.ts";
+import { readPoolTime } from "./pool_clock.ts";
 import { pagesOf } from "./pages.ts";
 import { Policies } from "./policies.ts";
 import { memoryStore, type SetStore } from "./set_store.ts";
@@ -94,6 +95,11 @@ export class SkyringClient {
   /** The address in use. */
   get url(): string {
     return this.#connection.base;
+  }
+
+  /** The pool's time in ms since the epoch. Count an expiry from it, not from `Date.now()`. */
+  now(options: CallOptions = {}): Promise<number> {
+    return readPoolTime(this.#connection, options);
   }
 
   /** Returns a client with the same nodes and options, but with `signal` as its abort signal. */

@@ -32,6 +32,8 @@ export interface ClusterPlan {
   readonly basePort: number;
   readonly gatewayPort: number;
   readonly wipe: boolean;
+  /** Whether `wipe` needs no confirmation. */
+  readonly force: boolean;
   /** Flags for every node. */
   readonly nodeArgs: readonly string[];
 }
@@ -41,6 +43,7 @@ const ownFlags: Flags = {
   "base-port": "value",
   "gateway-port": "value",
   "wipe": "switch",
+  "force": "switch",
 };
 /** Settings that the cluster itself chooses for each node. */
 const chosenFlags = ["name", "port", "p2p-port", "line-port", "data", "edge"];
@@ -62,7 +65,8 @@ export function planCluster(args: readonly string[], dataRoot: string): ClusterP
     { length: count },
     (_, index) => plannedNode(index, { basePort, dataRoot }),
   );
-  const plan = { nodes, basePort, gatewayPort, wipe: flags.has("wipe"), nodeArgs };
+  const [wipe, force] = [flags.has("wipe"), flags.has("force")];
+  const plan = { nodes, basePort, gatewayPort, wipe, force, nodeArgs };
   refuseTwice(plan);
   return plan;
 }

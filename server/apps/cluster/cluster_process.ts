@@ -80,11 +80,12 @@ export async function runClusterProcess(
   if (args.includes("--help") || args.includes("-h")) {
     console.log(
       "Usage: deno task cluster [--nodes 5] [--base-port 7000] [--gateway-port 8000]\n" +
-        "                         [--wipe] [node flags]\n" +
+        "                         [--wipe [--force]] [node flags]\n" +
         "  --nodes N            number of nodes\n" +
         "  --base-port PORT     first node's HTTP port; each further node adds 2\n" +
         "  --gateway-port PORT  HTTP port of the gateway\n" +
-        "  --wipe               permanently deletes the nodes' data before they start\n\n" +
+        "  --wipe               permanently deletes the nodes' data before they start\n" +
+        "  --force              skips the confirmation of --wipe; required without a terminal\n\n" +
         settingsHelp(),
     );
     return 0;
@@ -116,7 +117,7 @@ async function runPlanned(
   const output = startClusterOutput(given, { nodeCount: plan.nodes.length, dataRoot });
   const { say } = output;
   requireFreePorts(plan, given.host);
-  if (plan.wipe) await confirmWipe(plan, signal);
+  if (plan.wipe && !plan.force) await confirmWipe(plan, signal);
   const config = await shareSecrets(given, plan.nodes.map(({ folder }) => folder));
   const guard = startProcessGuard((line) => say("cluster", line));
   let cluster: Cluster | undefined;
@@ -167,7 +168,7 @@ async function runPlanned(
   output.stopped();
 }
 
-/** Asks before `--wipe` deletes data. @throws {SkyringError} stopped, when the answer is no */
+/** Asks before `--wipe` deletes data. @throws {SkyringError} stopped, without consent */
 async function confirmWipe({ nodes }: ClusterPlan, signal: AbortSignal): Promise<void> {
   const sizes = nodes.map(({ folder }) => bytesIn(folder));
   const bytes = sizes.reduce((sum, size) => sum + size, 0);
@@ -175,8 +176,9 @@ async function confirmWipe({ nodes }: ClusterPlan, signal: AbortSignal): Promise
   const count = counted(sizes.filter((size) => size > 0).length, "node");
   const question = `Permanently delete all files on ${count} (${formatSize(bytes)})? [y/N] `;
   const answer = await askLine(question, signal);
-  if (answer === undefined || isYes(answer)) return;
-  throw new SkyringError("stopped", "Nothing was deleted; start the cluster without --wipe");
+  if (answer !== undefined && isYes(answer)) return;
+  const advice = answer === undefined ? "confirm with --force" : "start the cluster without --wipe";
+  throw new SkyringError("stopped", `Nothing was deleted; ${advice}`);
 }
 
 function bytesIn(folder: string): number {

@@ -38,7 +38,7 @@ export async function importStore(command: Command<ImportFlags>): Promise<void> 
     fieldsOf(bucketListAnswer, ["lockMsMax"]),
     await client.json(...requestFor(bucketApi.listBuckets)),
   );
-  const wish = { rights: "admin", expires: Date.now() + keyMs } as const;
+  const wish = { rights: "admin", expires: await client.now() + keyMs } as const;
   const made = await client.json(...requestFor(accessKeyApi.createAccessKey, { json: wish }));
   const key = readShape(fieldsOf(accessKeyAnswer, ["id", "secret"]), made);
   const target = new S3Store({ ...key, origin: client.url, region: "us-east-1" }, signal);

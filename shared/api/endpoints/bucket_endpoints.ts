@@ -4,12 +4,13 @@ import * as v from "valibot";
 import { bucketAnswer, bucketChangeShape, bucketListAnswer } from "../bucket_answers.ts";
 import { declareApi } from "../endpoint.ts";
 import { text } from "../fields.ts";
-import { optional, required } from "../parameters.ts";
+import { onOff, optional, required } from "../parameters.ts";
 import { formerAccessField } from "../people_answers.ts";
 
 /** The longest policy fits, even if its characters are escaped. */
 const changeBytesMax = 64 * 1024;
 const params = { bucket: required(v.pipe(text, v.normalize("NFC")), "The bucket's name") };
+const force = onOff("Confirms a quota or a period that would delete existing data");
 
 /** The operations, by their IDs. */
 export const bucketApi = declareApi("Buckets", {
@@ -32,6 +33,7 @@ export const bucketApi = declareApi("Buckets", {
     access: "admin",
     params,
     query: {
+      force,
       formerAccess: optional(
         formerAccessField,
         "Keeps or removes (`end`) existing access and expiry rules; required if there are any",
@@ -47,6 +49,7 @@ export const bucketApi = declareApi("Buckets", {
     access: "admin",
     params,
     query: {
+      force,
       // `skyring bucket --former-access` of 0.10.0 sends it even without --create.
       formerAccess: optional(formerAccessField, "Has no effect"),
     },

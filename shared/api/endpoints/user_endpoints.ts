@@ -21,6 +21,7 @@ import {
 import { ssoLinkShape } from "../sso_answers.ts";
 
 const params = { name: required(text, "The user's name") };
+const force = onOff("Confirms a quota that would purge earlier versions or the trash");
 
 /** The operations, by their IDs. */
 export const userApi = declareApi("Users", {
@@ -34,6 +35,7 @@ export const userApi = declareApi("Users", {
     at: "POST /api/users",
     summary: "Creates a user, with a folder of that name",
     access: "admin",
+    query: { force },
     body: newUserShape,
     bodyBytesMax: httpJsonBytesMax,
     gives: userAnswer,
@@ -51,6 +53,7 @@ export const userApi = declareApi("Users", {
     summary: "Changes a user's role, password, quota or permissions, or suspends the user",
     access: "admin",
     params,
+    query: { force },
     body: userChangeShape,
     bodyBytesMax: httpJsonBytesMax,
     gives: userAnswer,

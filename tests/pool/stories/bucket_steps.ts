@@ -6,8 +6,18 @@ import { type Bucket, type Credential, isInBucket, may, type Model, topOf } from
 import { filesBelow, usage } from "./model_files.ts";
 import { endSharing } from "./model_folders.ts";
 import { settlePaused } from "./model_pauses.ts";
-import { allOf, type Outcome, pickActor, pickAdmin, pickFolder, pickName } from "./step.ts";
-import { type Act, reachesByS3, type Step, Violation } from "./step.ts";
+import {
+  type Act,
+  allOf,
+  type Outcome,
+  pickActor,
+  pickAdmin,
+  pickFolder,
+  pickName,
+  reachesByS3,
+  type Step,
+  Violation,
+} from "./step.ts";
 
 /** Less than a long jump of time, and more than all the short ones of a story. */
 const days = 20;
@@ -55,6 +65,7 @@ function setting(
             "bucket",
             bucket,
             ...creates ? ["--create", "--former-access=keep"] : [],
+            "--force",
             change.cli,
           );
         }
@@ -67,7 +78,7 @@ function setting(
         }
         return visitor.json(
           creates ? "PUT" : "PATCH",
-          `/api/buckets/${encodeURI(bucket)}?formerAccess=keep`,
+          `/api/buckets/${encodeURI(bucket)}?formerAccess=keep&force=1`,
           change.api,
         );
       },

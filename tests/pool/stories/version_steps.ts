@@ -1,14 +1,35 @@
 // Steps with the past of files: the trash, earlier versions, and those that a bucket keeps.
 
-import { type Content, type Credential, type Entry, may, type Model } from "./model.ts";
-import { audienceOf, inherits, isAdmin, owns, topOf } from "./model.ts";
+import {
+  audienceOf,
+  type Content,
+  type Credential,
+  type Entry,
+  inherits,
+  isAdmin,
+  may,
+  type Model,
+  owns,
+  topOf,
+} from "./model.ts";
 import { contentsOf, entryOf, expire, putFile, restoreFile } from "./model_files.ts";
 import { linkSituations } from "./model_links.ts";
 import { heldSince, isHeld, mayBeHeld, notePurge } from "./model_past.ts";
 import { isAllOrNothing } from "./folder_steps.ts";
 import { contentIn, earlierOf } from "./survey.ts";
-import { allOf, byQuota, filePath, knownFolders, pickActor, pickName, queryOf } from "./step.ts";
-import { type Outcome, reachesByS3, type Step, Violation } from "./step.ts";
+import {
+  allOf,
+  byQuota,
+  filePath,
+  knownFolders,
+  type Outcome,
+  pickActor,
+  pickName,
+  queryOf,
+  reachesByS3,
+  type Step,
+  Violation,
+} from "./step.ts";
 import type { Answer, Visitor } from "./visitor.ts";
 import { maySee, mustSee, readableContents, seesWholePast } from "./model_sight.ts";
 
@@ -89,14 +110,15 @@ const emptyTrash: Step = {
     const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed, isFit });
     if (actor === undefined) return;
     const { who, way } = actor;
+    const held = isAdmin(model, who) && dice.chance("held", 0.5);
     const fates = entriesBelow(model, prefix).filter(([, { present }]) => !present)
-      .map(([name]) => ({ name, fate: fateInPurge(model, who, name) }));
+      .map(([name]) => ({ name, fate: fateInPurge(model, { who, name, held }) }));
     const purged = fates
       .filter(({ name, fate }) => fate === "purged" && entryOf(model, name).deleted);
     const isPartial = isAllowed(who) && fates.some(({ fate }) => fate !== "purged");
     return {
       ...actor,
-      says: `empties the trash of ${prefix}`,
+      says: `empties the trash of ${prefix}${held ? ", with held files" : ""}`,
       names: [prefix],
       outcome: allOf(isAllowed(who)),
       situations: {
@@ -107,17 +129,20 @@ const emptyTrash: Step = {
       },
       logs: purged.length > 0 ? { action: "trash.purge", subject: prefix } : undefined,
       async perform(visitor) {
+        const asked = { prefix, ...held && { held: "1" } };
         const { ok } = way === "cli"
-          ? await visitor.cli("trash", "--empty", "--force", prefix)
+          ? await visitor.cli("trash", "--empty", "--force", ...held ? ["--held"] : [], prefix)
           : way === "api"
-          ? withFiles(await visitor.api("DELETE", `/api/trash${queryOf({ prefix })}`))
-          : await visitor.form("/ui/trash/empty", { prefix }, /Deleted [1-9]/);
+          ? withFiles(await visitor.api("DELETE", `/api/trash${queryOf(asked)}`))
+          : await visitor.form("/ui/trash/empty", asked, /Deleted [1-9]/);
         // A purge that keeps some files reports a failure, but has still deleted the others.
         return { ok: ok || isPartial };
       },
       apply(model) {
         for (const [name, entry] of entriesBelow(model, prefix)) {
-          if (!entry.present || !entry.wasReused || fateInPurge(model, who, name) === "kept") {
+          if (
+            !entry.present || !entry.wasReused || fateInPurge(model, { who, name, held }) === "kept"
+          ) {
             continue;
           }
           entry.expiring = entry.expiring.filter(({ displaced }) => !displaced);
@@ -309,13 +334,12 @@ function withoutConfirmation(model: Model, name: string): Outcome {
 /** What happens to a deleted file when somebody empties the trash. */
 function fateInPurge(
   model: Model,
-  who: Credential,
-  name: string,
+  { who, name, held }: { readonly who: Credential; readonly name: string; readonly held: boolean },
 ): "purged" | "held" | "kept" | "either" {
   const isMember = !isAdmin(model, who);
   const isGuest = isMember && !owns(model, who.user, name);
   if (isGuest && who.user !== undefined) return "kept";
-  if (isMember && isHeld(model, name)) return "held";
+  if (!held && isHeld(model, name)) return "held";
   return isGuest || mayBeHeld(model, topOf(name)) ? "either" : "purged";
 }
 

@@ -103,7 +103,11 @@ export async function openOffice(
     ledger.trace(`QUOTA ${state}`);
     if (state === "full") ledger.count("full quota");
     const body = JSON.stringify({ quota: state === "full" ? 1 : 2 ** 40 });
-    await pool.node(0).json(`/api/buckets/${bare(poolFolder)}`, { method: "PATCH", headers, body });
+    await pool.node(0).json(`/api/buckets/${bare(poolFolder)}?force=1`, {
+      method: "PATCH",
+      headers,
+      body,
+    });
   };
   const readContent = async (cid: string) =>
     textOf(await (await pool.node(0).fetch(`/ipfs/${cid}`)).bytes());

@@ -5,7 +5,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { pickOf, type TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
 import { purgeHoldWords } from "../../../shared/jobs/undo/hold.ts";
-import { Hidden, SearchField } from "../base/fields.tsx";
+import { Checkbox, Hidden, SearchField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { FormResult } from "../base/outcome.tsx";
 import { Notice, When } from "../base/picture.tsx";
@@ -36,6 +36,9 @@ export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "h
   /** The count and size of the deleted files that the visitor may not purge. */
   readonly foreign: TrashView["total"];
   readonly held: number;
+  readonly mayPurgeHeld: boolean;
+  /** "Empty" keeps the files that are deleted after this time, since the page did not show them. */
+  readonly lastDeletedAt: number;
   /** Whether a hold protects any file of a row. */
   readonly isHeld: (row: TrashRow<DeletedRow>) => boolean;
   /** Whether the visitor may restore a file, or some files of a folder. */
@@ -91,13 +94,19 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
           title={`Delete ${counted(total.files - foreign.files, "file")} permanently?`}
           says={`This frees up to ${formatSize(total.bytes - foreign.bytes)}. ` +
             `This cannot be undone.${purgeNotes(view)}`}
-          given={{ prefix }}
+          given={{ prefix, until: String(view.lastDeletedAt) }}
           deed="Delete permanently"
           risky
-        />
+        >
+          {view.held > 0 && view.mayPurgeHeld ? <HeldChoice /> : undefined}
+        </Sheet>
       )}
     </Page>
   );
+}
+
+function HeldChoice() {
+  return <Checkbox name="held" value="1">Also delete the held files</Checkbox>;
 }
 
 function purgeNotes({ held, foreign: { files } }: TrashView): string {
@@ -169,7 +178,9 @@ function Contents({ view }: { readonly view: TrashView }) {
 }
 
 /** The boxes of the rows belong to this form, as in the list of files. */
-function Selection({ view: { prefix, query, rows, isHeld } }: { readonly view: TrashView }) {
+function Selection(
+  { view: { prefix, query, rows, isHeld, mayPurgeHeld } }: { readonly view: TrashView },
+) {
   return (
     <>
       <div class="list-tools needs-script">
@@ -184,10 +195,13 @@ function Selection({ view: { prefix, query, rows, isHeld } }: { readonly view: T
         <button type="submit" class="btn btn-main">Restore</button>
         <Confirm label="Delete permanently…" warning="Nobody can restore them afterwards.">
           {rows.some(isHeld) && (
-            <p class="if-held-picked">
-              The selection includes files that are on hold after a mass change. Only an admin can
-              purge them, after which the mass change cannot be undone.
-            </p>
+            <div class="if-held-picked">
+              <p>
+                The selection includes files that are on hold after a mass change. Only an admin can
+                purge them, after which the mass change cannot be undone.
+              </p>
+              {mayPurgeHeld && <HeldChoice />}
+            </div>
           )}
           <button type="submit" class="btn btn-risk" formaction="/ui/trash-selection/delete">
             Delete the selection

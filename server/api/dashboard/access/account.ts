@@ -33,9 +33,7 @@ import { passwordPage, visitorPage } from "../../links/link_visit.ts";
 import { challengePage, loggedIn, recoveryCodesPage } from "../../app/login.ts";
 import { readForm } from "../../app/form_fields.ts";
 import type { Ui } from "../base/page_routes.ts";
-import { assertPasswordFits } from "../../../../shared/access/people/account_forms.ts";
 import { logLogin } from "../../../engine/access/auth/login_log.ts";
-import { isWeakPassword } from "../../../engine/access/auth/weak_passwords.ts";
 import type { NamedUser } from "../../../engine/access/people/directory.ts";
 import { challengeFor } from "../../../engine/access/people/password_login.ts";
 import {
@@ -121,7 +119,7 @@ function addLoginForms(form: FormPage<never>["form"], services: Services): void 
     address: addressOf(request, { ...services, connection }),
   });
   form("/ui/account/password", async (asked) => {
-    const password = await newPasswordIn(asked, { services, name: accountNameOf(services.caller) });
+    const password = newPasswordIn(asked.fields);
     const [given, revokeKeys] = [confirmationIn(asked), asked.fields.has("revokeKeys")];
     const change = { ...given, old: given.password, password, revokeKeys };
     const user = await changePassword(services, change);
@@ -206,7 +204,7 @@ export function routeInvitation(app: App, services: Services): void {
       displayName = fields.get("displayName") ?? "";
       const name = await invitedBy(services, code);
       if (name === undefined) return await show({ code, request });
-      const password = await newPasswordIn({ request, fields }, { services, name });
+      const password = newPasswordIn(fields);
       const user = await acceptInvitation(services, { code, password, displayName });
       return await logInAs(user, {
         request,
@@ -222,24 +220,9 @@ export function routeInvitation(app: App, services: Services): void {
   });
 }
 
-/**
- * Reads a new password from a form, and rejects a mistyped or weak one. The API still accepts weak
- * passwords, so that existing scripts keep working.
- */
-async function newPasswordIn(
-  { request, fields }: Asked,
-  { services: { accounts, config }, name }: { readonly services: Services; readonly name: string },
-): Promise<string> {
+/** Reads a new password from a form, and rejects a mistyped one. */
+function newPasswordIn(fields: URLSearchParams): string {
   const password = fields.get("password") ?? "";
-  if (password !== fields.get("again")) {
-    throw new SkyringError("bad_setting", "Cannot save the password: the two entries differ");
-  }
-  assertPasswordFits(password);
-  const { displayName = "" } = (await accounts.directory()).users.get(name)?.stored ?? {};
-  const { hostname } = new URL(visitedOrigin(request, config));
-  const context = [name, displayName, fields.get("displayName") ?? "", hostname];
-  if (!await isWeakPassword(password, context)) return password;
-  const text = "Cannot use this password: it is too common or too easy to guess. Use several " +
-    "unrelated words, and leave out your name";
-  throw new SkyringError("bad_setting", text);
+  if (password === fields.get("again")) return password;
+  throw new SkyringError("bad_setting", "Cannot save the password: the two entries differ");
 }

@@ -39,7 +39,7 @@ import { linkAddress } from "../../app/shared_urls.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { viewLoginPolicy } from "../../../engine/access/people/login_policy.ts";
 import { addPolicyForms, addUserLoginForms } from "./login_controls.ts";
-import { reviewLimits } from "../base/limit_review.ts";
+import { reviewField } from "../../../../web/pages/base/outcome.tsx";
 
 const done = {
   saved: "The change was saved and applies to all nodes.",
@@ -120,12 +120,12 @@ async function addUserFrom(services: Ui["services"], asked: Asked): Promise<stri
   const { fields } = asked;
   const name = fieldOf(asked, "name").toLowerCase();
   const quota = quotaIn(asked);
-  await reviewLimits(services, { fields, bucket: name, before: {}, change: { quota } });
   await addUser(services, {
     name,
     displayName: fieldOf(asked, "displayName") || undefined,
     role: roleIn(asked),
     quota,
+    force: !fields.has(reviewField),
     takesFolder: fieldOf(asked, "takes") === `${name}/`,
     formerAccess: formerAccessIn(fields),
   });
@@ -209,13 +209,13 @@ async function saveUser(services: Ui["services"], asked: Asked): Promise<string>
     // The form shows the quota rounded.
     ...(fieldOf(asked, "quota") !== quotaText(user) && { quota: quotaIn(asked) }),
   };
-  await reviewLimits(services, { fields: asked.fields, bucket: name, before: user, change });
+  const force = !asked.fields.has(reviewField);
+  if (Object.keys(change).length > 0) await changeUser(services, { name, ...change, force });
   for (const group of await listGroups(services)) {
     const isIn = asked.fields.getAll("in").includes(group.name);
     if (isIn === group.members.includes(name)) continue;
     await changeGroup(services, { name: group.name, [isIn ? "add" : "remove"]: [name] });
   }
-  if (Object.keys(change).length > 0) await changeUser(services, { name, ...change });
   return `${personHref(name)}&done=saved`;
 }
 

@@ -12,7 +12,7 @@ import { claimBucket } from "../../../engine/jobs/folders/reused_names.ts";
 import { type Asked, fieldOf, formPage, isEdited } from "../base/form_page.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { readAccessKeys, readBucketList } from "./bucket_overview.ts";
-import { reviewLimits } from "../base/limit_review.ts";
+import { reviewField } from "../../../../web/pages/base/outcome.tsx";
 
 const path = "/ui/buckets";
 
@@ -43,17 +43,14 @@ export function routeBucketPages(app: App, ui: Ui): void {
     order: Pick<Parameters<typeof changeBucket>[1], "change" | "claim">,
   ) => {
     const bucket = nameOf(fields);
-    await changeBucket(services, { bucket, ...order });
+    await changeBucket(services, {
+      bucket,
+      ...order,
+      force: !order.claim && !fields.has(reviewField),
+    });
     return bucketHref(bucket) + (order.claim ? "" : "&done=saved");
   };
-  page.form(path, async (asked) => {
-    const { fields } = asked;
-    const bucket = nameOf(fields);
-    const change = checked(changeIn(fields));
-    const before = await bucketView(services, bucket);
-    await reviewLimits(services, { fields, bucket, before, change });
-    return await save(asked, { change });
-  });
+  page.form(path, (asked) => save(asked, { change: checked(changeIn(asked.fields)) }));
   page.form(`${path}/lock`, (asked) => save(asked, { change: checked(lockIn(asked)) }));
   page.form(`${path}/create`, (asked) => {
     const wish = { name: nameOf(asked.fields), formerAccess: formerAccessIn(asked.fields) };

@@ -57,7 +57,9 @@ export function routeTrashPages(app: App, ui: Ui): void {
     }
     const scope = picks?.length === 1 ? pickedName(picks[0] ?? prefix) : prefix;
     const [kind, isConfirmed] = [isRestore ? "restore" : "purge", fields.has("confirm")] as const;
-    const operation = { kind, prefix: scope, picks, isConfirmed, skipsOlderTrash: isRestore };
+    const until = Number(fields.get("until")) || undefined;
+    const options = { until, includesHeld: fields.has("held"), skipsOlderTrash: isRestore };
+    const operation = { kind, prefix: scope, picks, isConfirmed, ...options };
     const answer = async (done: Outcome): Promise<Response> => {
       assertNoFailure(done.stayed.filter(({ code }) => code !== "exists"));
       if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
@@ -101,6 +103,8 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
     name.endsWith("/") && allowedBelow(caller, { action: "create", prefix: name }).length > 0;
   return {
     mayRestore,
+    mayPurgeHeld: caller.role === "admin",
+    lastDeletedAt: (await pool.deleted({ prefix, limit: 1 })).items[0]?.deletedAt ?? 0,
     ...from === asked ? level : await pool.trashLevel([prefix], { ...place, from }),
     ...await trashTotals(services, prefix),
     now: services.now(),

@@ -21,7 +21,7 @@ import type { Services } from "../../app/services.ts";
 /** Adds the routes. */
 export function routeBuckets(app: App, services: Services): void {
   const change = async (
-    { params: { bucket }, query: { formerAccess }, body, request }:
+    { params: { bucket }, query: { formerAccess, force }, body, request }:
       & Parsed<typeof bucketApi.putBucket>
       & { readonly request: Request },
   ) => {
@@ -29,7 +29,7 @@ export function routeBuckets(app: App, services: Services): void {
       ? (create: () => Promise<void>) =>
         claimBucket(services, { name: bucket, formerAccess }, create)
       : undefined;
-    await changeBucket(services, { bucket, change: body, claim });
+    await changeBucket(services, { bucket, change: body, claim, force });
     return jsonResponse(await bucketView(services, bucket));
   };
   serve(app, bucketApi.listBuckets, async ({ request }) =>

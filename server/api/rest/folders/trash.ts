@@ -20,7 +20,9 @@ import { runOrFollow } from "./operation_answers.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 
-type ChangeQuery = Parsed<typeof trashApi.restoreTrash>["query"];
+type ChangeQuery =
+  & Parsed<typeof trashApi.restoreTrash>["query"]
+  & Partial<Parsed<typeof trashApi.purgeTrash>["query"]>;
 
 /** Adds the routes of the trash. @throws never */
 export function routeTrash(app: App, services: Services): void {
@@ -66,6 +68,8 @@ async function changeTrash(
     operation: query.operation,
     isConfirmed: query.confirm,
     listsSkipped: isRestore,
+    includesHeld: query.held,
+    until: query.until,
   } as const;
   if (await usesJob(services, query)) {
     const outcome = await runOrFollow(services, { query, operation: change, signal });

@@ -58,16 +58,17 @@ function routeUsers(app: App, services: Services): void {
   serve(
     app,
     userApi.createUser,
-    async ({ body }) => jsonResponse(await addUser(services, body), { status: 201 }),
+    async ({ body, query }) =>
+      jsonResponse(await addUser(services, { ...body, ...query }), { status: 201 }),
   );
   serve(
     app,
     userApi.getUser,
     async ({ params }) => jsonResponse(await findUser(services, params.name)),
   );
-  serve(app, userApi.changeUser, async ({ params, body: change }) => {
+  serve(app, userApi.changeUser, async ({ params, query, body: change }) => {
     const { name } = params;
-    const apply = (checked: typeof change) => changeUser(services, { ...checked, name });
+    const apply = (checked: typeof change) => changeUser(services, { ...checked, ...query, name });
     return jsonResponse(
       await changeHolder(services, { holder: { kind: "user", name }, change }, apply),
     );

@@ -100,7 +100,7 @@ async function access(command: Command<AccessFlags>): Promise<void> {
     ...(others.length > 0 && { buckets: others }),
     rights: level ?? (bucket === null ? "admin" : "write"),
   } as const;
-  const expires = expiryOf(flags.get("expires"));
+  const expires = await expiryOf(command, flags.get("expires"));
   const json = { ...reach, ...chosenKey(command), label: flags.get("label"), expires };
   const made = await client.json(...requestFor(accessKeyApi.createAccessKey, { json }));
   remarkOnExpiry(terminal, { asked: expires, got: made.expires });
@@ -149,10 +149,10 @@ async function list({ client, terminal }: Command): Promise<void> {
   terminal.table(rows, { items: keys });
 }
 
-function expiryOf(text: string | undefined): number | null {
+async function expiryOf({ client }: Command, text: string | undefined): Promise<number | null> {
   if (text === undefined) return null;
   const ms = parseDuration(text);
-  if (ms !== undefined && ms > 0) return timeAfter(Date.now(), ms);
+  if (ms !== undefined && ms > 0) return timeAfter(await client.now(), ms);
   throw misuse(
     `Cannot use --expires ${text}: ${durationAdvice(text)}. For no expiry, omit the flag`,
   );

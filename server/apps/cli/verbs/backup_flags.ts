@@ -160,9 +160,9 @@ export function targetOf(
 }
 
 /** `--at` in ms since the epoch. @throws {SkyringError} bad_setting */
-export function runTimeOf(flags: GivenFlags<{ at: string }>): number | undefined {
+export function runTimeOf(flags: GivenFlags<{ at: string }>, now: number): number | undefined {
   const text = flags.get("at");
-  return text === undefined ? undefined : readTime(text, Date.now());
+  return text === undefined ? undefined : readTime(text, now);
 }
 
 /** Connects a backup to the command's pool and terminal. */

@@ -16,7 +16,7 @@ import {
   runTimeOf,
   targetOf,
 } from "./backup_flags.ts";
-import { backUp, failureAt, readSkewMs, requireOwnRuns } from "../../../backup/backup_job.ts";
+import { backUp, failureAt, requireOwnRuns } from "../../../backup/backup_job.ts";
 import { withStaleFlag } from "../../../command/remote_file.ts";
 import { listRuns } from "./backup_list.ts";
 import { pruneBackup } from "../../../backup/backup_prune.ts";
@@ -70,7 +70,8 @@ async function useRuns(
   const { args: { flags, operands: [, folder] }, terminal } = command;
   const [ports, keep] = [backupPortsOf(command), parseKeepRule(rule ?? "")];
   // If this computer's clock is behind, the newest runs must not count as dated in the future.
-  const now = Date.now() + (action === "list" ? 0 : Math.max(0, await readSkewMs(ports)));
+  const poolTime = action === "list" ? Date.now() : await command.client.now();
+  const now = Math.max(Date.now(), poolTime);
   if (keep !== undefined && target.encrypted !== undefined) {
     const { cacheFolder, stopping } = target;
     const options = { isForPrune: true, now, cacheFolder, stopping };
@@ -82,7 +83,7 @@ async function useRuns(
   }
   using backup = await readBackup(target, now);
   if (action === "list") return await listRuns(command, backup);
-  const choice = { folder, until: runTimeOf(flags), replaces: flags.has("replace") };
+  const choice = { folder, until: runTimeOf(flags, poolTime), replaces: flags.has("replace") };
   return await restoreBackup(ports, { ...choice, backup, now });
 }
 

@@ -17,6 +17,7 @@ import {
   lastingAttachments,
   withFormerAccessFlag,
 } from "../../../command/folder_reports.ts";
+import { type Consent, withConsent } from "../../../command/question.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
@@ -26,6 +27,7 @@ const settingFlags = settingOptions.map(({ flag }) => flag);
 const bucketFlags = {
   "--create": "creates the bucket",
   "--delete": "deletes an empty bucket, with its settings, permissions and links",
+  "--force": "confirms a quota or a period that would delete existing data",
   "--former-access keep|end":
     "keeps or revokes the keys of a deleted bucket that had the same name",
   // changeIn() converts these, because a value can name a file in the user's folder.
@@ -38,13 +40,13 @@ type BucketFlags = FlagsOf<typeof bucketFlags>;
 /** The verb `bucket`. */
 export const bucketVerb: Verb<typeof bucketFlags> = {
   group: "Sharing and access",
-  usage: "bucket [NAME] [--create | --delete] " +
+  usage: "bucket [NAME] [--create | --delete] [--force] " +
     settingFlags.map(({ usage }) => `[${usage}]`).join(" "),
   help: "lists buckets, or shows and changes a bucket's settings",
   details: "To remove a setting, set it to `none`.",
   examples: [
     "bucket media --create --public download",
-    "bucket logs --expire 30d --trash 1d",
+    "bucket logs --create --expire 30d --trash 1d",
     "bucket backups --lock governance:30d --quota 50GiB",
   ],
   operands: [0, 1],
@@ -72,9 +74,13 @@ async function bucket(command: Command<BucketFlags>): Promise<void> {
     return terminal.report(`deleted bucket ${name}`, { deleted: name });
   }
   const endpoint = flags.has("create") ? bucketApi.putBucket : bucketApi.changeBucket;
-  const request = requestFor(endpoint, { params, query: formerAccessOf(command), json: change });
+  const send = ({ force, ...call }: Consent) => {
+    const query = { ...formerAccessOf(command), force };
+    return client.json(...requestFor(endpoint, { ...call, params, query, json: change }))
+      .catch((error) => Promise.reject(withFormerAccessFlag(error)));
+  };
   const answer = isChange
-    ? await client.json(...request).catch((error) => Promise.reject(withFormerAccessFlag(error)))
+    ? await withConsent(command, send, change)
     : await client.json(...requestFor(bucketApi.getBucket, { params }));
   const view = readShape(bucketAnswer, answer);
   terminal.table(

@@ -9,9 +9,9 @@ import { processShape } from "../../../../shared/api/cluster_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { planShape } from "../../../../shared/api/job_answers.ts";
 import { requestFor } from "../../../../web/client/api_call.ts";
-import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import { exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { agrees } from "../../../command/question.ts";
+import { requireConsent } from "../../../command/question.ts";
 import { shellWord } from "../../../../shared/base/shell.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -63,9 +63,13 @@ async function requireCopiesElsewhere(command: Command<ClusterFlags>, name: stri
   const process = (await processes(command)).items.find((one) => one.name === name);
   if (process?.state !== "running") return;
   const what = await missedWithout(command, name);
-  if (what === undefined || await agrees(command, `${what}. Remove ${name}?`) === true) return;
-  const advice = `run skyring leave ${shellWord(name)} instead, or use --force`;
-  throw new CliFailure(exitCodes.notEnough, `Cannot remove ${name}: ${what}; ${advice}`);
+  if (what === undefined) return;
+  await requireConsent(command, {
+    text: `${what}. Remove ${name}?`,
+    flag: "force",
+    refusal: `Cannot remove ${name}: ${what}; run skyring leave ${shellWord(name)} instead`,
+    exitCode: exitCodes.notEnough,
+  });
 }
 
 /** What the pool would miss without a node, in words; undefined: nothing. */

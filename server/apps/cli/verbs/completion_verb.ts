@@ -52,7 +52,7 @@ export function completionScript(shell: string, verbs: Verbs): string | undefine
 
 function wordsOf(verbs: Verbs): readonly Word[] {
   const programFlags: Readonly<Record<string, readonly string[]>> = {
-    cluster: ["nodes", "base-port", "wipe"],
+    cluster: ["nodes", "base-port", "wipe", "force"],
     gateway: ["nodes"],
     service: ["user", "system", "run-as", "print"],
   };

@@ -12,7 +12,7 @@ import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.t
 import type { Command, Verb } from "../../../command/command.ts";
 import { readLogin, savedCaPath } from "../../../command/login_file.ts";
 import { verifyLogin } from "../../../command/login_proofs.ts";
-import { agrees } from "../../../command/question.ts";
+import { requireConsent } from "../../../command/question.ts";
 import { writeDurably } from "../../../platform/disk/durable_file.ts";
 import {
   homeFolder,
@@ -139,8 +139,12 @@ async function findSavedLogin(
     if (caller?.name !== undefined && !caller.isLimited) return client;
   }
   const other = `the saved login to ${login.urls[0]}`;
-  if (await agrees(command, `Replace ${other}?`)) return;
-  throw misuse(`Cannot connect without replacing ${other}: confirm with --force`);
+  await requireConsent(command, {
+    text: `Replace ${other}?`,
+    flag: "force",
+    refusal: `Cannot connect without replacing ${other}`,
+    exitCode: exitCodes.usage,
+  });
 }
 
 /** Obtains a key through the browser, and saves it. @returns a client that uses it */

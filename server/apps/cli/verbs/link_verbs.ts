@@ -97,7 +97,7 @@ async function share(command: Command<ShareFlags>): Promise<void> {
   const crowd = flags.has("crowd") || undefined;
   if (crowd && flags.has("upload")) throw misuse("Cannot use --crowd together with --upload");
   const password = newPassword(command, "Password for the link");
-  const json = { names, ...live, password, crowd, expires: Date.now() + ms };
+  const json = { names, ...live, password, crowd, expires: await client.now() + ms };
   // A node of 0.10.0 reports the CID only under the route's other name, which takes no options.
   const isPlain = live === undefined && password === undefined && !crowd;
   const request = requestFor(isPlain ? linkApi.createShare : linkApi.createLink, { json });
@@ -210,7 +210,7 @@ async function links(
     if (subcommand !== "renew" || lifetime === undefined || given.length === 0) {
       throw misuse("Expected: links renew --for TIME LINK");
     }
-    const [expires, items] = [Date.now() + parseLifetime(lifetime), new Array<LinkInfo>()];
+    const [expires, items] = [parseLifetime(lifetime) + await client.now(), new Array<LinkInfo>()];
     for (const link of given) items.push(await client.links.setExpiry(link, expires));
     remarkOnExpiry(terminal, { asked: expires, got: items[0]?.expires });
     return terminal.table([tableHead, ...items.map(rowOf)], { items });

@@ -120,9 +120,9 @@ async function nodes(command: Command): Promise<void> {
     "version",
   ]];
   const members = items.map((item) => readShape(nodeSchema, item));
-  // Scripts search this table for the states of the API, so only a terminal gets the usual words.
+  // The manual promises `alive` to scripts.
   const wordFor = (state: typeof members[number]["state"]) =>
-    terminal.outputIsTerminal || state === "left" ? stateWord(state) : state;
+    state === "alive" && !terminal.outputIsTerminal ? state : stateWord(state);
   for (const node of members) {
     const relay = members.find(({ id }) => id === node.via);
     const isGone = node.state === "dead" || node.state === "left";
@@ -141,8 +141,7 @@ async function nodes(command: Command): Promise<void> {
   }
   const { expelled } = await readHealth(command);
   for (const { id, name } of expelled) {
-    const state = terminal.outputIsTerminal ? "removed" : "expelled";
-    rows.push([name, state, "-", "-", "-", "-", "-", "-", idEnding(id), "-"]);
+    rows.push([name, "removed", "-", "-", "-", "-", "-", "-", idEnding(id), "-"]);
   }
   terminal.table(rows, { items, next: null, expelled });
 }
@@ -245,7 +244,7 @@ async function invite(command: Command<InviteFlags>): Promise<void> {
   const token = readShape(inviteAnswer, answer).invite;
   terminal.say(token);
   terminal.give(answer);
-  if (!terminal.quiet && !terminal.json && terminal.errorIsTerminal) {
+  if (!terminal.quiet && !terminal.json) {
     terminal.complain("This invitation contains the pool secret: anyone who has it can join.\n");
     const nodes = folder === undefined ? await client.nodes.list() : [];
     if (new Set(nodes.map(({ zone }) => zone)).size === 1) terminal.remark(secondMachineAdvice);

@@ -264,7 +264,7 @@ async function order(
 }
 
 /** The refusal of an unsafe operation has exit code 4 and says how to continue anyway. */
-export function withForceAdvice(error: unknown): unknown {
+function withForceAdvice(error: unknown): unknown {
   const { message, problem } = failureOf(error);
   if (problem?.["needs"] === "confirmation") {
     return new CliFailure(exitCodes.notEnough, `${message}; --force continues anyway`, { problem });

@@ -16,11 +16,11 @@ import {
   planRows,
   storedWords,
 } from "../../../../shared/words/policy_words.ts";
-import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import { exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { formIn } from "../../../command/file_form.ts";
 import { awaitJob, endOf } from "./job_verbs.ts";
-import { agrees } from "../../../command/question.ts";
+import { requireConsent } from "../../../command/question.ts";
 import { tableLines } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -119,13 +119,14 @@ async function change(
   for (const note of plan.notes) terminal.remark(`${note}.`);
   for (const warning of plan.warnings) terminal.warn(`${warning}.`);
   if (isDry) return terminal.give({ plan });
-  const force = flags.has("force") ||
-    plan.warnings.length > 0 && await agrees(command, "Change it anyway?") === true;
-  if (plan.warnings.length > 0 && !force) {
-    throw new CliFailure(
-      exitCodes.notEnough,
-      "Cannot change the policy: see above; use --force to continue anyway",
-    );
+  const force = flags.has("force") || plan.warnings.length > 0;
+  if (force) {
+    await requireConsent(command, {
+      text: "Change it anyway?",
+      flag: "force",
+      refusal: "Cannot change the policy: see above",
+      exitCode: exitCodes.notEnough,
+    });
   }
   const changed = await order({ force });
   const id = changed.job ?? "";

@@ -132,7 +132,7 @@ async function rescueRun(command: Command<RescueFlags>, source: Target): Promise
     terminal.warn(`${what}: ${reason}`);
   };
   const withVersions = flags.has("versions");
-  const choice = { folder: flags.get("folder"), until: runTimeOf(flags), withVersions };
+  const choice = { folder: flags.get("folder"), until: runTimeOf(flags, Date.now()), withVersions };
   const run = await chooseRun(backupPortsOf(command), { ...choice, backup, onDamage });
   terminal.remark(`reading the run of ${timeText(run.at)}`);
   const items = namedItems({ records: run.records(), blocks: run.blocks, withVersions });

@@ -24,7 +24,7 @@ import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { addressesOf, readLearned } from "../../../command/learned_addresses.ts";
 import { readLogin, writeLogin } from "../../../command/login_file.ts";
-import { agrees } from "../../../command/question.ts";
+import { requireConsent } from "../../../command/question.ts";
 import type { Terminal } from "../../../command/terminal.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
@@ -82,9 +82,12 @@ async function revoke(command: Command<RevokeFlags>): Promise<void> {
       `Cannot revoke without --force: ${plan.risks.join("; ")}`,
     );
   }
-  const isConfirmed = flags.has("yes") || await agrees(command, "Revoke access?");
-  if (isConfirmed === undefined) throw misuse("Cannot ask for confirmation: add --yes");
-  if (!isConfirmed) throw new CliFailure(exitCodes.failed, "Nothing was revoked");
+  await requireConsent(command, {
+    text: "Revoke access?",
+    flag: "yes",
+    refusal: "Nothing was revoked",
+    exitCode: exitCodes.usage,
+  });
   const token = randomSecret();
   terminal.complain(`\nSave the new admin token now: ${token}\n`);
   // A person has confirmed exactly these nodes. With --yes, only the named machines count.

@@ -13,7 +13,7 @@ import { readShape } from "../../../../web/client/answer_shape.ts";
 import { requestFor } from "../../../../web/client/api_call.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
-import { withForceAdvice } from "./operate_verbs.ts";
+import { type Consent, withConsent } from "../../../command/question.ts";
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
@@ -46,18 +46,12 @@ async function change(
   command: Command<SettingsFlags>,
   [flag = "", value]: readonly string[],
 ): Promise<void> {
-  const request = requestFor(settingApi.changeSetting, {
-    params: { name: flag },
-    query: { force: command.args.flags.has("force") },
-    json: { value: value ?? null },
-  });
+  const asked = { params: { name: flag }, json: { value: value ?? null } };
+  const send = ({ force }: Consent) =>
+    command.client.json(...requestFor(settingApi.changeSetting, { ...asked, query: { force } }));
   const warning = minutesWarning(flag, value ?? "");
   if (warning !== undefined) command.terminal.warn(warning);
-  try {
-    show(command, await command.client.json(...request));
-  } catch (error) {
-    throw withForceAdvice(error);
-  }
+  show(command, await withConsent(command, send));
 }
 
 function show({ terminal }: Command, answer: Readonly<Record<string, unknown>>): void {

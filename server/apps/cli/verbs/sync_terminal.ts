@@ -85,8 +85,7 @@ function printEvent(terminal: Terminal, event: SyncEvent): void {
         `${label}syncing ${event.root} with ${event.folder}/; press Ctrl-C to stop`,
       );
     case "changed": {
-      // Scripts take the rest of a line for the file's name, so only a person is shown sizes.
-      const size = event.transfer && terminal.outputIsTerminal ? sizeSuffix(event.transfer) : "";
+      const size = event.transfer ? sizeSuffix(event.transfer) : "";
       return terminal.quiet ? undefined : terminal.say(label + event.text + size);
     }
     case "warning":

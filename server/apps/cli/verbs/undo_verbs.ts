@@ -26,7 +26,7 @@ import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import type { PastFolder } from "../../../command/past_folder.ts";
 import { startProgress } from "../../../command/progress.ts";
-import { agrees } from "../../../command/question.ts";
+import { requireConsent } from "../../../command/question.ts";
 import { checkedName } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { shellCommand, shellWord } from "../../../../shared/base/shell.ts";
@@ -155,15 +155,8 @@ export async function restoreFolder(
   const question = `Restore ${counted(back, "file")}${trashed}${
     confirm ? ", despite the warnings" : ""
   }?`;
-  const answer = flags.has("yes") || flags.has("force") && !confirm ||
-    await agrees(command, question);
-  if (answer !== true) {
-    const flag = confirm ? "--yes to accept the warnings" : "--force to skip the confirmation";
-    const advice = answer === undefined
-      ? `: cannot ask for confirmation without a terminal; use ${flag}`
-      : "";
-    throw new CliFailure(exitCodes.failed, `Nothing was restored${advice}`);
-  }
+  const flag = confirm || flags.has("yes") ? "yes" : "force";
+  await requireConsent(command, { text: question, flag, refusal: "Nothing was restored" });
   const paused = await readPaused(command, folder);
   const progress = startProgress({ label: "begins", total: undefined, terminal, now });
   const onProgress = ({ done, total }: { readonly done: number; readonly total: number }) =>

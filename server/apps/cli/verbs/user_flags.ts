@@ -8,6 +8,7 @@ export const userFlags = {
   "--name TEXT": "add, set: display name, such as 'Anna Meier'",
   "--role admin|member": "set: changes the role",
   "--quota SIZE|none": "add, set: size limit of the user's home folder",
+  "--force": "add, set: confirms a quota that would purge earlier versions or the trash",
   "--seed yes|no": "set: allows seeding from a browser tab, which gives access to all files",
   "--password": "add, set: prompts for the password",
   "--password-file FILE": "add, set: reads the password from a file",

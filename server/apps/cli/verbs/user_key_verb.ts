@@ -112,7 +112,7 @@ async function create(
   if (second !== undefined) throw misuse(`Cannot use --${level} together with --${second}`);
   const places = folder === undefined ? [] : [folder];
   const limits = limitsOfChoice({ level, places, allowed: flags.get("allow")?.join("\n") ?? "" });
-  const json = { label, ...limits, expires: ms && timeAfter(Date.now(), ms) };
+  const json = { label, ...limits, expires: ms && timeAfter(await client.now(), ms) };
   const answer = await client.json(
     ...requestFor(userApi.createUserKey, { params: { name }, json }),
   );

@@ -27,6 +27,7 @@ import {
   withFormerAccessFlag,
 } from "../../../command/folder_reports.ts";
 import { namingEndedKeys } from "./key_reports.ts";
+import { type Consent, withConsent } from "../../../command/question.ts";
 import { newPassword } from "../base/new_password.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";
 import { loginOrders } from "./user_login_orders.ts";
@@ -39,13 +40,13 @@ const orders: Orders<UserFlags> = {
   list: { takes: "", run: list },
   add: {
     takes: "NAME",
-    flags: ["admin", "name", "quota", "take-folder", "former-access", ...passwords],
+    flags: ["admin", "name", "quota", "force", "take-folder", "former-access", ...passwords],
     run: add,
   },
   show: { takes: "NAME", run: show },
   set: {
     takes: "NAME",
-    flags: ["role", "name", "quota", "seed", "second-factor", "revoke-keys", ...passwords],
+    flags: ["role", "name", "quota", "force", "seed", "second-factor", "revoke-keys", ...passwords],
     run: set,
   },
   grant: { takes: "NAME read|write|none FOLDER", run: grant },
@@ -103,7 +104,10 @@ async function add(command: Command<UserFlags>, [name = ""]: readonly string[]):
     ...formerAccessOf(command),
     ...quota,
   } as const;
-  const user = await client.json(...requestFor(userApi.createUser, { json })).catch((error) => {
+  const send = ({ force, ...call }: Consent) =>
+    client.json(...requestFor(userApi.createUser, { ...call, query: { force }, json }));
+  // Only a folder that the user takes over can have data.
+  const user = await withConsent(command, send, json.takesFolder ? quota : {}).catch((error) => {
     if (error?.data?.folder === undefined) throw withFormerAccessFlag(error);
     throw new CliFailure(exitCodes.failed, `${error.message} with --take-folder`);
   });
@@ -150,11 +154,11 @@ async function set(command: Command<UserFlags>, [name = ""]: readonly string[]):
       "Nothing to change: give --name, --role, --quota, --seed, --second-factor or --password",
     );
   }
-  const change = async () =>
-    print(
-      command,
-      await client.json(...requestFor(userApi.changeUser, { params: { name }, json })),
+  const send = ({ force, ...call }: Consent) =>
+    client.json(
+      ...requestFor(userApi.changeUser, { ...call, params: { name }, query: { force }, json }),
     );
+  const change = async () => print(command, await withConsent(command, send, json));
   await (role === "member"
     ? namingEndedKeys(command, { user: name, isDemotion: true, end: change })
     : change());

@@ -1,23 +1,22 @@
 // How people choose their own password: by an invitation from an admin, or with their old one.
 
 import { expiryWithin, makerOf } from "../../../../shared/access/people/rights.ts";
-import {
-  assertPasswordFits,
-  tidyDisplayName,
-} from "../../../../shared/access/people/account_forms.ts";
+import { tidyDisplayName } from "../../../../shared/access/people/account_forms.ts";
 import { isSame } from "../auth/signing.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { StoredUser } from "./account_records.ts";
 import { withAudit } from "./pending_commands.ts";
 import { hashOf, nameIn, randomId } from "../auth/credentials.ts";
 import {
+  accountNameOf,
   assertAdmin,
   editUser,
   editUserAndKeys,
   type PeoplePorts,
   requireUser,
 } from "./user_changes.ts";
-import { isOpenInvitation, newPassword } from "./users.ts";
+import { newPassword } from "./new_password.ts";
+import { isOpenInvitation } from "./users.ts";
 import type { PasswordReset } from "../../../../shared/api/login_answers.ts";
 import { isLockedOut, type NamedUser } from "./directory.ts";
 import { changeOwnLogin, type Confirmation, confirmIdentity } from "./second_factor.ts";
@@ -85,8 +84,9 @@ export async function acceptInvitation(
   const name = await invitedBy(ports, code);
   if (name === undefined) throw ended;
   await ports.accounts.assertPasswordsOn();
-  const fields = await newPassword(password);
   const directory = await ports.accounts.directory();
+  const formerName = directory.users.get(name)?.stored.displayName;
+  const fields = await newPassword(ports, { password, name, displayName, formerName });
   const deed = { action: "user.password", subject: name, detail: "by invitation" };
   const stored = await withAudit({ ...ports, caller: { name } }, deed, () =>
     editUser(ports.own, {
@@ -121,9 +121,10 @@ export async function changePassword(
   },
 ): Promise<NamedUser> {
   // Validate the new password first, so that an invalid one does not waste a second-factor code.
-  assertPasswordFits(password);
+  const name = accountNameOf(ports.caller);
+  const { displayName } = await requireUser(ports.own, name);
+  const fields = await newPassword(ports, { password, name, displayName });
   const user = await confirmIdentity(ports, { ...given, password: old });
-  const fields = await newPassword(password);
   const change = { user, action: "user.password", revokeKeys, edit: () => fields };
   return await changeOwnLogin(ports.accounts, change);
 }

@@ -21,7 +21,7 @@ import { privatePastFeature } from "../../../../shared/base/version.ts";
 
 /** A node's accounts, and who asks. */
 export interface PeoplePorts {
-  readonly buckets: Pick<Buckets, "usedBy">;
+  readonly buckets: Pick<Buckets, "usedBy" | "freshUsage">;
   readonly accounts: Accounts;
   readonly caller: Caller;
   readonly own: OwnRecords;

@@ -12,12 +12,10 @@ import type { Role } from "../../../../shared/access/people/rights.ts";
 import { keysPauseAt } from "../../../../shared/access/people/sso.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import {
-  assertPasswordFits,
-  tidyDisplayName,
-} from "../../../../shared/access/people/account_forms.ts";
+import { tidyDisplayName } from "../../../../shared/access/people/account_forms.ts";
 import { newQuota } from "../../../../shared/files/buckets/quota_values.ts";
 import { hasTopFolder } from "../../files/buckets/buckets.ts";
+import { assertLimitsConfirmed } from "../../files/buckets/limit_consent.ts";
 import { changeSettings, knownSettings } from "../../files/buckets/settings.ts";
 import { activityRecords, keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
 import { storeAuditEntry } from "./audit.ts";
@@ -33,7 +31,7 @@ import {
   type PendingCommand,
 } from "./pending_commands.ts";
 import { randomId } from "../auth/credentials.ts";
-import { hashPassword } from "../auth/passwords.ts";
+import { newPassword } from "./new_password.ts";
 import {
   assertAccountName,
   assertAdmin,
@@ -51,6 +49,11 @@ import {
 } from "./user_changes.ts";
 import { requiresSecondFactor } from "../../../../shared/access/people/login_policy.ts";
 import { removeComputersOf } from "./computer_records.ts";
+
+/** Confirms a quota that would purge earlier versions or the trash. */
+export interface Forced {
+  readonly force?: boolean | undefined;
+}
 
 /** The detail of the audit entry of a removal, by what happens to the user's folder. */
 export const removalDetails = { keep: "folder kept", trash: "folder moved to the trash" } as const;
@@ -76,7 +79,7 @@ export async function findUser(ports: PeoplePorts, name: string): Promise<UserRo
  */
 export async function addAccount(
   ports: PeoplePorts,
-  { claimFolder, sso, ...wish }: NewUser & Pick<StoredUser, "sso"> & {
+  { claimFolder, sso, force = false, ...wish }: NewUser & Pick<StoredUser, "sso"> & Forced & {
     readonly claimFolder: () => Promise<void>;
   },
 ): Promise<UserRow> {
@@ -96,7 +99,7 @@ export async function addAccount(
     groups: [],
     keys: [],
     sso,
-    ...await newPassword(wish.password),
+    ...await newPassword(ports, wish),
   };
   const taken = new SkyringError(
     "conflict",
@@ -115,6 +118,7 @@ export async function addAccount(
     return await rowOf(ports, { name, stored: existing });
   }
   if (!wish.takesFolder) await assertFolderFree(ports, name);
+  await assertLimitsConfirmed(ports, { bucket: name, change: { quota: wish.quota }, force });
   await claimFolder();
   const quotas = [wish.quota, (await knownSettings(own, name)).quota];
   const pending = await beginCommand(ports, {
@@ -155,7 +159,7 @@ export async function finishNewUser(
  */
 export async function changeUser(
   ports: PeoplePorts,
-  { name, ...change }: UserChange & { readonly name: string },
+  { name, force = false, ...change }: UserChange & Forced & { readonly name: string },
 ): Promise<UserRow> {
   if (Object.keys(change).join() === "displayName") assertSelfOrAdmin(ports.caller, name);
   else assertAdmin(ports.caller);
@@ -163,8 +167,9 @@ export async function changeUser(
   if (suspended && name === ports.caller.name) {
     throw new SkyringError("conflict", "Cannot suspend your own account: ask another admin");
   }
-  const password = await newPassword(change.password);
-  await requireUser(ports.own, name);
+  const { displayName: formerName } = await requireUser(ports.own, name);
+  const password = await newPassword(ports, { ...change, name, formerName });
+  await assertLimitsConfirmed(ports, { bucket: name, change: { quota: change.quota }, force });
   const givenAt = await timeOfGrants(ports, change.grants);
   const deed = { action: "user.change", subject: name, detail: wordsOf(change) };
   const pending = await beginCommand(ports, { key: Object.values(deed), deed });
@@ -260,13 +265,6 @@ export function roleChange(
   { role = user.role, now }: { readonly role: Role | undefined; readonly now: number },
 ): Pick<StoredUser, "role" | "demotedAt"> {
   return { role, ...user.role === "admin" && role !== "admin" && { demotedAt: now } };
-}
-
-/** The fields of a user that a new password replaces. @throws {SkyringError} bad_setting */
-export async function newPassword(password: string | undefined): Promise<Partial<StoredUser>> {
-  if (password === undefined) return {};
-  assertPasswordFits(password);
-  return { password: await hashPassword(password), sessionKey: randomId(), invitation: undefined };
 }
 
 /** Else the name of a new user would open what others have stored, or deleted. */

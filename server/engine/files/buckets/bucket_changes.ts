@@ -1,5 +1,6 @@
 // The settings of a bucket as the API, the command line and the dashboard show and change them.
 
+import type { Caller } from "../../../../shared/access/people/rights.ts";
 import type { BucketChange, BucketView } from "../../../../shared/api/bucket_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
@@ -12,11 +13,16 @@ import { isBucketName, newBucketRule } from "../../../../shared/names/bucket_nam
 import { allBuckets, type BucketPorts, hasTopFolder, makeBucket } from "./buckets.ts";
 import { changeSettings, type SettingsEdit } from "./settings.ts";
 import type { Buckets } from "./bucket_rules.ts";
+import { assertLimitsConfirmed } from "./limit_consent.ts";
 
 type ViewPorts = BucketPorts & {
   readonly poolSettings: { get(flag: "keep-versions"): number };
 };
 type Ports = BucketPorts & { readonly buckets: Buckets; readonly now: () => number };
+type ChangePorts = Ports & ViewPorts & {
+  readonly caller: Caller;
+  readonly undoFor: (caller: Caller) => { heldSince(): ReadonlyMap<string, number> };
+};
 
 /** All buckets with their settings. @throws {SkyringError} no_quorum */
 export async function bucketViews(
@@ -42,14 +48,16 @@ export async function bucketView(
 
 /**
  * Changes the settings of a bucket, all or none. With `claim`, a missing bucket is created:
- * `claim` checks its name, and then calls `create`.
+ * `claim` checks its name, and then calls `create`. A limit that would delete existing data needs
+ * `force`.
  * @throws {SkyringError} not_found, bad_name, bad_setting, conflict, forbidden
  */
 export async function changeBucket(
-  ports: Ports,
-  { bucket, change, claim }: {
+  ports: ChangePorts,
+  { bucket, change, claim, force = false }: {
     readonly bucket: string;
     readonly change: BucketChange;
+    readonly force?: boolean | undefined;
     readonly claim?: ((create: () => Promise<void>) => Promise<void>) | undefined;
   },
 ): Promise<void> {
@@ -70,6 +78,15 @@ export async function changeBucket(
   const { lock, versioning = lock && "Enabled" } = change;
   const keeping = versioning &&
     ports.buckets.editFor({ bucket, versioning, ...(lock && { lock }) });
+  // A bucket without a trash has no holds, so this would purge the held files.
+  const dropsHold = change.trashDays === 0 && change.hold !== false;
+  if (dropsHold && ports.undoFor(ports.caller).heldSince().has(`${bucket}/`)) {
+    const text = `Cannot turn off the trash of ${bucket}/ during a hold: the held files would be ` +
+      "purged. Release the hold first";
+    throw new SkyringError("conflict", text);
+  }
+  const retentionMs = ports.poolSettings.get("keep-versions");
+  await assertLimitsConfirmed(ports, { bucket, change, force, retentionMs });
   const edit: SettingsEdit | undefined = Object.keys(change).length === 0
     ? undefined
     : (settings) => ({ ...changedBy(change, { bucket, settings }), ...keeping?.(settings) });

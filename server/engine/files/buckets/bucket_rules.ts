@@ -19,7 +19,7 @@ import { fileKey } from "../../../../shared/files/file_record.ts";
 import type { BucketRules } from "../new_versions.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { BucketUsage } from "../quotas/bucket_usage.ts";
+import { BucketUsage, type Usage } from "../quotas/bucket_usage.ts";
 import { Quotas } from "../quotas/quotas.ts";
 import { currentSettings, knownSettings } from "./settings.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
@@ -43,8 +43,8 @@ export type VersioningChange = {
 export interface Buckets extends Pick<BucketRules, "lockMsMax"> {
   /** The bytes that count for a quota. */
   usedBy(bucket: string): Promise<number>;
-  /** An upper bound for the bytes of earlier versions and the trash. */
-  spareBytesOf(bucket: string): Promise<number>;
+  /** The bytes of files, and of earlier versions and the trash, with other nodes' last changes. */
+  freshUsage(bucket: string): Promise<Usage>;
   /** The bytes that are used and left of a quota, for display; undefined without a readable one. */
   quotaOf(bucket: string): Promise<{ readonly used: number; readonly left: number } | undefined>;
   /**
@@ -78,7 +78,10 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
     lockMsMax,
     quotas: new Quotas({ catalog, usage, settingsOf: known, freshCatalog }),
     usedBy: async (bucket) => (await usage.of(bucket)).bytes,
-    spareBytesOf: async (bucket) => (await usage.of(bucket)).spareBytes,
+    async freshUsage(bucket) {
+      await freshCatalog();
+      return await usage.of(bucket);
+    },
     async quotaOf(bucket) {
       const { quota } = await undefinedIf("corrupt", known(bucket)) ?? {};
       if (quota === undefined) return undefined;

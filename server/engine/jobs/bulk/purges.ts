@@ -1,5 +1,5 @@
-// Permanently deletes files because someone asked for it, and records that in the audit log. A hold
-// never protected against an admin, so an admin's request also purges held versions.
+// Permanently deletes files because someone asked for it, and records that in the audit log. Held
+// versions stay, unless an admin asks for them explicitly.
 
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -28,11 +28,11 @@ const namesLoggedMax = 3;
 /** Purges one page of files. The entry is written first, so that a crash cannot hide the purge. */
 export async function purgeFiles(
   work: Pick<Work, "pool" | "tally" | "signal" | "retry">,
-  { purger, prefix, files, obeysHolds = purger.caller.role !== "admin" }: {
+  { purger, prefix, files, overridesHold = false }: {
     readonly purger: Purger;
     readonly prefix: string;
     readonly files: readonly Purged[];
-    readonly obeysHolds?: boolean | undefined;
+    readonly overridesHold?: boolean | undefined;
   },
 ): Promise<void> {
   if (files.length === 0) return;
@@ -52,7 +52,7 @@ export async function purgeFiles(
   try {
     await changeEach(work, files, async (file) => {
       const result = await pool.giveUp(file.name, file.until, file.keeps, {
-        overridesHold: !obeysHolds,
+        overridesHold,
         file: file.file,
       });
       if (result === "held") return void tally.held++;

@@ -7,11 +7,11 @@ import { allPages } from "../../../../shared/base/paging.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { pickOf, trashFilter, type TrashSelection } from "../../../../shared/files/trash_level.ts";
 import { mayPurge } from "../../../../shared/files/purge_rights.ts";
-import { allowedBelow } from "../../../../shared/access/people/rights.ts";
+import { allowedBelow, type Caller } from "../../../../shared/access/people/rights.ts";
 import { assertNoFailure, newTally } from "../../../../shared/files/tally.ts";
 import type { DeletedFile, Pool, TrashCursor, TrashPage } from "../../files/pool.ts";
 import { nameTaken } from "./file_transfer.ts";
-import { assertMay } from "../../access/people/guarded_pool.ts";
+import { assertMay, forAdmins } from "../../access/people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";
 import { changeEach, isCounted, type Work } from "./work.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
@@ -22,8 +22,8 @@ export interface TrashPageChange extends TrashSelection {
   readonly prefix: string;
   /** Needed for a purge. */
   readonly purger?: Purger;
-  /** Whether held files are kept even if the purger is an admin. */
-  readonly obeysHolds?: boolean | undefined;
+  /** Whether a purge also takes the files that a hold protects. Only admins may ask for that. */
+  readonly includesHeld?: boolean | undefined;
   readonly after?: TrashCursor | undefined;
   /** Whether a file was deleted after the job began. It then stays in the trash. */
   readonly isLater?: (file: DeletedFile) => boolean;
@@ -56,7 +56,7 @@ export async function changeTrashPage(
   work: Pick<Work, "pool" | "tally" | "signal" | "pageSize" | "retry">,
   change: TrashPageChange,
 ): Promise<TrashCursor | null> {
-  const { kind, prefix, purger, obeysHolds, after, onTaken, isLater, isWithheld } = change;
+  const { kind, prefix, purger, includesHeld, after, onTaken, isLater, isWithheld } = change;
   const { pool, tally, signal, pageSize: limit } = work;
   const { items, next, stale = false } = await pool.deleted({ prefix, limit, after, fresh: true });
   const restore = async ({ name, cid }: DeletedFile): Promise<boolean> => {
@@ -76,12 +76,13 @@ export async function changeTrashPage(
   if (kind === "purge") {
     assert(purger !== undefined, "a purge has a caller");
     const { caller } = purger;
+    assertMayPurgeHeld(caller, change);
     // A caller who can delete nothing here gets a refusal instead of a count.
     const canDelete = allowedBelow(caller, { action: "delete", prefix }).length > 0;
     if (!canDelete && due[0] !== undefined) assertMay(caller, "delete", due[0].name);
     const files = due.filter((file) => mayPurge(caller, file.name))
       .map(({ name, size, cid, deletedAt }) => ({ name, size, file: cid, until: deletedAt }));
-    await purgeFiles(work, { purger, prefix, files, obeysHolds });
+    await purgeFiles(work, { purger, prefix, files, overridesHold: includesHeld });
     // Report an incomplete listing only after the purge, so that the listed files are freed.
     requireWhole({ stale });
     tally.foreign = (tally.foreign ?? 0) + due.length - files.length;
@@ -97,6 +98,14 @@ export async function changeTrashPage(
   const restorePage = (): Promise<void> => changeEach(work, due, restoreAndCount);
   await (change.withResumedAccess?.(restorePage) ?? restorePage());
   return next;
+}
+
+/** Refuses a member's request to purge held files. @throws {SkyringError} forbidden */
+export function assertMayPurgeHeld(
+  caller: Caller,
+  { includesHeld }: Pick<TrashPageChange, "includesHeld">,
+): void {
+  if (includesHeld && caller.role !== "admin") throw forAdmins("purge held files");
 }
 
 /**

@@ -77,7 +77,7 @@ async function purgePage(
     const keeps = expiring.map(({ cid }) => cid).filter((cid) => !cids.includes(cid));
     purged.push({ name, size, keeps, until: expiring[0]?.replacedAt ?? 0 });
   });
-  await purgeFiles(cleanup, { purger, prefix, files: purged, obeysHolds: false });
+  await purgeFiles(cleanup, { purger, prefix, files: purged, overridesHold: true });
 }
 
 function commonPrefix(pairs: readonly Pair[]): string {

@@ -5,7 +5,7 @@ import * as v from "valibot";
 import type { FormerAccess, NewUser, UserRow } from "../../../../shared/api/people_answers.ts";
 import type { StoredUser } from "../../access/people/account_records.ts";
 import { withAudit } from "../../access/people/pending_commands.ts";
-import { addAccount } from "../../access/people/users.ts";
+import { addAccount, type Forced } from "../../access/people/users.ts";
 import { isMember, tokenHolder } from "../../../../shared/access/people/rights.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { isImplied, moveHeader } from "../../../../shared/files/file_labels.ts";
@@ -37,7 +37,7 @@ const namedMax = 5;
 /** Creates a user. @throws as addAccount(); conflict if others reach the folder of that name */
 export function addUser(
   ports: FolderPorts,
-  wish: NewUser & Pick<StoredUser, "sso">,
+  wish: NewUser & Pick<StoredUser, "sso"> & Forced,
 ): Promise<UserRow> {
   const { name, formerAccess } = wish;
   const claimFolder = () => claim(ports, { name, formerAccess, what: "user" });

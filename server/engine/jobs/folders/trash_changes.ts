@@ -6,6 +6,7 @@ import {
   type TrashSelection,
 } from "../../../../shared/files/trash_level.ts";
 import {
+  assertMayPurgeHeld,
   changeFilter,
   changeTrashPage,
   parseTrashCursor,
@@ -36,6 +37,8 @@ export interface TrashRequest extends TrashSelection {
   readonly prefix: string;
   /** Of a purge: whether the earlier versions of current files go too. */
   readonly includesVersions?: boolean | undefined;
+  /** As TrashPageChange.includesHeld. */
+  readonly includesHeld?: boolean | undefined;
   /** Of a restore: whether to continue although a newer link or public access would show files. */
   readonly isConfirmed?: boolean | undefined;
   /** Of a restore: a picked folder that was deleted returns as it was, without its older trash. */
@@ -60,6 +63,7 @@ export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> 
     verb,
     async plan({ ports, ports: { pool }, names }, given) {
       const { kind, prefix, picks, since, operation } = given;
+      assertMayPurgeHeld(ports.caller, given);
       const { stale = false } = await pool.deleted({ prefix, limit: 1, fresh: true });
       if (kind === "restore") requireWhole({ stale });
       const request = given.skipsOlderTrash && picks
@@ -120,8 +124,6 @@ function trashPass(work: FolderWork, plan: TrashPlan): Pass {
         ...plan.listsSkipped && { isWithheld: withheld.check, onTaken: (name) => taken.push(name) },
         purger: work.ports,
         withResumedAccess: (restore) => withResumedAccess(work, plan, restore),
-        // The Space page asks for this purge, and does not mention holds.
-        obeysHolds: plan.includesVersions,
         after: parseTrashCursor(after),
         isLater({ name, cid }) {
           const entry = entryOf(work.names, name);
@@ -170,7 +172,7 @@ function purgeVersions(work: FolderWork, plan: TrashPlan): Pass {
           .filter((time) => !isAfterStart(time, { ports: work.ports, plan }));
         return times.length === 0 ? [] : [{ name, size, until: Math.max(...times) }];
       });
-      await purgeFiles(work, { purger: work.ports, prefix: folder, files: due, obeysHolds: true });
+      await purgeFiles(work, { purger: work.ports, prefix: folder, files: due });
       return next;
     },
   };

@@ -17,12 +17,8 @@ import {
   settingRecords,
 } from "../../../../shared/upkeep/admin/pool_settings.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
-import {
-  assertUnrisky,
-  confirmationNeeded,
-  type LossPorts,
-  loweringRefused,
-} from "./setting_losses.ts";
+import { confirmationNeeded } from "../../../../shared/base/consent.ts";
+import { assertUnrisky, type LossPorts, loweringRefused } from "./setting_losses.ts";
 import { spellSetting } from "../../../../shared/words/setting_words.ts";
 import { nounFor } from "../../../../shared/base/plurals.ts";
 

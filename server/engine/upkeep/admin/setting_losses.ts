@@ -1,9 +1,10 @@
 // Builds the confirmation for lowering a setting of the pool or of a node. It spells out both
 // values, and estimates what would be deleted.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { confirmationNeeded } from "../../../../shared/base/consent.ts";
+import type { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import { capital, counted } from "../../../../shared/base/words.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { type PoolSpace, poolSpaceOf } from "../../../../shared/files/version_ages.ts";
 import { lossOf, type PoolFlag } from "../../../../shared/upkeep/admin/pool_settings.ts";
 import { riskOf } from "../../../../shared/upkeep/admin/setting_risks.ts";
@@ -23,14 +24,6 @@ interface Lowering {
   readonly from: number;
   readonly to: number;
   readonly needsRestart?: boolean;
-}
-
-/** The error for a change that was not confirmed. Pages show its `warning` instead of its text. */
-export function confirmationNeeded(change: string, consequence: string): SkyringError {
-  const warning = `You are about to ${change}. ${capital(consequence)}.`;
-  return new SkyringError("conflict", `Cannot ${change} without confirmation: ${consequence}`, {
-    data: { needs: "confirmation", warning },
-  });
 }
 
 /** Asks to confirm a value that is probably a slip. @throws {SkyringError} conflict */

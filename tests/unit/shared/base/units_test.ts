@@ -10,6 +10,7 @@ import {
   parseDuration,
   parseRate,
   parseSize,
+  sizeAdvice,
   sizeSlip,
 } from "../../../../shared/base/units.ts";
 import { spellDuration, splitDuration } from "../../../../shared/base/duration_words.ts";
@@ -21,6 +22,14 @@ Deno.test("parseSize() reads decimal and binary units in any case", () => {
   assert.equal(parseSize("2GB"), 2e9);
   assert.equal(parseSize(" 1.5 gib "), 1.5 * 2 ** 30);
   assert.equal(parseSize("10 kB"), 10_000);
+});
+
+Deno.test("parseSize() refuses a small number without a unit", () => {
+  for (const text of ["1", " 50 ", "0.5", "99999"]) {
+    assert.equal(parseSize(text), undefined, text);
+    assert.match(sizeAdvice(text), /unit is missing/);
+  }
+  assert.deepEqual(["50B", "100000"].map(parseSize), [50, 100_000]);
 });
 
 Deno.test("parseSize() refuses other texts", () => {

@@ -40,7 +40,12 @@ Deno.test("links and invitations use HTTP if HTTPS would need the pool CA", asyn
     assert.ok((await submit("/ui/person/invite", "name=anna")).includes(`http://${host}/invit`));
     const [invitation, client] = [await post("/api/users/anna/invitation"), { url: word.origin }];
     assert.equal(sharedLinkIn(invitation, atTerminal), `http://${host}${invitation.url}`);
-    for (const terminal of [{ outputIsTerminal: false }, { outputIsTerminal: true, json: true }]) {
+    for (
+      const terminal of [{ outputIsTerminal: false, remark() {} }, {
+        outputIsTerminal: true,
+        json: true,
+      }]
+    ) {
       assert.equal(sharedLinkIn(invitation, { client, terminal }), client.url + invitation.url);
     }
     assert.match(linkIn(await post("/api/logins"), client), /^https:/);
@@ -98,7 +103,9 @@ Deno.test("people get the pool's mDNS name and a fallback, and scripts get the n
   assert.equal(sharedLinkIn(invitation, { client, terminal }), poolUrl + invitation.url);
   assert.equal(remarks[0], `if a device cannot find office.local:8080, use ${host}`);
   assert.match(remarks[1], /works on this network only/);
-  assert.equal(sharedLinkIn(invitation, { client, terminal: {} }), client.url + invitation.url);
+  const pipe = { ...terminal, outputIsTerminal: false };
+  assert.equal(sharedLinkIn(invitation, { client, terminal: pipe }), client.url + invitation.url);
+  assert.deepEqual(remarks.slice(2), [remarks[1]]);
   const proxied = await start({ ...lan, poolOrigin }, { host, "x-forwarded-for": "192.168.1.9" });
   assert.equal((await proxied.post("/api/users/anna/invitation")).poolAddress, undefined);
 });

@@ -62,6 +62,7 @@ Deno.test("trash restores a folder, and asks before anything goes for good", asy
     );
     assert.match((await run("restore", "d")).said, /restored 2 files, 6 B/);
     await run("rm", "e");
+    await assert.rejects(run("trash", "--empty"), { exitCode: 4, message: /with --force$/ });
     answers.push("n");
     await assert.rejects(run("trash", "--empty"), /Nothing was deleted/);
     assert.match((await run("trash")).said, /1 B .* e$/);
