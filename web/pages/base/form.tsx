@@ -70,7 +70,10 @@ export function bindForm<Spec extends FormSpec>(
   const isThis = forms.refused?.action === spec.action && !forms.refused.isAtTop &&
     Object.entries(subject).every(([name, value]) => forms.refused?.subject[name] === value);
   const refused = isThis ? forms.refused : undefined;
-  const { values, base } = refused ? withEdits(shown, refused) : { values: shown, base: shown };
+  // The user's number must not appear beside someone else's unit.
+  const before = spec.isOneValue ? { ...shown, ...refused?.shown, ...refused?.typed } : shown;
+  const { values, base } = refused ? withEdits(before, refused) : { values: shown, base: shown };
+  const compared = spec.isOneValue ? { ...shown, ...refused?.shown } : base;
   const attributesOf = (name: string): FieldAttributes => ({
     name,
     ...refused?.field === name && refused.consent === undefined &&
@@ -81,7 +84,7 @@ export function bindForm<Spec extends FormSpec>(
         autofocus: true,
       },
   });
-  const hidden = { ...subject, ...spec.edits && { _shown: JSON.stringify(base) } };
+  const hidden = { ...subject, ...spec.edits && { _shown: JSON.stringify(compared) } };
   return {
     props: { spec, hidden, refused },
     refused,
@@ -99,7 +102,7 @@ export function buttonForm<Spec extends FormSpec>(
   spec: Spec,
   hidden: NoInfer<Subject<Spec> & Partial<Shown<Spec>>>,
 ): FormProps {
-  return { spec, hidden: hidden as TypedValues };
+  return { spec, hidden: { ...hidden as TypedValues, ...spec.edits && { _shown: "{}" } } };
 }
 
 /** The `<form>`. A reason that none of its fields shows appears above them. */

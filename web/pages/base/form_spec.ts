@@ -17,6 +17,10 @@ export interface FormSpec {
   readonly fields: Readonly<Record<string, v.GenericSchema>>;
   /** Whether it shows stored values. Its handler then gets only the fields that were edited. */
   readonly edits?: true;
+  /** Set if its fields are parts of one stored value, such as a number and its unit. */
+  readonly isOneValue?: true;
+  /** The fields of `<PasteOrUpload>`. A chosen file replaces their text. */
+  readonly uploads?: readonly string[];
   /** Fields that a refusal leaves empty, such as a login's password. Make them `required`. */
   readonly neverShown?: readonly string[];
   /** The fields of other actions that share its `<form>`. Any other unknown field is refused. */

@@ -1,5 +1,6 @@
 // Reads a submission by its form's declaration, and names the field of a refusal.
 
+import { Buffer } from "node:buffer";
 import * as v from "valibot";
 import { type ErrorCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import {
@@ -10,10 +11,12 @@ import {
   type Typed,
   type TypedValues,
 } from "../../../../web/pages/base/form_spec.ts";
+import { decodeText } from "../../../platform/disk/text_file.ts";
 
 /** What a browser has sent. */
 export type Submission = Pick<RefusedForm, "action" | "subject" | "typed" | "shown">;
 
+const quotedMax = 200;
 const ownFields = ["_page", "_once", "_shown", "_consent"];
 const shownShape = v.pipe(
   v.string(),
@@ -49,6 +52,7 @@ export function readSubmission(spec: FormSpec, fields: URLSearchParams): Submiss
   if (!isStamped || (spec.edits && !shown.success)) {
     throw new SkyringError("conflict", "Cannot use this form: its page is outdated. Reload it");
   }
+  for (const name of spec.uploads ?? []) takeUpload(fields, name);
   const typed: Record<string, Typed> = {};
   for (const [name, { type }] of Object.entries(spec.fields)) {
     if (type === "array") typed[name] = fields.getAll(name);
@@ -90,17 +94,41 @@ export function valuesOf(spec: FormSpec, { typed, shown }: Submission): Record<s
 
 /**
  * Refuses if the user and someone else have changed one field to different values. The error's
- * `seen` has the stored value, which the refused form then counts as shown.
+ * `seen` has the stored values as JSON, which the refused form then counts as shown.
  * @throws {SkyringError} conflict
  */
-export function refuseConflict({ typed, shown = {} }: Submission, stored: TypedValues): void {
-  for (const [field, now] of Object.entries(stored)) {
-    if (typeof now !== "string" || shown[field] === undefined) continue;
-    if (!isEdited(shown[field], typed[field])) continue;
-    if (!isEdited(shown[field], now) || !isEdited(now, typed[field])) continue;
-    const change = now === "" ? "cleared this field" : `changed this field to “${now}”`;
+export function refuseConflict(
+  { isOneValue }: FormSpec,
+  { typed, shown = {}, stored }: Submission & { readonly stored: TypedValues },
+): void {
+  const names = Object.keys(stored)
+    .filter((name) => typeof stored[name] === "string" && shown[name] !== undefined);
+  for (const parts of isOneValue ? [names] : names.map((name) => [name])) {
+    const differ = (one: TypedValues, other: TypedValues) =>
+      parts.some((name) => isEdited(one[name], other[name]));
+    if (!differ(shown, typed) || !differ(shown, stored) || !differ(stored, typed)) continue;
+    const [field = ""] = parts;
+    const now = parts.map((name) => stored[name]).join(" ").trim();
+    const quoted = now.length > quotedMax ? `${now.slice(0, quotedMax).toWellFormed()}…` : now;
+    const change = stored[field] === ""
+      ? "cleared this field"
+      : `changed this field to “${quoted}”`;
     const text = `Someone else has ${change} since you opened the page. ` +
       "Save again to replace their change with yours";
-    throw new SkyringError("conflict", text, { data: { field, seen: now } });
+    const seen = JSON.stringify(Object.fromEntries(parts.map((name) => [name, stored[name]])));
+    throw new SkyringError("conflict", text, { data: { field, seen } });
+  }
+}
+
+/** Puts a chosen file's text into its field, where a refusal also shows it. */
+function takeUpload(fields: URLSearchParams, name: string): void {
+  const bytes = Buffer.from(fields.get(`${name}File`) ?? "", "base64");
+  fields.delete(`${name}File`);
+  if (bytes.length === 0) return;
+  try {
+    fields.set(name, decodeText(bytes));
+  } catch {
+    // The handler refuses a file that is no text as it does any other wrong value.
+    fields.set(name, bytes.toString());
   }
 }

@@ -48,6 +48,8 @@ export interface FormInput<Spec extends FormSpec> extends FormContext {
   readonly values: Values<Spec>;
   /** All fields as they were sent, for values that only make sense together. */
   readonly typed: Partial<Shown<Spec>>;
+  /** If the form edits, the stored values in which no conflict was found. */
+  readonly stored: Shown<Spec>;
 }
 
 /** What the handlers of all forms get. */
@@ -168,16 +170,21 @@ async function runHandler(
   { fields, submission, values, ...post }: Post & { readonly values: Record<string, unknown> },
 ): Promise<FormDone | Response> {
   const { subject, typed } = submission;
+  let stored = {};
   if (served.stored !== undefined) {
     if (Object.keys(values).length === 0) return { told: "Nothing was changed." };
-    refuseConflict(submission, await served.stored(subject));
+    stored = await served.stored(subject);
+    refuseConflict(served.spec, { ...submission, stored });
   }
   const isAccepted = (error: SkyringError) => acceptedIn(fields).includes(consentTo(error) ?? "");
   const confirm = (warning: string) => {
     const error = new SkyringError("conflict", warning, { data: { needs: "confirmation" } });
     if (!isAccepted(error)) throw error;
   };
-  const input = { ...post, subject, values, typed, confirm } as Omit<FormInput<FormSpec>, "force">;
+  const input = { ...post, subject, values, typed, stored, confirm } as Omit<
+    FormInput<FormSpec>,
+    "force"
+  >;
   try {
     return await served.run({ ...input, force: false });
   } catch (error) {
@@ -233,7 +240,7 @@ function refusalOf(
   const field = typeof data["field"] === "string" ? data["field"] : undefined;
   const typed = Object.entries(submission.typed)
     .filter(([name]) => !spec.neverShown?.includes(name));
-  const seen = field !== undefined && typeof data["seen"] === "string" && { [field]: data["seen"] };
+  const seen = typeof data["seen"] === "string" && JSON.parse(data["seen"]);
   return {
     ...submission,
     typed: Object.fromEntries(typed),
