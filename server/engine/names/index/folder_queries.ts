@@ -17,7 +17,6 @@ type ListedFolder = Pick<StoredFolder, "name" | "files" | "size" | "changed" | "
 const orders = { name: "sort", size: "size DESC, sort", changed: "changed DESC, sort" } as const;
 /** The search for the next picture gives up after about this many other files. */
 const pictureGapMax = 2_048;
-const inRange = "AND name >= ? AND name < ?";
 
 /** The folder queries that the index worker can run, by name. */
 export const folderQueries = {
@@ -32,10 +31,16 @@ function readLevel(
   tables: IndexTables,
   { prefix, order = "name", from = 0, limit }: LevelQuery & { readonly prefix: string },
 ): Omit<LevelPage, "isWhole"> {
-  const folder = tables.folder(trees.live, folderOf(prefix));
-  const params = [folder?.id ?? -1, ...prefix === folder?.name ? [] : prefixRange(prefix)];
-  const where = `WHERE parent = ? ${params.length > 1 ? inRange : ""}`;
-  const [folderRows, fileRows] = [`folders ${where}`, `names ${where} AND kind = ${kinds.file}`];
+  const above = folderOf(prefix);
+  const folder = tables.folder(trees.live, above);
+  if (folder === undefined) {
+    return { folders: [], files: [], folderCount: 0, fileCount: 0, total: { files: 0, bytes: 0 } };
+  }
+  const params = [folder.id, above, ...prefixRange(prefix.slice(above.length))];
+  const within = (range: string) => `WHERE parent = ?1 ${prefix === above ? "" : range}`;
+  const folderRows = `folders ${within("AND segment >= ?3 AND segment < ?4")}`;
+  const fileRows = `names ${within("AND name >= ?2 || ?3 AND name < ?2 || ?4")}
+    AND kind = ${kinds.file}`;
   const sum = (files: string, rows: string) =>
     tables.get<Record<"count" | "files" | "size", number>>(
       `SELECT count(*) AS count, total(${files}) AS files, total(size) AS size FROM ${rows}`,
@@ -46,14 +51,14 @@ function readLevel(
     const total = { files: folders.files + files.files, bytes: folders.size + files.size };
     return { folderCount: folders.count, fileCount: files.count, total };
   };
-  const counts = prefix !== folder?.name ? countMatches() : {
+  const counts = prefix !== above ? countMatches() : {
     folderCount: folder.child_folders,
     fileCount: folder.child_files,
     total: { files: folder.files - folder.finder_files, bytes: folder.size - folder.finder_size },
   };
-  const page = `ORDER BY ${orders[order]} LIMIT ? OFFSET ?`;
+  const page = `ORDER BY ${orders[order]} LIMIT ?5 OFFSET ?6`;
   const folders = tables.all<ListedFolder>(
-    `SELECT name, files, size, changed, author FROM ${folderRows} ${page}`,
+    `SELECT ?2 || segment AS name, files, size, changed, author FROM ${folderRows} ${page}`,
     ...params,
     limit,
     from,

@@ -8,9 +8,11 @@ import { ownFolder } from "../../../../shared/names/own_names.ts";
 import { hourMs } from "../../../../shared/names/recent_changes.ts";
 import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 import {
+  folderKey,
   type IndexTables,
   kinds,
   searchTextOf,
+  segmentOf,
   type StoredFolder,
   type Tree,
   trees,
@@ -107,14 +109,12 @@ export class FolderTotals {
   }
 
   #create({ tree, name, parent }: Pick<OpenFolder, "tree" | "name" | "parent">): number {
-    const sort = sortKeyOf(name.slice(parent?.name.length, -1));
-    const sql = "INSERT INTO folders (name, tree, parent, sort) VALUES (?, ?, ?, ?)";
-    const id = this.#tables.run(sql, name, tree, parent?.id ?? null, sort);
-    this.#tables.run(
-      "INSERT INTO folders_text (rowid, text) VALUES (?, ?)",
-      id,
-      searchTextOf(name),
-    );
+    const segment = segmentOf(name);
+    const values = [folderKey(name), tree, parent?.id ?? null, segment];
+    const sql = "INSERT INTO folders (key, tree, parent, segment, sort) VALUES (?, ?, ?, ?, ?)";
+    const id = this.#tables.run(sql, ...values, sortKeyOf(segment.slice(0, -1)));
+    const addText = "INSERT INTO folders_text (rowid, text) VALUES (?, ?)";
+    this.#tables.run(addText, id, searchTextOf(segment));
     if (parent) parent.child_folders++;
     return id;
   }
@@ -122,7 +122,7 @@ export class FolderTotals {
   #delete({ id, name, parent }: OpenFolder): void {
     this.#tables.run("DELETE FROM folders WHERE id = ?", id);
     const sql = "INSERT INTO folders_text (folders_text, rowid, text) VALUES ('delete', ?, ?)";
-    this.#tables.run(sql, id, searchTextOf(name));
+    this.#tables.run(sql, id, searchTextOf(segmentOf(name)));
     if (parent) parent.child_folders--;
   }
 

@@ -2,6 +2,7 @@
 // slices, so that other queries and changes continue in between.
 
 import { afterPrefix } from "../../../../shared/names/prefix_bounds.ts";
+import { createPathReader } from "./folder_paths.ts";
 import { type IndexTables, kinds, trees } from "./index_tables.ts";
 import { factsOf, type IndexedRecord } from "./record_facts.ts";
 
@@ -9,7 +10,7 @@ const sum = (value: string, table: string, column = "parent"): string =>
   `(SELECT total(${value}) FROM ${table} WHERE ${column} = +folder.id)`;
 const isFile = `kind <> ${kinds.marker}`;
 
-const wrongFolder = `SELECT name FROM folders AS folder
+const wrongFolder = `SELECT id FROM folders AS folder
   WHERE id > ? AND id <= ? AND (names <> ${sum("1", "names")} + ${sum("names", "folders")}
     OR files <> ${sum(isFile, "names")} + ${sum("files", "folders")}
     OR size <> ${sum("size", "names")} + ${sum("size", "folders")}
@@ -24,10 +25,10 @@ const wrongFolder = `SELECT name FROM folders AS folder
 /**
  * SQL that finds folders whose quota usage differs from their total file size. It skips folders
  * where a difference is valid: those with S3 object versions, and those where a rename has left the
- * same content under several names.
+ * same content under several names. It also finds every folder whose key is a hash.
  */
-const wrongUsage = `SELECT prefix FROM usage
-  LEFT JOIN folders ON folders.name = prefix AND tree = ${trees.live}
+const wrongUsage = `SELECT prefix, bytes FROM usage
+  LEFT JOIN folders ON key = prefix AND tree = ${trees.live}
   WHERE bytes <> ifnull(size, 0)
     AND NOT EXISTS (SELECT 1 FROM renamed WHERE renamed.prefix = usage.prefix AND count > 1)
     AND NOT EXISTS (SELECT 1 FROM names INDEXED BY names_versioned
@@ -66,21 +67,23 @@ export function checkSlice(tables: IndexTables, { table, afterId }: CheckSlice):
   const ids = [afterId, afterId + sliceRows];
   const isLast = !tables.get(`SELECT 1 FROM ${table} WHERE id > ?`, afterId + sliceRows);
   if (table === "folders") {
-    const name = tables.get<{ name: string }>(wrongFolder, ...ids)?.name;
-    const error = `the totals of ${name || "the top folder"} are wrong`;
-    return { error: name === undefined ? undefined : error, isLast };
+    const id = tables.get<{ id: number }>(wrongFolder, ...ids)?.id;
+    if (id === undefined) return { error: undefined, isLast };
+    const name = createPathReader(tables)(id) || "the top folder";
+    return { error: `the totals of ${name} are wrong`, isLast };
   }
   const sql = "SELECT * FROM names WHERE id > ? AND id <= ?";
   const wrong = tables.all<NameRow>(sql, ...ids).find((row) => !matchesRecord(tables, row));
   if (wrong) return { error: `the size or CID of ${wrong.name} is wrong`, isLast };
-  const usage = isLast ? tables.get<{ prefix: string }>(wrongUsage) : undefined;
+  const usage = (isLast ? tables.all<{ prefix: string; bytes: number }>(wrongUsage) : [])
+    .find(({ prefix, bytes }) => bytes !== (tables.folder(trees.live, prefix)?.size ?? 0));
   return { error: usage && `the quota usage of ${usage.prefix} is wrong`, isLast };
 }
 
 /** Compares complete rollups with the pool's other totals. @returns a description of an error */
 export function checkRollups(tables: IndexTables): string | undefined {
   const { size = 0, files = 0 } = tables.folder(trees.live, "") ?? {};
-  const sql = `SELECT 1 WHERE (SELECT total(files) FROM space WHERE name = '') = ?1
+  const sql = `SELECT 1 WHERE (SELECT total(files) FROM space WHERE key = '') = ?1
     AND (SELECT total(bytes) FROM forms WHERE category = 'files') = ?1
     AND (SELECT total(files) FROM activity WHERE parent = 0 AND tree = ${trees.live}) = ?2`;
   return tables.get(sql, size, files) ? undefined : "the totals of space or changes are wrong";

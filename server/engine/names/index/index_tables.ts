@@ -3,19 +3,21 @@
 //
 //   names      every file record and displaced file; `tree` is NULL if neither tree shows it, and
 //              `revised` is 1 for a file changed since its creation, else 0 (NULL if internal)
-//   folders    the totals and newest change of everything below each folder
+//   folders    the totals and newest change of everything below each folder; a row has only the
+//              last `segment` of its path, and is found by folderKey()
 //   recent     how many files each author stored or deleted in a folder, by hour
 //   trash      each deleted file under each of its ancestors, for paging by time
 //   deleters   the trash totals of each folder, by the user who deleted the files
 //   contents   maps the hash of a root CID to the names that use it
 //   usage      the bytes that count toward each quota
 //   renamed    how many names reference the content of a renamed file, which a quota counts once
-//   *_text     trigrams of names and folders, for search
+//   *_text     trigrams of names and of the segments of folders, for search
 //
-// rollups.ts adds further tables. `folders.stored` is unused, but 0.10.0 writes it.
+// rollups.ts adds further tables.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
-import { foldName, lastSegment } from "../../../../shared/base/name.ts";
+import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import { folderOf, foldName, lastSegment } from "../../../../shared/base/name.ts";
 import { bindable, cacheStatements } from "../../../platform/disk/sqlite_statement.ts";
 import {
   lowercasedIndexVersion,
@@ -28,7 +30,11 @@ import { afterPrefix } from "../../../../shared/names/prefix_bounds.ts";
  * The index format version. Increase it whenever the schema or record_facts.ts changes. An index
  * file with an unknown version is rebuilt.
  */
-const schemaVersion = 4;
+const schemaVersion = 5;
+/** The format of 0.8.0 to 0.10.0, whose rows have the whole path of each folder. */
+const wholePathsVersion = 4;
+/** Shorter paths are their own keys, so that the keys of neighbouring folders share a page. */
+const plainKeyCharactersMax = 64;
 
 /** The values of the `tree` column. */
 export const trees = { live: 0, trash: 1 } as const;
@@ -39,7 +45,7 @@ export type Tree = typeof trees[keyof typeof trees];
  */
 export const kinds = { file: 0, finder: 1, marker: 2 } as const;
 
-/** A row of `folders`. */
+/** A row of `folders`, with its path as `name`. */
 export interface StoredFolder {
   readonly id: number;
   readonly name: string;
@@ -67,6 +73,8 @@ const searchableAndSortable = (table: string, group: string): string => `
   );
   CREATE VIRTUAL TABLE ${table}_terms USING fts5vocab (${table}_text, instance);`;
 
+const foldersBySegment = "CREATE INDEX folders_segment ON folders (parent, segment);";
+
 const schema = `
   CREATE TABLE names (
     id INTEGER PRIMARY KEY, name, mark, stamp, deleted, tree, parent, kind, sort, size, changed,
@@ -81,12 +89,12 @@ const schema = `
   CREATE INDEX names_expiring ON names (deleted, next_expiring) WHERE next_expiring IS NOT NULL;
   ${searchableAndSortable("names", "parent, kind")}
   CREATE TABLE folders (
-    id INTEGER PRIMARY KEY, name, tree, parent, sort, names DEFAULT 0, files DEFAULT 0,
+    id INTEGER PRIMARY KEY, key, tree, parent, segment, sort, names DEFAULT 0, files DEFAULT 0,
     size DEFAULT 0, versions DEFAULT 0, child_folders DEFAULT 0, child_files DEFAULT 0,
-    finder_files DEFAULT 0, finder_size DEFAULT 0, changed DEFAULT 0, author DEFAULT '',
-    stored DEFAULT 0
+    finder_files DEFAULT 0, finder_size DEFAULT 0, changed DEFAULT 0, author DEFAULT ''
   );
-  CREATE INDEX folders_path ON folders (name, tree);
+  CREATE INDEX folders_path ON folders (key, tree);
+  ${foldersBySegment}
   ${searchableAndSortable("folders", "parent")}
   CREATE TABLE recent (
     parent, author, hour, folder, files, at, PRIMARY KEY (parent, author, hour)
@@ -116,8 +124,7 @@ export class IndexTables {
         PRAGMA journal_size_limit = 8388608; PRAGMA cell_size_check = ON; BEGIN`);
       const version = this.get<{ user_version: number }>("PRAGMA user_version")?.user_version;
       if (version === 0) this.exec(schema);
-      else if (version === lowercasedIndexVersion) refoldNames(this);
-      else if (version !== schemaVersion) throw new Error(`unknown index version ${version}`);
+      else if (version !== schemaVersion) upgrade(this, version);
     } catch (error) {
       this.close();
       throw error;
@@ -142,7 +149,8 @@ export class IndexTables {
   }
 
   folder(tree: Tree, name: string): StoredFolder | undefined {
-    return this.get("SELECT * FROM folders WHERE name = ? AND tree = ?", name, tree);
+    const sql = "SELECT *, ? AS name FROM folders WHERE key = ? AND tree = ?";
+    return this.get(sql, name, folderKey(name), tree);
   }
 
   /** Discards uncommitted changes. */
@@ -151,7 +159,35 @@ export class IndexTables {
   }
 }
 
-/** Upgrades an index of 0.7.0 in place, because quota checks would have to wait for a rebuild. */
+/** Upgrades an index in place, because quota checks would have to wait for a rebuild. */
+function upgrade(tables: IndexTables, version: number | undefined): void {
+  if (version === lowercasedIndexVersion) refoldNames(tables);
+  else if (version !== wholePathsVersion) throw new Error(`unknown index version ${version}`);
+  tables.exec("INSERT INTO folders_text (folders_text) VALUES ('delete-all')");
+  splitPaths(tables, "folders");
+  if (tables.get("SELECT 1 FROM sqlite_schema WHERE name = 'space'")) splitPaths(tables, "space");
+  tables.exec(`${foldersBySegment} PRAGMA user_version = ${schemaVersion}`);
+}
+
+/** Replaces the path in each row with its key and its last segment. */
+function splitPaths(tables: IndexTables, table: "folders" | "space"): void {
+  tables.exec(`ALTER TABLE ${table} RENAME name TO key; ALTER TABLE ${table} ADD segment`);
+  const next = `SELECT id, key AS name FROM ${table} WHERE id > ? ORDER BY id LIMIT 1`;
+  const after = (id: number) => tables.get<{ id: number; name: string }>(next, id);
+  for (let row = after(0); row !== undefined; row = after(row.id)) {
+    const [{ id, name }, segment] = [row, segmentOf(row.name)];
+    tables.run(
+      `UPDATE ${table} SET key = ?, segment = ? WHERE id = ?`,
+      folderKey(name),
+      segment,
+      id,
+    );
+    if (table === "space") continue;
+    tables.run("INSERT INTO folders_text (rowid, text) VALUES (?, ?)", id, searchTextOf(segment));
+  }
+}
+
+/** Replaces the search texts and sort keys of 0.7.0. */
 function refoldNames(tables: IndexTables): void {
   for (const table of ["names", "folders"]) {
     const nextNonAscii = `SELECT id, name FROM ${table}
@@ -168,7 +204,16 @@ function refoldNames(tables: IndexTables): void {
       tables.run(`UPDATE ${table} SET sort = ? WHERE id = ?`, sort, id);
     }
   }
-  tables.exec(`PRAGMA user_version = ${schemaVersion}`);
+}
+
+/** What identifies a folder in `folders` and `space`. Its length does not grow with the depth. */
+export function folderKey(name: string): string {
+  return name.length <= plainKeyCharactersMax ? name : toHex(sha256Text(name).subarray(0, 16));
+}
+
+/** The last segment of a folder's path, with its slash. */
+export function segmentOf(folder: string): string {
+  return folder.slice(folderOf(folder.slice(0, -1)).length);
 }
 
 /** The bounds for `name >= ? AND name < ?` that select the names with a prefix. */

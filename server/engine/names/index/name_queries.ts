@@ -1,8 +1,10 @@
 // Index queries that find names by words or by content, and read quota usage.
 
+import { compareAsListed } from "../../../../shared/access/people/rights.ts";
 import { folderOf } from "../../../../shared/base/name.ts";
 import { hiddenFrom, isUnlistedName } from "../../../../shared/names/own_names.ts";
-import { type IndexTables, prefixRange, type Tree, trees } from "./index_tables.ts";
+import { createPathReader, walkFolders } from "./folder_paths.ts";
+import { type IndexTables, prefixRange, segmentOf, type Tree, trees } from "./index_tables.ts";
 import { contentHash, type IndexedRecord } from "./record_facts.ts";
 import {
   fixedLengthPiecesOf,
@@ -32,7 +34,7 @@ export interface SearchSlice<Cursor> {
 }
 
 /**
- * The result of one SQL search query: a JSON array of the names that may match, the number of rows
+ * The result of one SQL search query: a JSON array of the names or folder IDs that may match, the number of rows
  * examined, and the position of the last row.
  */
 interface Candidates<Cursor> {
@@ -74,7 +76,8 @@ function scanNames(
   tables: IndexTables,
   query: WordQuery & { readonly rows: number },
 ): SearchSlice<string> {
-  const { table, tree, prefixes, after = "" } = query;
+  if (query.table === "folders") return scanFolders(tables, query);
+  const { tree, prefixes, after = "" } = query;
   // Prefilter the names with SQL LIKE, which is much faster than matching in JavaScript. LIKE
   // ignores case only for ASCII, so all non-ASCII names pass. A `%` or `_` in the search word needs
   // no escaping, since it only lets more names through to the exact check.
@@ -82,7 +85,7 @@ function scanNames(
   const pattern = `%${longest.replaceAll("-", "-%")}%`; // A hyphen matches several.
   const mayMatch = "tree = ?5 AND (name LIKE ?6 OR length(name) < octet_length(name))";
   const sql = `SELECT json_group_array(name) FILTER (WHERE ${mayMatch}) AS names, count(*) AS count,
-    max(name) AS last FROM (SELECT name, tree FROM ${table} INDEXED BY ${table}_path
+    max(name) AS last FROM (SELECT name, tree FROM names INDEXED BY names_path
       WHERE name >= max(?1, ?3) AND name < ?2 AND name <> ?3 ORDER BY name LIMIT ?4)`;
   const names: string[] = [];
   let { rows } = query;
@@ -90,18 +93,28 @@ function scanNames(
     const params = [...prefixRange(prefix), after, rows, tree, pattern];
     const read = tables.get<Candidates<string>>(sql, ...params);
     if (!read?.count) continue;
-    names.push(...filterMatches(read, query));
+    names.push(...filterMatches(parseNames(read), query));
     rows -= read.count;
     if (rows > 0) continue;
     // The next batch begins after this name, but a displaced file may be in a further row of it.
-    if (table === "names" && tree === trees.trash && !names.includes(read.last)) {
+    if (tree === trees.trash && !names.includes(read.last)) {
       const rest = `SELECT json_group_array(name) AS names FROM names WHERE name = ? AND tree = ?`;
-      names.push(...filterMatches(tables.get(rest, read.last, tree), query));
+      names.push(...filterMatches(parseNames(tables.get(rest, read.last, tree)), query));
     }
     const [hidden, afterHidden] = prefixRange(hiddenFrom(prefix));
     return { names, next: read.last.startsWith(hidden) ? afterHidden : read.last };
   }
   return { names, next: undefined };
+}
+
+function scanFolders(
+  tables: IndexTables,
+  query: WordQuery & { readonly rows: number },
+): SearchSlice<string> {
+  const { tree, prefixes, after = "", rows } = query;
+  const read = prefixes.values().flatMap((prefix) => walkFolders(tables, { tree, prefix, after }))
+    .take(rows).toArray();
+  return { names: filterMatches(read, query), next: read[rows - 1] };
 }
 
 /**
@@ -112,7 +125,20 @@ function compileSearch(
   tables: IndexTables,
   { table, words }: Pick<WordQuery, "table" | "words">,
 ): string {
-  const pieces = [...new Set(literalsOf(words).flatMap(fixedLengthPiecesOf))];
+  const literals = literalsOf(words);
+  if (table === "names") return compileLiterals(tables, table, literals);
+  // Only a folder's own segment is indexed, and a match needs the end of just one word in it.
+  const options = literals.map((text) => compileLiterals(tables, table, [segmentOf(text)]));
+  return options.includes("") ? "" : options.map((option) => `(${option})`).join(" OR ");
+}
+
+/** Matches the texts that contain all the literals. @returns "" if none narrows the search */
+function compileLiterals(
+  tables: IndexTables,
+  table: WordQuery["table"],
+  literals: readonly string[],
+): string {
+  const pieces = [...new Set(literals.flatMap(fixedLengthPiecesOf))];
   const trigrams = pieces.flatMap((piece) => [...piece.matchAll(/(?=(\P{C}{3}))/gu)])
     .map(([, trigram = ""]) => trigram)
     .filter((trigram) => spellingsOf(trigram).length <= alternativesMax);
@@ -172,7 +198,8 @@ function sampleNames(tables: IndexTables, table: WordQuery["table"]): string[] {
   if (last === undefined || last.id < sampledNamesMin) return [];
   // With a power of two, the same rows are sampled as files are added, so they stay cached.
   const stride = 2 ** Math.floor(Math.log2(last.id / sampledNamesMin));
-  const sql = `SELECT name FROM ${table} WHERE id >= ? ORDER BY id LIMIT 1`;
+  const sql = `SELECT ${table === "names" ? "name" : "segment"} AS name FROM ${table}
+    WHERE id >= ? ORDER BY id LIMIT 1`;
   return Array.from(
     { length: Math.floor(last.id / stride) },
     (_, at) => foldForSearch(tables.get<{ name: string }>(sql, (at + 1) * stride)?.name ?? ""),
@@ -200,23 +227,34 @@ function matchNames(
   },
 ): SearchSlice<number> {
   const { table, tree, prefixes, match, after = "", afterId, rows } = query;
-  const sql = `SELECT json_group_array(name)
-      FILTER (WHERE tree = ? AND name >= ? AND name < ? AND name > ?) AS names,
+  const before = query.before ?? prefixRange(prefixes.at(-1) ?? "")[1];
+  const select = (column: string, filter: string) =>
+    `SELECT json_group_array(${column}) FILTER (WHERE tree = ? ${filter}) AS names,
       count(*) AS count, max(id) AS last
     FROM ${table} WHERE id IN (
       SELECT rowid FROM ${table}_text WHERE ${table}_text MATCH ? AND rowid > ? LIMIT ?)`;
-  const range = [prefixes[0] ?? "", query.before ?? prefixRange(prefixes.at(-1) ?? "")[1]];
-  const read = tables.get<Candidates<number>>(sql, tree, ...range, after, match, afterId, rows);
-  return { names: filterMatches(read, query), next: read?.count === rows ? read.last : undefined };
+  const [sql, range] = table === "names"
+    ? [select("name", "AND name >= ? AND name < ? AND name > ?"), [
+      prefixes[0] ?? "",
+      before,
+      after,
+    ]]
+    : [select("id", ""), []];
+  const read = tables.get<Candidates<number>>(sql, tree, ...range, match, afterId, rows);
+  const names = table === "names" ? parseNames(read) : parseNames<number>(read)
+    .map(createPathReader(tables))
+    .filter((name) => compareAsListed(name, after) > 0 && compareAsListed(name, before) < 0);
+  return { names: filterMatches(names, query), next: read?.count === rows ? read.last : undefined };
 }
 
-function filterMatches(
-  candidates: Candidates<unknown> | undefined,
-  { table, prefixes, words }: WordQuery,
-): string[] {
+function parseNames<Name = string>(candidates: Candidates<unknown> | undefined): Name[] {
+  return JSON.parse(candidates?.names ?? "[]");
+}
+
+function filterMatches(names: readonly string[], { table, prefixes, words }: WordQuery): string[] {
   const folded = literalsOf(words);
   const matches = createMatcher(words);
-  return (JSON.parse(candidates?.names ?? "[]") as string[]).filter((name) => {
+  return names.filter((name) => {
     const prefix = prefixes.find((one) => name.startsWith(one));
     if (prefix === undefined || name.startsWith(hiddenFrom(prefix))) return false;
     if (isUnlistedName(name) || !matches(name)) return false;

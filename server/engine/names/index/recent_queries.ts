@@ -31,6 +31,12 @@ interface Group {
   readonly at: number;
 }
 
+/** A row of `space`, and the path of its parent. */
+interface Root {
+  readonly id: number;
+  readonly above: string;
+}
+
 type IndexQuery = RecentQuery & { readonly prefixes: readonly string[]; readonly tree: Tree };
 type Row = Omit<RecentChange, "pageAt">;
 
@@ -39,7 +45,9 @@ const detailedRowsPerGroupMax = 200;
 const filesPerPage = 100;
 /** A folder that has received files in every hour for longer than this is not one upload. */
 const uploadHoursMax = 72;
-const selectGroup = `SELECT folder, name, tree, author, hour, activity.files, edits, at
+/** Its first parameter is the path of the folder's parent. */
+const selectGroup =
+  `SELECT folder, ? || segment AS name, tree, author, hour, activity.files, edits, at
   FROM activity CROSS JOIN space ON id = folder`;
 
 /** Reads one page of the changes below some prefixes. */
@@ -96,30 +104,31 @@ function readFiles(tables: IndexTables, query: IndexQuery, by: string): RecentPa
  * Finds the folders that a prefix selects: `a/` selects that folder, and `a/b` selects the
  * subfolders of `a/` whose names start with `b`.
  */
-function rootsAt(tables: IndexTables, prefix: string): number[] {
-  const id = spaceIdOf(tables, folderOf(prefix));
+function rootsAt(tables: IndexTables, prefix: string): Root[] {
+  const above = folderOf(prefix);
+  const id = spaceIdOf(tables, above);
   if (id === undefined) return [];
-  if (prefix === folderOf(prefix)) return [id];
-  const sql = "SELECT id FROM space WHERE parent = ? AND name >= ? AND name < ?";
-  return tables.all<{ id: number }>(sql, id, ...prefixRange(prefix)).map((row) => row.id);
+  if (prefix === above) return [{ id, above: folderOf(prefix.slice(0, -1)) }];
+  const sql = "SELECT id, ? AS above FROM space WHERE parent = ? AND segment >= ? AND segment < ?";
+  return tables.all(sql, above, id, ...prefixRange(prefix.slice(above.length)));
 }
 
 function newestGroups(
   tables: IndexTables,
-  query: IndexQuery & Readonly<Record<"root" | "since" | "limit", number>>,
+  query: IndexQuery & { readonly root: Root; readonly since: number; readonly limit: number },
 ): Group[] {
-  const { root, tree, by, since, before = Number.MAX_SAFE_INTEGER, limit } = query;
+  const { root: { id, above }, tree, by, since, before = Number.MAX_SAFE_INTEGER, limit } = query;
   const inFolder = `${selectGroup} WHERE folder = ? AND tree = ?`;
   if (by === undefined) {
     const sql = `${inFolder} AND at >= ? AND at < ? ORDER BY at DESC LIMIT ?`;
-    return tables.all(sql, root, tree, since, before, limit);
+    return tables.all(sql, above, id, tree, since, before, limit);
   }
   // The unary plus keeps SQLite from scanning every author's rows by time.
   const sql = `${inFolder} AND author = ? AND hour BETWEEN ? AND ? AND +at >= ? AND +at < ?
     ORDER BY hour DESC LIMIT ?`;
   const hours = [since, before].map((at) => Math.floor(at / hourMs));
   return authorValuesOf(by)
-    .flatMap((author) => tables.all(sql, root, tree, author, ...hours, since, before, limit));
+    .flatMap((author) => tables.all(sql, above, id, tree, author, ...hours, since, before, limit));
 }
 
 /** Splits a group breadth-first into rows. Each of its files is counted in exactly one of them. */
@@ -201,12 +210,12 @@ function collapse(tables: IndexTables, group: Group): Row {
 /** The group's share of each direct subfolder, newest first. */
 function partsOf(
   tables: IndexTables,
-  { folder, tree, author, hour }: Group,
+  { folder, name, tree, author, hour }: Group,
   limit: number,
 ): Group[] {
   const sql = `${selectGroup}
     WHERE activity.parent = ? AND tree = ? AND author = ? AND hour = ? ORDER BY at DESC LIMIT ?`;
-  return tables.all(sql, folder, tree, author, hour, limit);
+  return tables.all(sql, name, folder, tree, author, hour, limit);
 }
 
 /** The group's newest files directly in its folder. */

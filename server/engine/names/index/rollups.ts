@@ -21,7 +21,7 @@ import {
 } from "../../../../shared/files/space_usage.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
 import { hourMs } from "../../../../shared/names/recent_changes.ts";
-import { type IndexTables, kinds, type Tree, trees } from "./index_tables.ts";
+import { folderKey, type IndexTables, kinds, segmentOf, type Tree, trees } from "./index_tables.ts";
 import type { RecordFacts } from "./record_facts.ts";
 
 /** The SQL expression for all bytes of a row of `space`. */
@@ -29,9 +29,10 @@ export const totalBytesSql = spaceCategories.join(" + ");
 
 const schema = `
   CREATE TABLE IF NOT EXISTS space (
-    id INTEGER PRIMARY KEY, name UNIQUE, parent, records DEFAULT 0, largest DEFAULT 0,
+    id INTEGER PRIMARY KEY, key UNIQUE, parent, segment, records DEFAULT 0, largest DEFAULT 0,
     ${spaceCategories.map((category) => `${category} DEFAULT 0`).join()}
   );
+  CREATE INDEX IF NOT EXISTS space_segment ON space (parent, segment);
   CREATE INDEX IF NOT EXISTS space_total ON space (parent, ${totalBytesSql});
   CREATE INDEX IF NOT EXISTS space_largest ON space (parent, largest);
   CREATE TABLE IF NOT EXISTS forms (
@@ -45,6 +46,7 @@ const schema = `
   CREATE INDEX IF NOT EXISTS activity_parent ON activity (parent, tree, author, hour, at);
   CREATE TABLE IF NOT EXISTS rollup_state (backfill_id, seal);`;
 
+const selectSpaceId = "SELECT id FROM space WHERE key = ?";
 // Maximums are read again from the folder's own files and its subfolders, because the largest or
 // newest file may have been removed.
 const updateSpace = `UPDATE space SET records = records + ?3,
@@ -52,13 +54,13 @@ const updateSpace = `UPDATE space SET records = records + ?3,
   largest = max(
     ifnull((SELECT max(largest) FROM space WHERE parent = ?1), 0),
     ifnull((SELECT max(size) FROM names WHERE kind = ${kinds.file}
-      AND parent = (SELECT +id FROM folders WHERE name = ?2 AND tree = ${trees.live})), 0)
+      AND parent = (SELECT +id FROM folders WHERE key = ?2 AND tree = ${trees.live})), 0)
   ) WHERE id = ?1`;
 const updateActivity = `INSERT INTO activity VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, max(
     ifnull((SELECT max(at) FROM activity
       WHERE parent = ?1 AND tree = ?2 AND author = ?3 AND hour = ?4), 0),
     ifnull((SELECT at FROM recent WHERE author = ?3 AND hour = ?4
-      AND parent = (SELECT +id FROM folders WHERE name = ?8 AND tree = ?2)), 0)
+      AND parent = (SELECT +id FROM folders WHERE key = ?8 AND tree = ?2)), 0)
   )) ON CONFLICT DO UPDATE
   SET files = files + excluded.files, edits = edits + excluded.edits, at = excluded.at`;
 
@@ -76,6 +78,7 @@ interface PendingActivity {
 
 interface PendingFolder {
   readonly name: string;
+  readonly key: string;
   readonly parent: PendingFolder | undefined;
   records: number;
   readonly bytes: Record<SpaceCategory, number>;
@@ -145,9 +148,10 @@ export class Rollups {
     const tables = this.#tables;
     const ids = new Map<PendingFolder | undefined, number>();
     for (const folder of this.#folders.values()) {
-      const create = "INSERT INTO space (name, parent) VALUES (?, ?)";
-      const id = spaceIdOf(tables, folder.name) ??
-        tables.run(create, folder.name, ids.get(folder.parent) ?? null);
+      const { key, name, parent } = folder;
+      const create = "INSERT INTO space (key, parent, segment) VALUES (?, ?, ?)";
+      const id = tables.get<{ id: number }>(selectSpaceId, key)?.id ??
+        tables.run(create, key, ids.get(parent) ?? null, segmentOf(name));
       ids.set(folder, id);
     }
     for (const folder of [...this.#folders.values()].reverse()) {
@@ -196,28 +200,29 @@ export class Rollups {
     const known = this.#folders.get(name);
     if (known !== undefined) return known;
     const parent = name === "" ? undefined : this.#open(folderOf(name.slice(0, -1)));
-    const folder = { name, parent, records: 0, bytes: { ...noSpace }, activity: new Map() };
+    const totals = { records: 0, bytes: { ...noSpace }, activity: new Map() };
+    const folder = { name, key: folderKey(name), parent, ...totals };
     this.#folders.set(name, folder);
     return folder;
   }
 
   #writeFolder(
-    { name, records, bytes, activity }: PendingFolder,
+    { key, records, bytes, activity }: PendingFolder,
     { id, parent }: { readonly id: number; readonly parent: number },
   ): void {
     const tables = this.#tables;
     const prune = `DELETE FROM activity
       WHERE folder = ? AND tree = ? AND author = ? AND hour = ? AND files = 0`;
     for (const { tree, author, hour, files, edits } of activity.values()) {
-      tables.run(updateActivity, id, tree, author, hour, parent, files, edits, name);
+      tables.run(updateActivity, id, tree, author, hour, parent, files, edits, key);
       if (files <= 0) tables.run(prune, id, tree, author, hour);
     }
-    tables.run(updateSpace, id, name, records, ...spaceCategories.map((one) => bytes[one]));
+    tables.run(updateSpace, id, key, records, ...spaceCategories.map((one) => bytes[one]));
     if (records <= 0) tables.run("DELETE FROM space WHERE id = ? AND records = 0", id);
   }
 }
 
 /** A folder's ID in the rollups. Unlike an ID in `folders`, it also covers the folder's trash. */
 export function spaceIdOf(tables: IndexTables, folder: string): number | undefined {
-  return tables.get<{ id: number }>("SELECT id FROM space WHERE name = ?", folder)?.id;
+  return tables.get<{ id: number }>(selectSpaceId, folderKey(folder))?.id;
 }

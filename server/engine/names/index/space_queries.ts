@@ -28,12 +28,12 @@ interface Candidate extends Sized {
 export function readSpace(tables: IndexTables, folder: string): Omit<FolderSpace, "isWhole"> {
   const id = spaceIdOf(tables, folder) ?? -1;
   const columns = spaceCategories.join();
-  const subfolders = `SELECT name, ${columns} FROM space
+  const subfolders = `SELECT ? || segment AS name, ${columns} FROM space
     WHERE parent = ? AND ${totalBytesSql} > 0 ORDER BY ${totalBytesSql} DESC LIMIT ${foldersMax}`;
   const bytes = tables.get<SpaceBytes>(`SELECT ${columns} FROM space WHERE id = ?`, id);
   return {
     bytes: { ...noSpace, ...bytes },
-    folders: tables.all(subfolders, id),
+    folders: tables.all(subfolders, folder, id),
     largestFiles: findLargestFiles(tables, { id, name: folder }),
     forms: folder === "" ? tables.all("SELECT * FROM forms") : [],
   };
@@ -49,13 +49,13 @@ function findLargestFiles(
     const { done, value } = siblings.next();
     if (!done) queue.push({ ...value, siblings });
   };
-  const subfolders = `SELECT id, name, largest AS size FROM space
+  const subfolders = `SELECT id, ? || segment AS name, largest AS size FROM space
     WHERE parent = ? AND largest > 0 ORDER BY largest DESC`;
   const files = `SELECT id, name, size FROM names
     WHERE parent = ? AND kind = ${kinds.file} AND size > 0 ORDER BY size DESC, sort`;
   const open = ({ id, name }: typeof root): void => {
-    enqueueNext(readLazily(tables, subfolders, id));
-    enqueueNext(readLazily(tables, files, tables.folder(trees.live, name)?.id ?? -1));
+    enqueueNext(readLazily(tables, subfolders, [name, id]));
+    enqueueNext(readLazily(tables, files, [tables.folder(trees.live, name)?.id ?? -1]));
   };
   const found: Omit<Sized, "id">[] = [];
   open(root);
@@ -72,9 +72,13 @@ function findLargestFiles(
 }
 
 /** Yields a query's rows. Most folders supply only one result, so the first batch is small. */
-function* readLazily(tables: IndexTables, sql: string, parent: number): Generator<Sized, void> {
+function* readLazily(
+  tables: IndexTables,
+  sql: string,
+  params: readonly (string | number)[],
+): Generator<Sized, void> {
   for (let offset = 0, limit = 2;; offset += limit, limit *= 3) {
-    const rows = tables.all<Sized>(`${sql} LIMIT ? OFFSET ?`, parent, limit, offset);
+    const rows = tables.all<Sized>(`${sql} LIMIT ? OFFSET ?`, ...params, limit, offset);
     yield* rows;
     if (rows.length < limit) return;
   }

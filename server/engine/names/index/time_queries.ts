@@ -77,7 +77,8 @@ function readUnchangedLevel(tables: IndexTables, { prefix, since, limit, includi
       tables.folder(trees.live, name)?.names === names
     ).length;
   const first = tables.all<StoredFolder>(
-    "SELECT * FROM folders WHERE parent = ? ORDER BY sort LIMIT ?",
+    "SELECT *, ? || segment AS name FROM folders WHERE parent = ? ORDER BY sort LIMIT ?",
+    prefix,
     folder.id,
     limit && limit + newCount,
   );

@@ -78,10 +78,11 @@ function readTrashChildren(tables: IndexTables, { folder, except, limit }: {
   const row = tables.folder(trees.trash, folder);
   if (row === undefined) return { rows: [], omitted: 0 };
   const sql = `SELECT name, changed AS deletedAt FROM (
-    SELECT name, changed, sort FROM folders WHERE parent = ?1 AND name <> ?3 UNION ALL
+    SELECT ?4 || segment AS name, changed, sort FROM folders
+      WHERE parent = ?1 AND ?4 || segment <> ?3 UNION ALL
     SELECT name, changed, sort FROM names WHERE parent = ?1 AND kind = ${kinds.file}
     ORDER BY changed DESC, sort LIMIT ?2)`;
-  const rows = tables.all<DatedName>(sql, row.id, limit, except ?? "");
+  const rows = tables.all<DatedName>(sql, row.id, limit, except ?? "", folder);
   const excepted = except !== undefined && tables.folder(trees.trash, except) ? 1 : 0;
   return { rows, omitted: row.child_files + row.child_folders - excepted - rows.length };
 }

@@ -3,12 +3,21 @@ import { DatabaseSync } from "node:sqlite";
 import { createPrng } from "../../../../../../shared/base/prng.ts";
 import { memoryDatabase } from "../../files/real_pool.ts";
 import { assertMatchesScan } from "./full_scan.ts";
-import { entryOf, fileOfSize, type IndexedNode, openNode, randomEntry } from "./indexed_node.ts";
+import {
+  entryOf,
+  fileOfSize,
+  type IndexedNode,
+  openNode,
+  randomEntry,
+  recordOf,
+} from "./indexed_node.ts";
 import {
   IndexBuild,
   type IndexCall,
   type IndexSource,
 } from "../../../../../../server/engine/names/index/index_build.ts";
+import { IndexStore } from "../../../../../../server/engine/names/index/index_store.ts";
+import { compareAsListed } from "../../../../../../shared/access/people/rights.ts";
 import { countFiles, scanChanged } from "../../../../../../server/engine/names/changed_scan.ts";
 import { systemClock } from "../../../../../../server/platform/work/clock.ts";
 
@@ -103,7 +112,7 @@ Deno.test("a clean restart trusts the index, and check() repairs wrong rows", as
   await node.catalog.index.status();
   for (
     const [sql, problem] of [
-      ["UPDATE folders SET files = 1 WHERE name = ''", /totals of the top folder/],
+      ["UPDATE folders SET files = 1 WHERE key = ''", /totals of the top folder/],
       ["UPDATE usage SET bytes = 1", /quota usage of a/],
       ["UPDATE space SET files = 1", /space or changes/],
       ["DELETE FROM contents", /CID/],
@@ -124,34 +133,127 @@ Deno.test("a clean restart trusts the index, and check() repairs wrong rows", as
   await node.catalog.close();
 });
 
-Deno.test("an index of 0.7.0 is upgraded in place to equal a new one", async () => {
-  using file = temporaryIndex();
-  const database = memoryDatabase();
-  let node = await openNode(database, file);
-  await fill(node, ["Łódź/οδός", "Été"]);
-  await node.catalog.index.status();
-  await node.catalog.close();
-  const dump = (change = "") => {
-    using sqlite = new DatabaseSync(file.path);
-    sqlite.exec(change);
-    return ["names", "folders"].flatMap((table) => [
-      sqlite.prepare(`SELECT term, doc FROM ${table}_terms`).all(),
-      sqlite.prepare(`SELECT id, sort FROM ${table} ORDER BY id`).all(),
-    ]);
+/** Gives each row of a table its whole path, as 0.10.0 stored it. */
+const withWholePaths = (table: string) => `
+  WITH RECURSIVE paths (id, path) AS (
+    SELECT id, segment FROM ${table} WHERE parent IS NULL UNION ALL
+    SELECT child.id, path || segment FROM ${table} AS child JOIN paths ON parent = paths.id
+  ) UPDATE ${table} SET key = (SELECT path FROM paths WHERE id = ${table}.id);
+  DROP INDEX ${table}_segment;
+  ALTER TABLE ${table} DROP segment;
+  ALTER TABLE ${table} RENAME key TO name;`;
+const format4 = `${withWholePaths("folders")} ${withWholePaths("space")}
+  INSERT INTO folders_text (folders_text) VALUES ('delete-all');
+  INSERT INTO folders_text (rowid, text) SELECT id, replace(name, 'Łódź', 'lodz') || '//' FROM folders;
+  PRAGMA user_version = 4;`;
+const lowercased = (table: string, folded: string, text: string) => `
+  INSERT INTO ${table}_text (${table}_text, rowid, text)
+    SELECT 'delete', id, '${folded}//' FROM ${table} WHERE name LIKE 'Ł%';
+  INSERT INTO ${table}_text (rowid, text) SELECT id, '${text}//' FROM ${table} WHERE name LIKE 'Ł%';
+  UPDATE ${table} SET sort = 'old' WHERE name LIKE 'Ł%';`;
+const earlierFormats = {
+  "0.10.0": format4,
+  "0.7.0": `${format4} ${lowercased("names", "lodz/οδοσ", "łodz/οδος")}
+    ${lowercased("folders", "lodz/", "łodz/")}
+    DROP TABLE space; DROP TABLE rollup_state; PRAGMA user_version = 3`,
+};
+for (const [release, revert] of Object.entries(earlierFormats)) {
+  Deno.test(`an index of ${release} is upgraded in place to equal a new one`, async () => {
+    using file = temporaryIndex();
+    const database = memoryDatabase();
+    let node = await openNode(database, file);
+    await fill(node, ["Łódź/οδός", "Été", `${"deep/".repeat(20)}note`]);
+    await node.catalog.index.status();
+    await node.catalog.close();
+    const dump = () => {
+      using sqlite = new DatabaseSync(file.path);
+      return [
+        "SELECT term, doc FROM names_terms",
+        "SELECT term, doc FROM folders_terms",
+        "SELECT id, sort FROM names ORDER BY id",
+        "SELECT id, key, segment, sort FROM folders ORDER BY id",
+        "SELECT key, segment, files FROM space ORDER BY key",
+      ].map((sql) => sqlite.prepare(sql).all());
+    };
+    const fresh = dump();
+    {
+      using sqlite = new DatabaseSync(file.path);
+      sqlite.exec(revert);
+    }
+    node = await openNode(database, file);
+    await node.pool.space("");
+    assert.deepEqual([await node.catalog.index.status(), node.errors], [{ state: "ready" }, []]);
+    await node.catalog.close();
+    assert.deepEqual(dump(), fresh);
+  });
+}
+
+Deno.test("names of ten times the depth take about ten times the space in the index", async () => {
+  const bytesAt = async (depth: number): Promise<number> => {
+    using file = temporaryIndex();
+    const [prng, node] = [createPrng(depth), await openNode(memoryDatabase(), file)];
+    const segment = () => `${prng.int(36).toString(36)}/`;
+    const folders = Array.from(
+      { length: depth && 10 },
+      (_, at) => `${at}/${Array.from({ length: depth }, segment).join("")}`,
+    );
+    await fill(node, folders.map((folder) => `${folder}note`));
+    await node.catalog.index.check();
+    for (const folder of folders) assert.equal((await node.pool.totals(folder)).files, 1);
+    assert.deepEqual(await node.catalog.index.status(), { state: "ready" });
+    await node.catalog.close();
+    return Deno.statSync(file.path).size;
   };
-  const revert = (table: string, folded: string, lowercased: string) => `
-    INSERT INTO ${table}_text (${table}_text, rowid, text)
-      SELECT 'delete', id, '${folded}//' FROM ${table} WHERE name LIKE 'Ł%';
-    INSERT INTO ${table}_text (rowid, text)
-      SELECT id, '${lowercased}//' FROM ${table} WHERE name LIKE 'Ł%';
-    UPDATE ${table} SET sort = 'old' WHERE name LIKE 'Ł%';`;
-  const fresh = dump();
-  const old = revert("names", "lodz/οδοσ", "łodz/οδος") + revert("folders", "lodz/", "łodz/");
-  assert.notDeepEqual(dump(`${old} PRAGMA user_version = 3`), fresh);
-  node = await openNode(database, file);
-  assert.deepEqual([await node.catalog.index.status(), node.errors], [{ state: "ready" }, []]);
-  await node.catalog.close();
-  assert.deepEqual(dump(), fresh);
+  const empty = await bytesAt(0);
+  const [shallow, deep] = [await bytesAt(49) - empty, await bytesAt(490) - empty];
+  assert.ok(deep < 13 * shallow, `${shallow} bytes, then ${deep}`);
+  assert.ok(deep < 10 * 200_000, `${deep} bytes for ten names`);
+});
+
+Deno.test("both methods of the folder search find what a filter of all paths finds", () => {
+  const prng = createPrng(3);
+  const segments = ["a/", "a-b/", "ab/", "Tax 2024/", "tax/", "é/", "😀/", `${"long".repeat(9)}/`];
+  const names = Array.from({ length: 150 }, (_, at) => {
+    const path = Array.from({ length: prng.int(5) }, () => prng.pick(segments)).join("");
+    return `${path}${at % 2 ? `${at}/` : ""}note`;
+  });
+  const store = new IndexStore();
+  store.open({ path: undefined, fault: undefined });
+  store.apply(names.map((name) => recordOf(entryOf(name, { current: fileOfSize(1) }))));
+  const call = (...request) => store.handle(request).result;
+  const all = [
+    ...new Set(
+      names.flatMap((name) =>
+        [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1))
+      ),
+    ),
+  ].sort(compareAsListed);
+  const searches = [["/"], ["tax"], ["tax", "2024"], ["long", "ab"], ["a/ta"], ["ab/"], ["x/a/"]];
+  for (const words of searches) {
+    for (const prefixes of [[""], ["a"], ["a/", "tax/t"]]) {
+      const expected = all.filter((name) => {
+        const [path, parent] = [name.toLowerCase(), name.replace(/[^/]*\/$/, "")];
+        return prefixes.some((prefix) => name.startsWith(prefix)) &&
+          words.every((word) => path.includes(word)) &&
+          words.some((word) => path.lastIndexOf(word) + word.length > parent.length);
+      });
+      const query = { table: "folders", tree: 0, prefixes, words, rows: 7 };
+      const [scanned, matched, match] = [[], [], call("compileSearch", query)];
+      for (let after = ""; after !== undefined;) {
+        const { names, next } = call("scanNames", { ...query, after });
+        scanned.push(...names);
+        after = next;
+      }
+      for (let afterId = 0; afterId !== undefined;) {
+        const { names, next } = call("matchNames", { ...query, match, afterId });
+        matched.push(...names);
+        afterId = next;
+      }
+      assert.deepEqual([scanned, matched.sort(compareAsListed)], [expected, expected], `${words}`);
+      assert.ok(expected.length > 0 || prefixes[0] !== "", `${words} is found`);
+    }
+  }
+  store.close();
 });
 
 Deno.test("an index file that cannot be created is replaced by one in memory", async () => {

@@ -61,6 +61,11 @@ export function entryOf(name: string, entry: Partial<FileEntry>): CatalogEntry {
   return { key: fileKey(name), value: { ...encoded, version, n: 1, stamp, recent: [] } };
 }
 
+/** Converts a catalog entry to the record that the index stores. */
+export function recordOf({ key, value: { version, stamp, deleted, body } }: CatalogEntry) {
+  return { name: key.name, mark: version.join(), stamp: stamp[0], deleted: +deleted, body };
+}
+
 /** Returns a random catalog entry. It uses few names and CIDs, so that entries often collide. */
 export function randomEntry(prng: Prng, now: number): CatalogEntry {
   const some = <Item>(most: number, make: () => Item) =>

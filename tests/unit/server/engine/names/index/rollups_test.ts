@@ -4,13 +4,9 @@ import { IndexTables } from "../../../../../../server/engine/names/index/index_t
 import { IndexWriter } from "../../../../../../server/engine/names/index/index_writer.ts";
 import { createPrng } from "../../../../../../shared/base/prng.ts";
 import { hourMs, joinHours } from "../../../../../../shared/names/recent_changes.ts";
-import { entryOf, fileOfSize, randomEntry } from "./indexed_node.ts";
+import { entryOf, fileOfSize, randomEntry, recordOf } from "./indexed_node.ts";
 
 const start = 480_000 * hourMs;
-
-function recordOf({ key, value: { version, stamp, deleted, body } }) {
-  return { name: key.name, mark: version.join(), stamp: stamp[0], deleted: +deleted, body };
-}
 
 function saved(name: string, at: number, { by = "anna", expiring = [] } = {}) {
   return recordOf(entryOf(name, { current: { ...fileOfSize(1), by }, expiring, changedAt: at }));
@@ -30,9 +26,9 @@ function readRecent(store: IndexStore, query = {}) {
 function dump(path: string) {
   const tables = new IndexTables(path);
   const rows = [
-    "SELECT name, records, largest, files, versions, trash, kept, uploads FROM space ORDER BY 1",
+    "SELECT key, records, largest, files, versions, trash, kept, uploads FROM space ORDER BY 1",
     "SELECT * FROM forms",
-    `SELECT name, tree, author, hour, activity.files, edits, at
+    `SELECT key, tree, author, hour, activity.files, edits, at
       FROM activity LEFT JOIN space ON id = folder ORDER BY 1, 2, 3, 4`,
   ].map((sql) => tables.all(sql));
   tables.close();
