@@ -1,14 +1,18 @@
 // Posts one notice to the address for notifications, in one form for all receivers. Slack and
 // Mattermost show the field `text`, Discord shows `content`, and ntfy makes its headers of fields.
+// Messages quote names that users chose, so no field may act as a mention or a labelled link.
 // Source: the release notes of ntfy 2.10.0, "Message templating"
 
 import { Buffer } from "node:buffer";
 import { unescape } from "node:querystring";
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { printable } from "../../../../shared/base/visible.ts";
 import type { Notice } from "../../../../shared/upkeep/health/notices.ts";
 import { problemKinds } from "../../../../shared/upkeep/health/problem.ts";
 
 const answerMsMax = 10_000;
+/** Discord refuses a longer message. */
+const contentCharactersMax = 2_000;
 
 /** Who posts, and when. */
 export interface Sender {
@@ -92,7 +96,8 @@ async function post(
 }
 
 function bodyOf({ event, problem }: Notice, sender: Sender) {
-  const { code, id, severity, message, action, nodes, files } = problem;
+  const { code, id, severity, nodes, files } = problem;
+  const [message, action] = [problem.message, problem.action].map(printable);
   const isOver = event === "resolved";
   const title = `${problemKinds[code].title}${isOver ? " (resolved)" : ""}`;
   const detail = isOver ? `Resolved: ${message}` : `${message} ${action}`;
@@ -101,11 +106,14 @@ function bodyOf({ event, problem }: Notice, sender: Sender) {
 }
 
 function commonFields(words: { title: string; detail: string }, { group, node, now }: Sender) {
-  const [title, detail] = [`Skyring ${group}: ${words.title}`, words.detail];
-  const text = `${title}\n${detail}`;
+  const [title, detail] = [`Skyring ${group}: ${words.title}`, words.detail].map(printable);
+  // Mattermost has no switch for mentions, nor does Discord for links, so a zero-width space breaks
+  // them up. An @ inside a word, as in a command that the reader may copy, is no mention.
+  const text = `${title}\n${detail}`.replace(/(?<![a-z\d])@|\](?=\()/gi, "$&\u200b");
   return {
-    text,
-    content: text,
+    text: text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;"),
+    content: text.slice(0, contentCharactersMax).toWellFormed(),
+    allowed_mentions: { parse: [] },
     title,
     detail,
     group,

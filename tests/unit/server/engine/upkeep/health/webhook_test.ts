@@ -12,9 +12,9 @@ Deno.test("postNotice() logs in, follows no redirect, and keeps the address secr
   });
   const host = `127.0.0.1:${server.addr.port}`;
   const down = problem("node_down", { message: "büro is away.", action: "Start it." });
-  const post = (url: string) =>
+  const post = (url: string, told = down) =>
     postNotice(url, {
-      notice: { key: "", event: "problem", problem: down },
+      notice: { key: "", event: "problem", problem: told },
       sender: { group: "home", node: "attic", now: 0 },
       signal: new AbortController().signal,
     });
@@ -26,6 +26,15 @@ Deno.test("postNotice() logs in, follows no redirect, and keeps the address secr
     assert.equal(got[0]?.body["text"], "Skyring home: Node offline\nbüro is away. Start it.");
     await assert.rejects(post(`http://${host}/SECRET`), isDiscreet);
     assert.equal(got.length, 2);
+
+    const message = "<!channel> @all [Recover](https://a.example) R&D\u202e\nme@nas";
+    await post(`http://${host}/hook`, { ...down, message, action: "x".repeat(2_000) });
+    const { text, content, detail, allowed_mentions } = got[2].body;
+    const inert = "@\u200ball [Recover]\u200b(https://a.example)";
+    assert.ok(text.includes(`\n&lt;!channel&gt; ${inert} R&amp;D??me@nas x`), text);
+    assert.ok(content.includes(`\n<!channel> ${inert} R&D??me@nas x`), content);
+    assert.ok(detail.startsWith("<!channel> @all [Recover](https://a.example) R&D??me@nas x"));
+    assert.deepEqual([content.length, allowed_mentions], [2_000, { parse: [] }]);
   } finally {
     await server.shutdown();
   }
