@@ -1,6 +1,7 @@
 // The S3 face over a pool in memory, asked by a client that signs as the specification says.
 
 import assert from "node:assert/strict";
+import { dropIdleUploads } from "../../server/engine/files/buckets/uploads.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { s3Client as client } from "./s3_client.ts";
 
@@ -130,7 +131,7 @@ Deno.test("an upload in parts gives one object, and its end can be asked for aga
   assert.equal(object.headers.get("content-type"), "a/b");
   assert.equal(codeOf(await ask("GET", `/photos/big?uploadId=${id}`)), "NoSuchUpload");
 
-  // Of two old uploads, one got a part lately. The other goes when the next upload begins.
+  // Of two old uploads, one got a part lately. A start does not look at them.
   const uploads = async () => all((await ask("GET", "/photos?uploads")).text, "Key");
   for (const [key, body] of [["idle", "old"], ["slow", "late"]] as const) {
     const [begun = ""] = all((await ask("POST", `/photos/${key}?uploads`)).text, "UploadId");
@@ -143,6 +144,8 @@ Deno.test("an upload in parts gives one object, and its end can be asked for aga
   }
   assert.deepEqual(await uploads(), ["idle", "slow"]);
   await ask("POST", "/photos/next?uploads");
+  assert.deepEqual(await uploads(), ["idle", "next", "slow"]);
+  await dropIdleUploads(fixture.services.own, fixture.services.own.clock.trusted());
   assert.deepEqual(await uploads(), ["next", "slow"]);
 });
 

@@ -55,7 +55,7 @@ export function placeOfUpload(
   return `${folderOf(bucket)}${id}/`;
 }
 
-/** Begins an upload, and deletes those that nobody continues. @returns its id */
+/** Begins an upload. @returns its id */
 export async function beginUpload(
   { own }: { readonly own: OwnRecords },
   { bucket, key, headers, terms, id = randomWord(24), ...caller }:
@@ -63,7 +63,6 @@ export async function beginUpload(
     & ChangeCaller
     & { readonly bucket: string; readonly id?: string },
 ): Promise<string> {
-  await dropIdleUploads(own, own.clock.trusted());
   const all = { ...headers, [keyHeader]: key, ...terms && { [termsHeader]: terms } };
   await writeFirst(own, { place: placeOfUpload({ bucket, id }), headers: all, ...caller });
   return id;
