@@ -55,6 +55,7 @@ const allowed: readonly Allowance[] = [
     "the sample that detects an album has a bounded offset",
   ],
   [/ for a search /, /json_group_array/, "the small pool does not fill the search's first batch"],
+  [/ for a search /, /segment >= max/, "the same for folders, with some read ahead", 500],
   [/^GET \/api\/folders for a large/, /RecordIndex.below/, "it returns every link in the folder"],
   [
     /^GET \/ui\/(past|part\/times) for a long/,

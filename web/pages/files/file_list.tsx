@@ -21,6 +21,8 @@ import { type Column, Table } from "../base/table.tsx";
 import { authorText, baseOf, counted, fileHref, whole } from "../base/words.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
 import { OfflineFilesButton } from "../base/frame.tsx";
+import { foldersOf } from "../../../shared/files/lineage.ts";
+import { shortTrail } from "./trail.ts";
 
 /** The id of the form to which the boxes of all rows belong. */
 export const pickForm = "picked";
@@ -47,7 +49,7 @@ export function Folders(
   { prefix, home }: { readonly prefix: string; readonly home?: string | undefined },
 ) {
   const isOwn = home !== undefined && prefix.startsWith(home);
-  const folders = [...prefix.matchAll(/\//g)].map(({ index }) => prefix.slice(0, index + 1));
+  const folders = shortTrail(foldersOf(prefix));
   return (
     <p class="crumbs">
       {!isOwn && (
@@ -59,10 +61,11 @@ export function Folders(
       )}
       {folders.map((folder) => (
         <>
-          <a href={filesHref({ prefix: folder })} data-folder={folder}>
-            {folderTitle(folder, home)}
-          </a>{" "}
-          /{" "}
+          {folder === null ? "…" : (
+            <a href={filesHref({ prefix: folder })} data-folder={folder}>
+              {folderTitle(folder, home)}
+            </a>
+          )} /{" "}
         </>
       ))}
     </p>

@@ -13,6 +13,8 @@ import { bytesHref, filesHref, Pager, staleQuery } from "./file_list.tsx";
 import { pageRows } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
 import { pastHref, TimeControl, type TimesView, undoHref } from "./times.tsx";
+import { foldersOf } from "../../../shared/files/lineage.ts";
+import { shortTrail } from "./trail.ts";
 
 /** What the page shows. */
 export interface PastView extends TimesView {
@@ -85,12 +87,14 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
 }
 
 function PastFolders({ prefix, at }: { readonly prefix: string; readonly at: number }) {
-  const folders = prefix.split("/").slice(0, -1);
+  const folders = shortTrail(foldersOf(prefix));
   return (
     <p class="crumbs">
-      <a href={pastHref("", at)}>Files</a> / {folders.map((folder, index) => (
+      <a href={pastHref("", at)}>Files</a> / {folders.map((folder) => (
         <>
-          <a href={pastHref(`${folders.slice(0, index + 1).join("/")}/`, at)}>{folder}</a> /{" "}
+          {folder === null ? "…" : <a href={pastHref(folder, at)}>{folder.split("/").at(-2)}</a>}
+          {" "}
+          /{" "}
         </>
       ))}
     </p>

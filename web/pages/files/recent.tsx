@@ -24,6 +24,7 @@ import { SelectField } from "../base/fields.tsx";
 import { foldersOf } from "../../../shared/files/lineage.ts";
 import { tokenAuthor } from "../../../shared/jobs/undo/authors.ts";
 import { compareNames } from "../../../shared/names/folder_level.ts";
+import { shortTrail } from "./trail.ts";
 
 type Change = RecentChange & { readonly isDeletion: boolean };
 
@@ -89,7 +90,8 @@ export function RecentChanges({ id, view }: { readonly id?: string; readonly vie
 function Filters({ view }: { readonly view: RecentView }) {
   const { folder, by } = view.filter;
   const changed = view.changes.map((change) => "to" in change ? change.current : change.folder);
-  const folders = new Set([...foldersOf(folder), ...view.folders, ...changed]);
+  const above = shortTrail(foldersOf(folder)).filter((name) => name !== null);
+  const folders = new Set([...above, ...view.folders, ...changed]);
   folders.delete("");
   const choices = (values: Iterable<string>, label: (value: string) => string) =>
     [...values].map((value) => [value, label(value)] as const)

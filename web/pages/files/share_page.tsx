@@ -12,6 +12,7 @@ import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
 import { Details, MediaPreview } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { counted, exactTime, plainDownloadAdvice } from "../base/words.ts";
+import { shortTrail } from "./trail.ts";
 
 /** A file in a list, or a folder, which has no size. */
 export interface SharedRow {
@@ -190,9 +191,9 @@ function Way({ above }: { readonly above: Above }) {
   if (above.length === 0) return null;
   return (
     <p class="crumbs">
-      {above.map(({ name, href }) => (
+      {shortTrail(above).map((step) => (
         <>
-          <a href={href}>{name}</a> /{" "}
+          {step === null ? "…" : <a href={step.href}>{step.name}</a>} /{" "}
         </>
       ))}
     </p>

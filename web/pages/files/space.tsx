@@ -15,6 +15,7 @@ import { baseOf, fileHref, indexingWords, sizeOf } from "../base/words.ts";
 import { filesHref, folderTitle } from "./file_list.tsx";
 import { UsageTable } from "./space_usage.tsx";
 import type { SpaceView } from "./space_view.ts";
+import { shortTrail } from "./trail.ts";
 
 type Props = { readonly view: SpaceView };
 
@@ -84,9 +85,12 @@ function Ancestors({ view: { folder, home } }: Props) {
   if (names.length === 0) return null;
   return (
     <p class="crumbs">
-      {names.map((name) => (
+      {shortTrail(names).map((name) => (
         <>
-          <a href={spaceHref(name)}>{name === "" ? "Space" : folderTitle(name, home)}</a> /{" "}
+          {name === null
+            ? "…"
+            : <a href={spaceHref(name)}>{name === "" ? "Space" : folderTitle(name, home)}</a>}{" "}
+          /{" "}
         </>
       ))}
     </p>

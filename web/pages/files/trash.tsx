@@ -16,6 +16,8 @@ import { authorText, counted, exactTime, indexingWords, sinceText } from "../bas
 import { Box, filesHref, folderTitle, Pager, pickForm } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
+import { foldersOf } from "../../../shared/files/lineage.ts";
+import { shortTrail } from "./trail.ts";
 
 const gapWords = {
   indexing: indexingWords,
@@ -58,7 +60,7 @@ export function trashHref(place: Partial<Record<"prefix" | "q" | "from", string>
 /** The whole page. */
 export function TrashPage({ view, frame }: PageProps<TrashView>) {
   const { prefix, query, total, home, foreign } = view;
-  const folders = [...prefix.matchAll(/\//g)].map(({ index }) => prefix.slice(0, index + 1));
+  const folders = shortTrail(foldersOf(prefix));
   const isEmpty = total.files + view.rowCount === 0;
   return (
     <Page view={frame} title="Trash" page="files">
@@ -67,7 +69,9 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
         {folders.map((folder) => (
           <>
             {" / "}
-            <a href={trashHref({ prefix: folder })}>{folderTitle(folder, home)}</a>
+            {folder === null
+              ? "…"
+              : <a href={trashHref({ prefix: folder })}>{folderTitle(folder, home)}</a>}
           </>
         ))}
       </p>

@@ -13,6 +13,8 @@ import {
   Lineage,
   movedName,
 } from "../../../../shared/files/lineage.ts";
+import { folderKey } from "../../../../shared/names/folder_key.ts";
+import { folderOf } from "../../../../shared/base/name.ts";
 import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
 import { targetContents } from "../../../../shared/jobs/folders/rename_plan.ts";
 import { renameFolder } from "../../../../shared/names/own_names.ts";
@@ -201,7 +203,7 @@ export async function newestRenames(
 ): Promise<RecentPage<FolderMove & { readonly pageAt: number }>> {
   const index = await own.index(renameRecords, { tolerate: true });
   const key = recentKeyOf(query.by);
-  const prefix = `${key}${folder}\0`;
+  const prefix = `${key}${folderKey(folder)}\0`;
   const start = query.before === undefined ? prefix : key + timeKey(folder, query.before - 1);
   const found = [...index.below(prefix, start).take(changesMax + 1)];
   const movesOf = (records: typeof found) =>
@@ -269,7 +271,7 @@ function* recordsBelow(
   { prefix, since }: { readonly prefix: string; readonly since: number },
 ): Generator<OwnRecord<RenameRecord>> {
   if (since <= 0) return yield* [...records.below(prefix), ...records.below(targetKey + prefix)];
-  for (const record of records.below(`${latestKey}${foldersOf(prefix).at(-1) ?? ""}\0`)) {
+  for (const record of records.below(`${latestKey}${folderKey(folderOf(prefix))}\0`)) {
     if (latestTimeOf(record.value) < since) return;
     yield record;
   }
@@ -283,7 +285,7 @@ function latestTimeOf(record: RenameRecord): number {
 
 /** Builds an index key with an inverted time, so that a folder's newest rename sorts first. */
 function timeKey(folder: string, at: number): string {
-  return `${folder}\0${Number.MAX_SAFE_INTEGER - at}`;
+  return `${folderKey(folder)}\0${Number.MAX_SAFE_INTEGER - at}`;
 }
 
 function keysOf(record: RenameRecord): string[] {

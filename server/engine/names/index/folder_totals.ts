@@ -4,11 +4,11 @@
 // newest file may have been removed.
 
 import { folderOf } from "../../../../shared/base/name.ts";
+import { folderKey } from "../../../../shared/names/folder_key.ts";
 import { ownFolder } from "../../../../shared/names/own_names.ts";
 import { hourMs } from "../../../../shared/names/recent_changes.ts";
 import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 import {
-  folderKey,
   type IndexTables,
   kinds,
   searchTextOf,

@@ -16,13 +16,13 @@
 // rollups.ts adds further tables.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
-import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import { folderOf, foldName, lastSegment } from "../../../../shared/base/name.ts";
 import { bindable, cacheStatements } from "../../../platform/disk/sqlite_statement.ts";
 import {
   lowercasedIndexVersion,
   lowercasedSearchText,
 } from "../../../../shared/formats/v0_7/search_text.ts";
+import { folderKey } from "../../../../shared/names/folder_key.ts";
 import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 import { afterPrefix } from "../../../../shared/names/prefix_bounds.ts";
 
@@ -33,8 +33,6 @@ import { afterPrefix } from "../../../../shared/names/prefix_bounds.ts";
 const schemaVersion = 5;
 /** The format of 0.8.0 to 0.10.0, whose rows have the whole path of each folder. */
 const wholePathsVersion = 4;
-/** Shorter paths are their own keys, so that the keys of neighbouring folders share a page. */
-const plainKeyCharactersMax = 64;
 
 /** The values of the `tree` column. */
 export const trees = { live: 0, trash: 1 } as const;
@@ -204,11 +202,6 @@ function refoldNames(tables: IndexTables): void {
       tables.run(`UPDATE ${table} SET sort = ? WHERE id = ?`, sort, id);
     }
   }
-}
-
-/** What identifies a folder in `folders` and `space`. Its length does not grow with the depth. */
-export function folderKey(name: string): string {
-  return name.length <= plainKeyCharactersMax ? name : toHex(sha256Text(name).subarray(0, 16));
 }
 
 /** The last segment of a folder's path, with its slash. */

@@ -19,9 +19,10 @@ import {
   spaceFolderOf,
   type StoredBytes,
 } from "../../../../shared/files/space_usage.ts";
+import { folderKey } from "../../../../shared/names/folder_key.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
 import { hourMs } from "../../../../shared/names/recent_changes.ts";
-import { folderKey, type IndexTables, kinds, segmentOf, type Tree, trees } from "./index_tables.ts";
+import { type IndexTables, kinds, segmentOf, type Tree, trees } from "./index_tables.ts";
 import type { RecordFacts } from "./record_facts.ts";
 
 /** The SQL expression for all bytes of a row of `space`. */
