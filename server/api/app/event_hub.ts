@@ -84,7 +84,8 @@ export function createEventHub(options: {
     subscribe(lastId, wake, allows = () => true) {
       if (listeners.size >= eventListenersMax) {
         const data = { limit: eventListenersMax };
-        throw new SkyringError("busy", "Cannot open event stream: too many are open", { data });
+        const text = `Cannot open event stream: ${eventListenersMax} are open, which is the limit`;
+        throw new SkyringError("busy", text, { data });
       }
       const missed = lastId === undefined
         ? 0

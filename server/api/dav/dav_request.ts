@@ -8,7 +8,7 @@ import type { ChangeCaller, Pool } from "../../engine/files/pool.ts";
 import type { Services } from "../app/services.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { callerOf, decodeSegments, readSmall } from "../http/requests.ts";
-import { type Element, parseXml, unreadXmlReason } from "../http/xml.ts";
+import { type Element, readXml } from "../http/xml.ts";
 import type { DriveRoom } from "./drive_room.ts";
 
 /** What a path names. */
@@ -74,7 +74,7 @@ export async function documentIn({ raw }: DavRequest): Promise<Element | undefin
   if (bytes.length === 0) return undefined;
   // UTF-16 begins with a byte order mark, whose bytes never occur in UTF-8. Source: RFC 4918, 19
   const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
-  const root = parseXml(new TextDecoder(encoding).decode(bytes));
-  if (root !== undefined) return root;
-  throw new SkyringError("bad_request", `Cannot read the XML body: ${unreadXmlReason}`);
+  const root = readXml(new TextDecoder(encoding).decode(bytes));
+  if (typeof root !== "string") return root;
+  throw new SkyringError("bad_request", `Cannot read the XML body: ${root}`);
 }

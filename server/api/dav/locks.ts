@@ -50,7 +50,10 @@ export function withLocks(headers: Headers, locks: readonly Lock[]): Headers {
   if (new TextEncoder().encode(stored).length <= locksBytesMax) {
     return { ...others, [locksHeader]: stored };
   }
-  throw new SkyringError("full", "Cannot lock: this file or folder has too many locks");
+  throw new SkyringError(
+    "full",
+    `Cannot lock: the locks of this file or folder would exceed ${locksBytesMax} bytes`,
+  );
 }
 
 /** Whether two locks can hold for the same resource. @throws never */

@@ -18,10 +18,7 @@ import {
 } from "../../../shared/base/request_limits.ts";
 import { xmlCharacters } from "../../../shared/base/well_formed.ts";
 
-/** What a refusal says about a document that parseXml() does not read. */
-export const unreadXmlReason = "it is malformed, has a DTD, or exceeds a limit " +
-  `(${xmlElementsMax} elements, ${xmlDepthMax} levels, ${xmlAttributesMax} attributes per element)`;
-
+const malformed = "it is malformed, or has a DTD";
 /** Answers repeat the namespace of each element. */
 const spaceCharactersMax = 256;
 const xmlSpace = "http://www.w3.org/XML/1998/namespace";
@@ -107,8 +104,14 @@ const invalidEntity = /&(?!(?:amp|lt|gt|quot|apos|#\d{1,7}|#[xX][\da-fA-F]{1,6})
 const quotedText = /^&(?:quot|#34);([^&]*)&(?:quot|#34);$/;
 const attributeToken = new RegExp(String.raw`(${tagName})\s*=\s*(${quoted})`, "gu");
 
-/** Reads a document. @returns its root; undefined when it is malformed @throws never */
+/** Reads a document. @returns its root; undefined if readXml() refuses it @throws never */
 export function parseXml(source: string, attributesMax = xmlAttributesMax): Element | undefined {
+  const root = readXml(source, attributesMax);
+  return typeof root === "string" ? undefined : root;
+}
+
+/** Reads a document. @returns its root, or the reason for refusing it @throws never */
+export function readXml(source: string, attributesMax = xmlAttributesMax): Element | string {
   const own = new Map([["", ""], ["xml", xmlSpace]]);
   const spaces = { own, outer: undefined, size: own.size, sizeMax: attributesMax };
   const top = emptyElement({ tag: "", spaces });
@@ -116,10 +119,11 @@ export function parseXml(source: string, attributesMax = xmlAttributesMax): Elem
   const token = new RegExp(tokens(attributesMax), "gyu");
   let read = 0;
   let count = 0;
-  const append = (inside: OpenElement, child: Element): boolean => {
+  const append = (inside: OpenElement, child: Element): string | undefined => {
     inside.children.push(child);
     inside.nodes.push(child);
-    return ++count <= xmlElementsMax && open.length <= xmlDepthMax;
+    if (++count > xmlElementsMax) return `it has over ${xmlElementsMax} elements`;
+    return open.length > xmlDepthMax ? `it has over ${xmlDepthMax} levels` : undefined;
   };
   while (read < source.length) {
     const inside = open.at(-1) ?? top;
@@ -128,32 +132,44 @@ export function parseXml(source: string, attributesMax = xmlAttributesMax): Elem
     if (leafMatch !== null) {
       read = leafToken.lastIndex;
       const leaf = leafOf(leafMatch, inside.spaces);
-      if (leaf === undefined || !append(inside, leaf)) return undefined;
+      const refusal = leaf === undefined ? malformed : append(inside, leaf);
+      if (refusal !== undefined) return refusal;
       continue;
     }
     token.lastIndex = read;
     const match = token.exec(source);
-    if (match === null) return undefined;
+    if (match === null) return explainToken(source.slice(read), attributesMax);
     read = token.lastIndex;
     const [whole, section, closing, tag, attributes = "", empty] = match;
     if (tag === undefined) {
       const piece = section ?? (whole.startsWith("<") ? "" : unescaped(whole));
-      if (piece === undefined) return undefined;
+      if (piece === undefined) return malformed;
       inside.text += piece;
       if (piece !== "") inside.nodes.push(piece);
       continue;
     }
     if (closing === "/") {
-      if (open.length === 1 || inside.tag !== tag || attributes !== "") return undefined;
+      if (open.length === 1 || inside.tag !== tag || attributes !== "") return malformed;
       open.pop();
       continue;
     }
     const made = openTag(tag, attributes, inside.spaces);
-    if (made === undefined || !append(inside, made)) return undefined;
+    if (typeof made === "string") return made;
+    const refusal = append(inside, made);
+    if (refusal !== undefined) return refusal;
     if (empty !== "/") open.push(made);
   }
   const isWhole = open.length === 1 && top.children.length === 1;
-  return isWhole && top.text.replace("\ufeff", "").trim() === "" ? top.children[0] : undefined;
+  return isWhole && top.text.replace("\ufeff", "").trim() === "" && top.children[0] || malformed;
+}
+
+/** Why the rest of a document begins with no token. */
+function explainToken(rest: string, attributesMax: number): string {
+  const attribute = String.raw`\s+${tagName}\s*=\s*(?:${quoted})`;
+  const isCrowded = new RegExp(`^<${tagName}(?:${attribute}){${attributesMax + 1}}`, "u").test(
+    rest,
+  );
+  return isCrowded ? `an element has over ${attributesMax} attributes` : malformed;
 }
 
 /** The element that `leafToken` has matched; undefined if its text has an invalid entity. */
@@ -169,12 +185,12 @@ function emptyElement(of: Pick<OpenElement, "tag" | "spaces"> & Partial<Element>
   return { tag, spaces, space, name, attributes, nodes: [], children: [], text: "" };
 }
 
-/** An element with its names resolved; undefined when one has an unknown prefix. */
+/** An element with its names resolved, or the reason for refusing it. */
 function openTag(
   tag: string,
   attributes: string,
   outer: Spaces,
-): OpenElement | undefined {
+): OpenElement | string {
   // A listing of a large bucket has millions of such tags.
   if (attributes === "" && !tag.includes(":")) {
     return emptyElement({ tag, spaces: outer, space: spaceOf("", outer) ?? "", name: tag });
@@ -186,32 +202,35 @@ function openTag(
   }));
   const declared = pairs.filter(({ name }) => /^xmlns(:|$)/.test(name));
   const spaces = declared.length === 0 ? outer : spacesWith(outer, declared);
-  if (spaces === undefined) return undefined;
+  if (typeof spaces === "string") return spaces;
   const named = resolved(tag, spaces);
   const others = pairs.filter((pair) => !declared.includes(pair)).map(({ name, value }) => {
     const known = name.includes(":") ? resolved(name, spaces) : { space: "", name };
     return known === undefined || value === undefined ? undefined : { ...known, value };
   });
   const found = others.filter((attribute) => attribute !== undefined);
-  if (named === undefined || found.length < others.length) return undefined;
+  if (named === undefined || found.length < others.length) return malformed;
   return emptyElement({ tag, spaces, ...named, attributes: found });
 }
 
-/** undefined when a declaration is not allowed, or there are too many. */
+/** Adds an element's declarations. @returns the reason if they are refused */
 function spacesWith(
   outer: Spaces,
   declared: readonly { readonly name: string; readonly value: string | undefined }[],
-): Spaces | undefined {
+): Spaces | string {
   const own = new Map<string, string>();
   for (const { name, value } of declared) {
     const prefix = name.slice("xmlns:".length);
-    if (value === undefined || (value === "" && prefix !== "")) return undefined;
-    if (value.length > spaceCharactersMax) return undefined;
+    if (value === undefined || (value === "" && prefix !== "")) return malformed;
+    if (value.length > spaceCharactersMax) {
+      return `a namespace has over ${spaceCharactersMax} characters`;
+    }
     own.set(prefix, value);
   }
   const added = [...own.keys()].filter((prefix) => spaceOf(prefix, outer) === undefined);
   const size = outer.size + added.length;
-  return size > outer.sizeMax ? undefined : { own, outer, size, sizeMax: outer.sizeMax };
+  if (size > outer.sizeMax) return `over ${outer.sizeMax} namespaces apply to an element`;
+  return { own, outer, size, sizeMax: outer.sizeMax };
 }
 
 function spaceOf(prefix: string, { own, outer }: Spaces): string | undefined {

@@ -1,6 +1,6 @@
 // The small documents that clients send, with their sums checked.
 
-import { type Element, parseXml, textOf, unreadXmlReason } from "../http/xml.ts";
+import { type Element, readXml, textOf } from "../http/xml.ts";
 import { checkedBody } from "./checked_body.ts";
 import { S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
@@ -11,9 +11,9 @@ const xmlBytesMax = 4 * 1024 * 1024;
 
 /** The XML that a client sent. @throws {S3Error} */
 export async function documentIn(request: S3Request, ports: S3Ports): Promise<Element> {
-  const root = parseXml(await smallBody(request, ports));
-  if (root !== undefined) return root;
-  throw new S3Error("MalformedXML", `Cannot read the XML body: ${unreadXmlReason}`);
+  const root = readXml(await smallBody(request, ports));
+  if (typeof root !== "string") return root;
+  throw new S3Error("MalformedXML", `Cannot read the XML body: ${root}`);
 }
 
 /** The XML that a client sent, with the root that is expected. @throws {S3Error} MalformedXML */
@@ -36,7 +36,8 @@ export function wholeIn(parent: Element, name: string): number | undefined {
 
 /** A small document that a client sent, with its sums checked. @throws {S3Error} */
 export async function smallBody(request: S3Request, { held }: S3Ports): Promise<string> {
-  const tooLong = () => new S3Error("EntityTooLarge", "Cannot read the document: it is too long");
+  const tooLong = () =>
+    new S3Error("EntityTooLarge", `Cannot read the document: it exceeds ${xmlBytesMax} bytes`);
   const declared = headerOf(request, "x-amz-decoded-content-length") ??
     headerOf(request, "content-length");
   if (Number(declared) > xmlBytesMax) throw tooLong();

@@ -68,7 +68,9 @@ export function checkedGrants(wishes: readonly KeyGrant[]): v.InferOutput<typeof
       ? "it needs at least one action"
       : /\/.*\*/s.test(prefix)
       ? "only the bucket name may contain a `*`. A prefix covers every name that begins with it"
-      : prefix.length > prefixLengthMax || /\p{Cc}|(^|\/)\.{0,2}\//u.test(prefix)
+      : prefix.length > prefixLengthMax
+      ? `it has over ${prefixLengthMax} characters`
+      : /\p{Cc}|(^|\/)\.{0,2}\//u.test(prefix)
       ? "no valid name can begin with it"
       : undefined;
     if (why) throw new SkyringError("bad_setting", `Cannot use the prefix ${wish.prefix}: ${why}`);

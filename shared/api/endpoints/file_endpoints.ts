@@ -2,7 +2,12 @@
 
 import * as v from "valibot";
 import { needMax } from "../../base/code_limits.ts";
-import { httpJsonBytesMax, nameBytesMax, namesAtOnceMax, replicasMax } from "../../base/limits.ts";
+import {
+  httpJsonBytesMax,
+  namesAtOnceMax,
+  namesJsonBytesMax,
+  replicasMax,
+} from "../../base/limits.ts";
 import { blockListView } from "../edge_protocol.ts";
 import { bytesType, declareApi } from "../endpoint.ts";
 import { text, whole } from "../fields.ts";
@@ -34,8 +39,6 @@ const patchBody = v.strictObject({
 const findBody = v.strictObject({
   names: v.pipe(v.array(v.string()), v.maxLength(namesAtOnceMax)),
 });
-/** Escapes can double the bytes of a name. */
-const findBytesMax = 2 * namesAtOnceMax * nameBytesMax;
 
 const params = { name: required(text, "The file's name, which may contain slashes") };
 const copies = optional(
@@ -81,7 +84,7 @@ export const fileApi = declareApi("Files", {
     access: "member",
     query: { stale: staleParameter },
     body: findBody,
-    bodyBytesMax: findBytesMax,
+    bodyBytesMax: namesJsonBytesMax,
     gives: foundFilesAnswer,
   },
   uploadFile: {

@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import type { Caller } from "../../access/people/rights.ts";
-import { httpJsonBytesMax, sharedFilesMax } from "../../base/limits.ts";
+import { httpJsonBytesMax, namesJsonBytesMax, sharedFilesMax } from "../../base/limits.ts";
 import { declareApi } from "../endpoint.ts";
 import { text } from "../fields.ts";
 import { sizeInput } from "../inputs.ts";
@@ -29,7 +29,7 @@ const changeBody = v.strictObject({ expires });
 const creation = {
   access: "member",
   body: linkBody,
-  bodyBytesMax: httpJsonBytesMax,
+  bodyBytesMax: namesJsonBytesMax,
   gives: linkAnswer,
   statuses: [201],
 } as const;
@@ -61,7 +61,7 @@ export const linkApi = declareApi("Links", {
     access: "member",
     refusalOf: linkRefusalOf,
     body: findBody,
-    bodyBytesMax: httpJsonBytesMax,
+    bodyBytesMax: namesJsonBytesMax,
     gives: linkListAnswer,
   },
   setLinkExpiry: {

@@ -13,8 +13,14 @@ import { etagOf, isNotModified, keyCondition, keyValidators } from "../../http/c
 import { contentHeaders } from "../../../../shared/files/media_types.ts";
 import { httpDate } from "../../../../shared/base/times.ts";
 import { urlComponent } from "../../../../shared/base/well_formed.ts";
-import { callerOf, checkedPrefix, encodeCursor, pageIn, readSmall } from "../../http/requests.ts";
-import { refuseServiceWorker } from "../../http/requests.ts";
+import {
+  callerOf,
+  checkedPrefix,
+  encodeCursor,
+  pageIn,
+  readSmall,
+  refuseServiceWorker,
+} from "../../http/requests.ts";
 import {
   bytesResponse,
   type JsonResponse,
@@ -112,5 +118,6 @@ function typeOf(headers: Headers): string {
   const type = headers.get("content-type") ?? bytesType;
   if (type.length <= keyTypeCharactersMax) return type;
   const data = { limit: keyTypeCharactersMax };
-  throw new SkyringError("bad_setting", "Cannot use Content-Type: it is too long", { data });
+  const text = `Cannot use Content-Type: it has over ${keyTypeCharactersMax} characters`;
+  throw new SkyringError("bad_setting", text, { data });
 }

@@ -33,7 +33,8 @@ export async function resolvePath(
   options: { readonly segments: readonly string[]; readonly block: LoadBlock },
 ): Promise<ResolvedPath> {
   if (options.segments.length > ipfsPathSegmentsMax) {
-    throw new SkyringError("bad_request", "Cannot resolve path: it has too many segments");
+    const text = `Cannot resolve path: it has over ${ipfsPathSegmentsMax} segments`;
+    throw new SkyringError("bad_request", text);
   }
   const roots = [root];
   const trail: Cid[] = [];

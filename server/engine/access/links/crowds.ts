@@ -155,7 +155,9 @@ export class Crowds {
   #admit(id: string, { room, isNew, now }: { room: Room; isNew: boolean; now: number }): void {
     const all = [...this.#rooms.values()].reduce((sum, { room }) => sum + room.size, 0);
     if (isNew && (room.size >= roomVisitorsMax || all >= visitorsMax)) {
-      throw new SkyringError("busy", "Cannot join the crowd: it has too many visitors");
+      const text =
+        `Cannot join the crowd: a link can have ${roomVisitorsMax} visitors, and a node ${visitorsMax}`;
+      throw new SkyringError("busy", text);
     }
     if (now - this.#periodStart >= reportRate.periodMs) {
       this.#periodStart = now;

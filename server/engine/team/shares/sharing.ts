@@ -156,7 +156,8 @@ export async function changeRight(
     if (next.length <= known.length || !owns(caller, folder) || hasRoom(next)) return next;
     throw refusal(
       "too_large",
-      `too many folders are shared with ${name} already. Revoke one of those shares, ` +
+      `too many folders are shared with ${name} already: the limit is ${sharesMax}, or ` +
+        `${shareBytesMax} bytes of names. Revoke one of those shares, ` +
         "remove a deleted shared folder from the trash, or share a parent folder instead",
     );
   };

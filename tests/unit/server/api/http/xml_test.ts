@@ -7,7 +7,13 @@ import {
   xmlDepthMax,
   xmlElementsMax,
 } from "../../../../../shared/base/request_limits.ts";
-import { type Element, parseXml, repairedXml, xmlOf } from "../../../../../server/api/http/xml.ts";
+import {
+  type Element,
+  parseXml,
+  readXml,
+  repairedXml,
+  xmlOf,
+} from "../../../../../server/api/http/xml.ts";
 import { damaged, seeded } from "../../../../hostile_input.ts";
 
 type Tree = Parameters<typeof xmlOf>[0];
@@ -116,4 +122,18 @@ Deno.test("repairedXml() changes only what 0.9.0 stored ill-formed", () => {
   const stored = '<\xaab xmlns="urn:a" c="1" c="2">d</\xaab>';
   assert.equal(repairedXml(stored), '<_b xmlns="urn:a" c="2">d</_b>');
   assert.equal(repairedXml(""), "");
+});
+
+Deno.test("readXml() names the limit that a document exceeds", () => {
+  const attributes = (prefix: string, length: number) =>
+    Array.from({ length }, (_, at) => ` ${prefix}${at}="x"`).join("");
+  const reasons = {
+    "it has over 100000 elements": `<a>${"<b/>".repeat(100_000)}</a>`,
+    "it has over 100 levels": "<a>".repeat(101) + "</a>".repeat(101),
+    "an element has over 100 attributes": `<a${attributes("b", 101)}/>`,
+    "over 100 namespaces apply to an element": `<a${attributes("xmlns:b", 99)}/>`,
+    "a namespace has over 256 characters": `<a xmlns="${"x".repeat(257)}"/>`,
+    "it is malformed, or has a DTD": "<a b></a>",
+  };
+  assert.deepEqual(Object.values(reasons).map((source) => readXml(source)), Object.keys(reasons));
 });
