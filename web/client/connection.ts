@@ -24,6 +24,8 @@ const readQuietMs = 30_000;
 const writeQuietMs = 120_000;
 const retryAfterMsDefault = 1_000;
 const retryAfterMsMax = 10_000;
+/** A node that says "slow down" is working through a queue, so every caller waits this long. */
+const overloadPatienceMs = 10 * 60_000;
 
 /** Where requests go, and how long to try. */
 export interface ConnectionOptions extends NodeListOptions {
@@ -179,7 +181,7 @@ export function bothOf(one?: AbortSignal, other?: AbortSignal): AbortSignal | un
 }
 
 async function askAny(nodes: NodeList, given: Request): Promise<WholeAnswer> {
-  const giveUpAt = performance.now() + (given.patienceMs ?? 10_000);
+  const [startedAt, patienceMs] = [performance.now(), given.patienceMs ?? 10_000];
   const request = withKey(withStaleQuery(given));
   let doubt = given.doubt && mayHaveHappened(given.doubt) ? given.doubt : undefined;
   for (;;) {
@@ -200,7 +202,8 @@ async function askAny(nodes: NodeList, given: Request): Promise<WholeAnswer> {
       // A node that is starting has no proof yet.
       waitMs: request.insists || nodes.stranger ? retryAfterMsDefault : undefined,
     };
-    if (waitMs === undefined || failedAt + waitMs > giveUpAt) {
+    const allowedMs = Math.max(patienceMs, error.data["isOverloaded"] ? overloadPatienceMs : 0);
+    if (waitMs === undefined || failedAt + waitMs > startedAt + allowedMs) {
       throw settled(error, doubt);
     }
     request.onWait?.(error);
