@@ -28,6 +28,16 @@ export function joined(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   return whole;
 }
 
+/** Pieces below this size take more memory for their objects than for their bytes. */
+const tinyPieceBytes = 512;
+
+/** Adds a piece of a body to a list. It joins tiny ones, of which a client could send millions. */
+export function appendPiece(pieces: Uint8Array[], piece: Uint8Array): void {
+  const last = pieces.at(-1);
+  if (last === undefined || last.length + piece.length > tinyPieceBytes) pieces.push(piece);
+  else pieces[pieces.length - 1] = joined([last, piece]);
+}
+
 /**
  * A text in UTF-8. The bytes may share a buffer with others: a buffer of their own costs ten times
  * as much as a short text. @throws never

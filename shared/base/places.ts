@@ -4,9 +4,12 @@
 // opens endless connections therefore closes only its own.
 //
 // There is no limit for each address, since all clients behind a proxy share one. A connection that
-// has shown a token keeps its place.
+// has shown a token keeps its place, unless it is idle and hardly any places are left for others.
 
 import { assert } from "./assert.ts";
+
+/** Idle connections with a token cannot keep this part of the places from newcomers. */
+const newcomersPart = 1 / 32;
 
 interface Entry {
   readonly network: string;
@@ -17,6 +20,8 @@ interface Entry {
 export class Places<Key> {
   readonly #max: number;
   readonly #trusted = new Set<Key>();
+  /** Those of them without work, the longest idle first. */
+  readonly #idleTrusted = new Set<Key>();
   readonly #entries = new Map<Key, Entry>();
   /** Connections without a token, by network. In each set, the longest idle comes first. */
   readonly #networks = new Map<string, Set<Key>>();
@@ -42,13 +47,16 @@ export class Places<Key> {
     const own = this.#networks.get(network) ?? new Set();
     this.#networks.set(network, own.add(key));
     if (this.taken <= this.#max) return undefined;
-    const victim = this.#whoYields(own) ?? key;
+    const [idle] = this.#entries.size <= this.#max * newcomersPart ? this.#idleTrusted : [];
+    const victim = idle ?? this.#whoYields(own) ?? key;
     this.leave(victim);
     return victim;
   }
 
   /** Says whether a connection has work under way. */
   setBusy(key: Key, busy: boolean): void {
+    if (busy) this.#idleTrusted.delete(key);
+    else if (this.#trusted.has(key)) this.#idleTrusted.add(key);
     const entry = this.#entries.get(key);
     if (entry === undefined) return;
     entry.busy = busy;
@@ -65,6 +73,7 @@ export class Places<Key> {
 
   leave(key: Key): void {
     this.#trusted.delete(key);
+    this.#idleTrusted.delete(key);
     const entry = this.#entries.get(key);
     if (entry === undefined) return;
     this.#entries.delete(key);

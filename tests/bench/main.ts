@@ -31,6 +31,7 @@ import { checkout, createFleet, type Fleet } from "./node_fleet.ts";
 import { type RawPair, startRawPair } from "./raw_stream.ts";
 import { pullFromFive, pullFromOne } from "./remote_pull.ts";
 import { keyRates } from "./key_rates.ts";
+import { overload } from "./overload.ts";
 import { peakMemory } from "./peak_memory.ts";
 import { poolSizeCosts } from "./pool_size.ts";
 import { replacementCosts } from "./replacement.ts";
@@ -93,7 +94,7 @@ const { values: args } = parseArgs({
      * Options of the `aged` benchmark, which also takes --sizes, --keep and --nodes (1 or 3).
      * --browse keeps the last pool running for that many minutes. --memory-mb limits each node's
      * memory. The kernel enforces the limit if --cgroup names a parent cgroup; otherwise the
-     * benchmark only checks the peak.
+     * benchmark only checks the peak. `overload` takes these two as well.
      */
     browse: { type: "string", default: "0" },
     "memory-mb": { type: "string" },
@@ -177,6 +178,8 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       joiners: Number(args.joiners),
     }),
   memory: peakMemory,
+  overload: (bench) =>
+    overload(bench, { bytes: MB * Number(args["memory-mb"] ?? 1_000), cgroup: args.cgroup }),
   release: (bench) => againstRelease(bench, 1_000 * Number(args.rest)),
   replace: ({ report, smallFiles }) =>
     replacementCosts(report, { files: smallFiles, rows: args.rows?.split(",") }),

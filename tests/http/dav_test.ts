@@ -370,3 +370,24 @@ Deno.test("conditions of If are judged by version and lock", async () => {
     assert.equal(await statusOf(fixture, "PUT", "/dav/a", asked), status, text);
   }
 });
+
+Deno.test("PROPFIND sends small pieces, however much a short request asks for", async () => {
+  const fixture = createFixture();
+  for (let at = 0; at < 20; at++) await statusOf(fixture, "PUT", `/dav/${at}`, { body: "" });
+  const prop = (space: string) =>
+    `<prop xmlns:x="${space}">${
+      Array.from({ length: 100 }, (_, at) => `<x:p${at}/>`).join("")
+    }</prop>`;
+  const asking = (space: string) => ({
+    headers: { depth: "1" },
+    body: `<propfind xmlns="DAV:">${prop(space)}</propfind>`,
+  });
+  const response = await fixture.ask("/dav/", { method: "PROPFIND", ...asking("n".repeat(256)) });
+  const lengths = await Array.fromAsync(response.body ?? [], ({ length }) => length);
+  assert.ok(lengths.reduce((sum, length) => sum + length) > 500_000);
+  assert.ok(Math.max(...lengths) < 128 * 1024, `${lengths}`);
+  const escaped = "&amp;".repeat(256);
+  assert.equal(await statusOf(fixture, "PROPFIND", "/dav/", asking(escaped)), 413);
+  const body = `<propertyupdate xmlns="DAV:"><remove>${prop(escaped)}</remove></propertyupdate>`;
+  assert.equal(await statusOf(fixture, "PROPPATCH", "/dav/0", { body }), 413);
+});

@@ -4,6 +4,7 @@ import { S3Client, S3ServiceException } from "../packages/aws_s3.ts";
 import { Buffer } from "node:buffer";
 import { request } from "node:http";
 import { createHttpServer } from "../../server/api/http/server.ts";
+import type { RequestMemory } from "../../server/api/http/request_memory.ts";
 import { createS3Face } from "../../server/api/s3/s3_face.ts";
 import type { AccessKey } from "../../server/engine/access/auth/derived_keys.ts";
 import type { ExpiryPorts } from "../../server/engine/upkeep/lifecycle/expiry.ts";
@@ -53,6 +54,7 @@ export interface S3Server extends Pick<Fixture, "ask" | "app" | "services"> {
 export async function withS3Server(
   use: (server: S3Server) => Promise<void>,
   changes?: Parameters<typeof createFixturePool>[1],
+  memory?: RequestMemory,
 ): Promise<void> {
   const pool = createFixturePool(Date.now, { replicas: () => 1, ...changes });
   const files = pool.ports;
@@ -95,6 +97,7 @@ export async function withS3Server(
     host: "127.0.0.1",
     port: 0,
     log: logInto([]),
+    memory,
     s3: { domains, answer: createS3Face({ ...ports, ...node }) },
   });
   const port = await http.start();
@@ -115,10 +118,9 @@ export async function withS3Server(
   };
   const raw: S3Server["raw"] = (path, sent) => send(endpoint + path, sent);
   try {
-    const all = { ...ports, catalog: files.catalog };
     await use({
       endpoint,
-      ports: all,
+      ports: { ...ports, catalog: files.catalog },
       s3: clientOf(rootKey),
       clientOf,
       api,

@@ -1,8 +1,10 @@
-// What nodes, gateways and edge nodes all do around an answer: the access rules come first, a
-// refusal becomes a problem or the login form, and every answer gets the common headers.
+// What nodes, gateways and edge nodes all do around an answer: the access rules come first, then
+// the request waits for its share of memory. A refusal becomes a problem or the login form, and
+// every answer gets the common headers.
 //
 // It is no middleware of the router, which would cost more than finding the route.
 
+import { needOf, requesterOf, strangerAt } from "../../../shared/access/memory/request_shares.ts";
 import { type Caller, tokenHolder } from "../../../shared/access/people/rights.ts";
 import {
   type AccessQuestion,
@@ -14,10 +16,13 @@ import {
 } from "../http/auth.ts";
 import { restrictCaching } from "../http/caching.ts";
 import type { Connection } from "../http/http_sockets.ts";
-import { urlOf } from "../http/plain_request.ts";
+import { coverResponse, headOf } from "../http/http_shares.ts";
+import { shareOf, urlOf } from "../http/plain_request.ts";
 import { problemResponse } from "../http/problems.ts";
+import { isOverloaded } from "../http/request_memory.ts";
+import { textResponse } from "../http/responses.ts";
 import { type LoginDesk, loginPage, wantsLogin } from "./login.ts";
-import { hasCode } from "../../../shared/base/errors.ts";
+import { hasCode, type SkyringError } from "../../../shared/base/errors.ts";
 import { addressOf } from "./gateway_word.ts";
 import { backgroundHeader } from "../../../shared/access/people/session_rules.ts";
 
@@ -37,6 +42,9 @@ export interface FrontOptions {
 
 /** Matches the URL paths that the dashboard polls. Polling does not count as user activity. */
 const pollingPath = /^\/(ui\/part\/|(ui|api)\/events$)/;
+
+/** The kind and the ID of a link. */
+const linkPath = /^\/s\/(?:parts\/)?(\w+\.[\w-]+)/;
 
 type Fields = readonly (readonly [name: string, value: string])[];
 
@@ -88,7 +96,7 @@ export async function answerAtFront(
     if (who.caller.kind === "token" || who.caller.kind === "user") connection?.trust?.();
     response = isPublic && method === "OPTIONS"
       ? new Response(null, { status: 204, headers: { "access-control-max-age": "86400" } })
-      : await answer(who);
+      : await answerWithShare(request, { desk, connection, answer, who });
   } catch (error) {
     if (hasCode(error, "unauthorized") && request.headers.has("authorization")) {
       // Do not log a refused key as a failed login, because fail2ban bans addresses for those. A
@@ -97,6 +105,8 @@ export async function answerAtFront(
     }
     response = wantsLogin(error, request)
       ? await loginPage(401, request, desk)
+      : isOverloaded(error)
+      ? slowDown(error, request)
       : problemResponse(error);
   }
   // The headers that open a WebSocket cannot be changed.
@@ -107,6 +117,38 @@ export async function answerAtFront(
   restrictCaching(headers, url.pathname);
   if (isPublic) { for (const [name, value] of open) headers.set(name, value); }
   return response;
+}
+
+/** @throws {SkyringError} busy, and as `answer` */
+async function answerWithShare(
+  request: Request,
+  { desk: { config }, connection, answer, who }: FrontOptions & { readonly who: Authentication },
+): Promise<Response> {
+  const share = shareOf(request);
+  if (share === undefined) return await answer(who);
+  const url = urlOf(request);
+  const need = needOf(headOf(request.method, (name) => request.headers.get(name)), url);
+  const requester = who.caller.kind === "stranger"
+    ? strangerAt(addressOf(request, { config, connection }), linkPath.exec(url.pathname)?.[1])
+    : requesterOf(who.caller);
+  const waiting = share.take(requester, need);
+  if (waiting !== undefined) await waiting;
+  const response = await answer(who);
+  const isCounted = need.bytes > 0 || need.isLongPoll === true;
+  return isCounted ? coverResponse(response, { method: request.method, share }) : response;
+}
+
+/** WebDAV clients know only 503 as a reason to retry. A browser reloads a page by itself. */
+function slowDown(error: SkyringError, request: Request): Response {
+  const { method, headers } = request;
+  if (/^\/dav(\/|$)/.test(urlOf(request).pathname)) return problemResponse(error, 503);
+  if (!headers.has("upgrade-insecure-requests")) return problemResponse(error);
+  const seconds = String(error.data["retryAfterSeconds"]);
+  return textResponse(error.message, {
+    type: "text/plain; charset=utf-8",
+    status: 429,
+    headers: { "retry-after": seconds, ...method === "GET" && { refresh: seconds } },
+  });
 }
 
 /** @throws {SkyringError} unauthorized, forbidden, not_ready */

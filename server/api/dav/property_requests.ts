@@ -1,11 +1,13 @@
 // PROPFIND and PROPPATCH: the properties of a resource and of what is directly in it. Large folders
-// are sent page by page. Source: RFC 4918, 9.1 and 9.2
+// are read page by page, and sent in pieces. Source: RFC 4918, 9.1 and 9.2
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { KiB } from "../../../shared/base/limits.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { allInOrder } from "../../platform/work/all_in_order.ts";
 import { callerOf } from "../http/requests.ts";
-import { element, text, type XmlName, xmlOf } from "../http/xml.ts";
+import { textPieces } from "../http/responses.ts";
+import { childrenOf, type Element, element, text, type XmlName, xmlOf } from "../http/xml.ts";
 import { isDateProperty, parseClientDate } from "./client_dates.ts";
 import { DavError, multistatusOf } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, documentIn, hrefOf } from "./dav_request.ts";
@@ -50,20 +52,34 @@ export async function findProperties(request: DavRequest, ports: DavPorts): Prom
   if (first === undefined) return multistatusOf([own]);
   const firstPage = first.done ? [] : first.value;
   async function* responses(): AsyncGenerator<string> {
-    yield own + textOf(firstPage);
-    for await (const page of pages) yield textOf(page);
+    yield own;
+    yield* textPieces(textsOf(firstPage));
+    for await (const page of pages) yield* textPieces(textsOf(page));
   }
   const deep = over.filter(({ isDeep }) => isDeep);
-  const textOf = (page: readonly Resource[]) =>
-    page.map((each) => {
+  const textsOf = (page: readonly Resource[]) =>
+    page.values().map((each) => {
       const locks = each.info === undefined ? deep : [...deep, ...locksIn(each.info, now())];
       return responseOf({ ...each, locks: asXml(locks) }, wanted);
-    }).join("");
+    });
   return multistatusOf(responses());
 }
 
 /** How many properties a client may name: the answer repeats them for each file of a folder. */
 const namedMax = 100;
+/** Their names as XML. Each repeats its namespace, which a request needs to declare only once. */
+const namedCharactersMax = 64 * KiB;
+
+/** @throws {SkyringError} too_large */
+function assertNamesFit(names: readonly XmlName[]): void {
+  let characters = 0;
+  for (const name of names) {
+    if ((characters += emptyElement(name).length) <= namedCharactersMax) continue;
+    const detail = "Cannot use these properties: with their namespaces, their names exceed " +
+      `${namedCharactersMax} characters`;
+    throw new SkyringError("too_large", detail, { data: { limit: namedCharactersMax } });
+  }
+}
 
 async function wantedIn(request: DavRequest): Promise<Wanted> {
   const root = await documentIn(request);
@@ -80,6 +96,7 @@ async function wantedIn(request: DavRequest): Promise<Wanted> {
   if (named.length > namedMax) {
     throw new SkyringError("too_large", `Cannot list: over ${namedMax} properties were requested`);
   }
+  assertNamesFit(named);
   return first.name === "prop" ? { kind: "some", names: named } : { kind: "all", also: named };
 }
 
@@ -130,15 +147,16 @@ async function changesIn(request: DavRequest): Promise<readonly PropertyChange[]
   const root = await documentIn(request);
   // Unknown elements must be ignored. Source: RFC 4918, 17
   const orders = root?.children.filter(({ name }) => name === "set" || name === "remove") ?? [];
+  const propertiesOf = (order: Element) =>
+    childrenOf(order, "prop").flatMap(({ children }) => children);
+  assertNamesFit(orders.flatMap(propertiesOf));
   const changes = orders.flatMap((order) =>
-    order.children.filter(({ name }) => name === "prop").flatMap(({ children }) =>
-      children.map((property): PropertyChange => ({
-        space: property.space,
-        name: property.name,
-        text: property.text,
-        xml: order.name === "set" ? xmlOf(property) : undefined,
-      }))
-    )
+    propertiesOf(order).map((property): PropertyChange => ({
+      space: property.space,
+      name: property.name,
+      text: property.text,
+      xml: order.name === "set" ? xmlOf(property) : undefined,
+    }))
   );
   if (root?.name === "propertyupdate" && changes.length > 0) return changes;
   throw new SkyringError("bad_request", "Cannot read body: expected a propertyupdate element");

@@ -28,6 +28,8 @@ import { problemResponse, refuseTransferCoding } from "./problems.ts";
 import { headersAsSent, type RawRequest, type S3Handler } from "./raw_request.ts";
 import { type S3Domains, s3RouteOf } from "./s3_routing.ts";
 import { piecesOf, wholeBodyOf } from "./responses.ts";
+import { linkOf } from "./http_shares.ts";
+import { MemoryShare, type RequestMemory } from "./request_memory.ts";
 import { type TargetReader, targetReader } from "./target.ts";
 import { loggedOf, type RequestEnd } from "./request_end.ts";
 import { UploadKeepalive } from "./upload_keepalive.ts";
@@ -51,6 +53,7 @@ export interface ListenerOptions {
   readonly log: Log;
   readonly end: RequestEnd;
   readonly https?: ManagedHttps | undefined;
+  readonly memory?: RequestMemory | undefined;
   /** Sent as Skyring-Version with answers that have none. */
   readonly version?: string | undefined;
   readonly connectionOf: (socket: Socket) => HttpSocket;
@@ -85,12 +88,16 @@ export function createListener(
   const listener = { ...options, handler, keepalive, readTarget };
   return (incoming, outgoing, expectsContinue = false) => {
     const connection = options.connectionOf(incoming.socket);
-    const exchange: Exchange = { incoming, outgoing, connection, holdsBody: expectsContinue };
+    const share = options.memory && new MemoryShare(options.memory, linkOf(incoming));
+    const holdsBody = expectsContinue;
+    const exchange: Exchange = { incoming, outgoing, connection, share, holdsBody, parts: 2 };
     const mustWait = connection.begin(outgoing);
     // This event comes once for each answer.
     outgoing.on("close", () => {
       connection.end(outgoing);
       if (!outgoing.writableFinished) exchange.left?.abort(clientLeft());
+      share?.abandon();
+      endPart(exchange);
     });
     // node:http gives a response the socket once all earlier responses have been sent.
     if (mustWait) outgoing.once("socket", () => void answer(exchange, listener));
@@ -107,10 +114,18 @@ interface Exchange {
   readonly incoming: IncomingMessage;
   readonly outgoing: ServerResponse;
   readonly connection: HttpSocket;
+  /** The handler takes it as soon as it knows who asks. */
+  readonly share: MemoryShare | undefined;
+  /** How many of its two parts still use memory: the handler, and the socket's unsent bytes. */
+  parts: number;
   /** The client waits for "100 Continue" before it sends its body. */
   holdsBody: boolean;
   /** Tells that the client has left; made for code that asks. */
   left?: AbortController;
+}
+
+function endPart(exchange: Exchange): void {
+  if (--exchange.parts === 0) exchange.share?.release();
 }
 
 function clientLeft(): SkyringError {
@@ -139,6 +154,8 @@ async function answer(exchange: Exchange, listener: Listener): Promise<void> {
   } catch (error) {
     listener.log.error("http_answer_failed", { ...loggedOf(incoming), error });
     outgoing.destroy();
+  } finally {
+    endPart(exchange);
   }
 }
 
@@ -173,7 +190,8 @@ function rawRequest(exchange: Exchange, listener: Listener): RawRequest {
   const { method = "GET", url: target = "" } = exchange.incoming;
   const headers = headersAsSent(exchange.incoming);
   const [body, signal] = [bodyOf(exchange, listener), signalOf(exchange)];
-  return { method, target, headers, body, signal, isEncrypted: exchange.connection.encrypted };
+  const { share, connection: { encrypted: isEncrypted, remoteAddress: peer } } = exchange;
+  return { method, target, headers, body, signal, isEncrypted, peer, share };
 }
 
 /** The body of a request; null for methods without one. */
@@ -185,7 +203,7 @@ function bodyOf(exchange: Exchange, { bodyWindowMs, keepalive }: Listener): Chun
     exchange.holdsBody = false;
     outgoing.writeContinue();
   };
-  return keepalive.wrap(bodyChunks(incoming, { onFirstRead, bodyWindowMs }), outgoing);
+  return keepalive.wrap(bodyChunks(incoming, { onFirstRead, bodyWindowMs }), exchange);
 }
 
 /** @throws {SkyringError} bad_request, bad_name */
@@ -205,6 +223,7 @@ function readRequest(exchange: Exchange, listener: Listener): Request {
     headers: plainHeaders(headers),
     chunks: bodyOf(exchange, listener),
     signal: () => signalOf(exchange),
+    share: exchange.share,
   });
 }
 
@@ -235,6 +254,8 @@ async function send(
   const length = closes ? NaN : Number(fields["content-length"] ?? NaN);
   outgoing.writeHead(response.status, fields);
   const whole = wholeBodyOf(response);
+  const bytes = whole?.length ?? Number(fields["content-length"] ?? NaN);
+  if (bytes >= 0) exchange.share?.settle(bytes, { isWhole: whole !== undefined });
   try {
     if (whole !== undefined && !closes) {
       return void outgoing.end(incoming.method === "HEAD" ? undefined : whole);

@@ -4,6 +4,7 @@
 import { nothing } from "../../../shared/base/bytes.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import type { Chunks } from "./body_chunks.ts";
+import type { MemoryShare } from "./request_memory.ts";
 import type { RequestUrl } from "./target.ts";
 
 /** The parts of a request that code of this project uses. */
@@ -18,6 +19,7 @@ interface Received extends Pick<Request, "method" | "headers"> {
   readonly chunks: Chunks | null;
   /** Called when code asks for the signal. */
   readonly signal: () => AbortSignal;
+  readonly share?: MemoryShare | undefined;
 }
 
 /** A request with these parts. @throws never */
@@ -33,6 +35,11 @@ export function urlOf(request: Request): RequestUrl {
 /** The IP address of the client or its proxy; "" for an internal request. @throws never */
 export function peerOf(request: Request): string {
   return request instanceof PlainRequest ? request.parts.peer ?? "" : "";
+}
+
+/** A request's share of the memory budget; undefined for an internal request. @throws never */
+export function shareOf(request: object): MemoryShare | undefined {
+  return request instanceof PlainRequest ? request.parts.share : undefined;
 }
 
 /** The bytes of a request's body, which may be none. A stream would cost more. @throws never */

@@ -2,6 +2,7 @@
 // that, and nothing of it is parsed before. The rules of Origin, cookie and token do not apply.
 
 import type { IncomingMessage } from "node:http";
+import type { MemoryShare } from "./request_memory.ts";
 
 /** A request as it came: header names in lower case, values as Latin-1. */
 export interface RawRequest {
@@ -13,6 +14,9 @@ export interface RawRequest {
   readonly signal: AbortSignal;
   /** Whether it came to this process over TLS. */
   readonly isEncrypted?: boolean;
+  /** The IP address of the client or its proxy. */
+  readonly peer?: string;
+  readonly share?: MemoryShare | undefined;
 }
 
 /** Answers a request for S3. It does not throw. */

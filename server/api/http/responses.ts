@@ -2,9 +2,13 @@
 // from a broken one.
 
 import { utf8Of } from "../../../shared/base/bytes.ts";
+import { KiB } from "../../../shared/base/limits.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { jsonText } from "../../../shared/base/well_formed.ts";
 import { plainHeaders } from "./plain_headers.ts";
+
+/** The size at which a piece of a generated response is sent. */
+export const responsePieceBytes = 64 * KiB;
 
 /** Status and headers of an answer. The names are in lower case. */
 interface Head {
@@ -154,6 +158,18 @@ export function textResponse(
     status: options.status ?? 200,
     headers: { "content-type": options.type, "cache-control": "no-store", ...options.headers },
   });
+}
+
+/** Joins short texts into pieces. A text is generated only when its piece is due. */
+export function* textPieces(texts: Iterable<string>): Generator<string> {
+  let piece = "";
+  for (const text of texts) {
+    piece += text;
+    if (piece.length < responsePieceBytes) continue;
+    yield piece;
+    piece = "";
+  }
+  if (piece !== "") yield piece;
 }
 
 /** An NDJSON body, with one value per line. If the source fails, the body is interrupted. */

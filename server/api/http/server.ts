@@ -21,6 +21,7 @@ import type { Log } from "../../platform/work/log.ts";
 import { type HttpSocket, keepSockets } from "./http_sockets.ts";
 import { createListener, type FetchHandler, type ListenerOptions } from "./adapter.ts";
 import { createRequestEnd, type RequestEnd } from "./request_end.ts";
+import type { RequestMemory } from "./request_memory.ts";
 import { ServedCertificate, type TlsSource } from "./served_certificate.ts";
 import { type ManagedHttps, markAsRemote } from "./managed_https.ts";
 import { managePorts } from "./server_ports.ts";
@@ -41,6 +42,7 @@ export interface HttpServer {
   readonly end: RequestEnd;
   readonly certificate: ServedCertificate | undefined;
   readonly https: ManagedHttps | undefined;
+  readonly memory: RequestMemory | undefined;
   /** Listens; resolves with the port in use. @throws {SkyringError} conflict: port in use */
   start(): Promise<number>;
   /** Stops accepting, waits a moment for running answers, then closes the rest. */
@@ -71,6 +73,8 @@ export interface HttpServerOptions {
   readonly tls?: TlsSource | undefined;
   /** Serves both plain HTTP and TLS, with a certificate from the pool. */
   readonly https?: ManagedHttps | undefined;
+  /** The budget from which requests take their shares. Without one, none waits. */
+  readonly memory?: RequestMemory | undefined;
   /** The addresses and ranges whose connections start with a PROXY protocol header. */
   readonly proxyProtocol?: readonly string[] | undefined;
   /** Other limits, for tests. */
@@ -79,7 +83,7 @@ export interface HttpServerOptions {
 
 /** A server for `handler`, not yet listening. @throws {SkyringError} bad_setting */
 export function createHttpServer(handler: FetchHandler, options: HttpServerOptions): HttpServer {
-  const { limits = {}, log, s3, version, onWritten, https } = options;
+  const { limits = {}, log, s3, version, onWritten, https, memory } = options;
   const certificate = options.tls && new ServedCertificate(options.tls, log);
   const encrypted = certificate !== undefined;
   const headersTimeout = limits.headersMs ?? httpHeadersTimeoutMs;
@@ -122,7 +126,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   );
   const isStopping = () => !node.listening;
   const end = createRequestEnd(log);
-  const given = { log, end, s3, version, https, onWritten, connectionOf, isStopping };
+  const given = { log, end, s3, version, https, memory, onWritten, connectionOf, isStopping };
   const serve = createListener(handler, { ...given, ...limits });
   node.on("request", (incoming, outgoing) => {
     const probed = incoming.url === "/health" && incoming.headers[pendingHeader];
@@ -140,7 +144,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     if (socket.bytesRead === 0) socket.destroy();
     else rejectRequest(socket, { code, connection, version });
   });
-  return { node, end, certificate, https, ...ports };
+  return { node, end, certificate, https, memory, ...ports };
 }
 
 /** Closes a socket after its inactivity timeout, unless the client is waiting for a response. */

@@ -10,8 +10,10 @@
 // silence after their last byte.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { uploadShareBytes } from "../../../shared/access/memory/request_shares.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import type { Chunks } from "./body_chunks.ts";
+import type { MemoryShare } from "./request_memory.ts";
 
 const defaultIntervalMs = 15_000;
 /**
@@ -20,40 +22,39 @@ const defaultIntervalMs = 15_000;
  * send buffer is free, and that buffer can be 4 MiB.
  */
 const bytesPerInterval = 2 * MiB;
-const bufferedBytesMax = { perUpload: 16 * MiB, total: 128 * MiB } as const;
+const bufferedBytesMax = 16 * MiB;
 
-/** The keep-alive timers of one server's uploads, which share a memory budget. */
+/** The keep-alive timers of one server's uploads. Buffered bytes enlarge an upload's share. */
 export class UploadKeepalive {
   readonly #intervalMs: number;
-  readonly #bodies = new Set<BufferedBody>();
 
   constructor(intervalMs: number = defaultIntervalMs) {
     this.#intervalMs = intervalMs;
   }
 
   /** Keeps the request alive until its response starts. @returns the body for the handler */
-  wrap(chunks: Chunks, outgoing: ServerResponse): Chunks {
+  wrap(
+    chunks: Chunks,
+    { outgoing, share }: {
+      readonly outgoing: ServerResponse;
+      readonly share: MemoryShare | undefined;
+    },
+  ): Chunks {
     if (!acceptsRepeatedContinue(outgoing.req)) return chunks;
     const body = new BufferedBody(chunks);
+    const hasSpace = (): boolean =>
+      body.bufferedBytes < bufferedBytesMax &&
+      share?.tryCover(uploadShareBytes + body.bufferedBytes) !== false;
     let receivedBefore = 0;
     const timer = setInterval(() => {
       if (outgoing.headersSent) return;
       if (outgoing.req.complete) return outgoing.writeContinue();
       const target = receivedBefore + bytesPerInterval;
       receivedBefore = Math.max(target, body.receivedBytes);
-      void body.readAhead(() => body.receivedBytes < target && this.#hasSpaceFor(body));
+      void body.readAhead(() => body.receivedBytes < target && hasSpace());
     }, this.#intervalMs);
-    this.#bodies.add(body);
-    outgoing.once("close", () => {
-      clearInterval(timer);
-      this.#bodies.delete(body);
-    });
+    outgoing.once("close", () => clearInterval(timer));
     return body;
-  }
-
-  #hasSpaceFor(body: BufferedBody): boolean {
-    const total = this.#bodies.values().reduce((sum, each) => sum + each.bufferedBytes, 0);
-    return body.bufferedBytes < bufferedBytesMax.perUpload && total < bufferedBytesMax.total;
   }
 }
 

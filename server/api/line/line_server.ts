@@ -7,6 +7,7 @@ import { lineConnectionsMax } from "../../../shared/base/limits.ts";
 import { Places } from "../../../shared/base/places.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { allowsPlainText, type PlainTextRule } from "../http/plain_refusal.ts";
+import type { RequestMemory } from "../http/request_memory.ts";
 import { createLineService, type LineServiceOptions } from "./line_service.ts";
 import { runSession } from "./line_session.ts";
 import { LineSocket } from "./line_socket.ts";
@@ -19,6 +20,7 @@ export interface LineServerOptions extends LineServiceOptions {
   readonly open: boolean;
   /** With --https, other machines cannot use this protocol, which has no encryption. */
   readonly https?: PlainTextRule | undefined;
+  readonly memory?: RequestMemory | undefined;
   readonly log: Log;
   /** Called when bytes of a file have left: their buffer may be reused. */
   readonly onWritten?: (bytes: Uint8Array) => void;

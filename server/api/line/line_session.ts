@@ -6,10 +6,13 @@
 // ends by a reset, never by a clean end; nothing runs before AUTH where it is demanded.
 
 import { isSame } from "../../engine/access/auth/signing.ts";
+import { requesterOf, transferNeedOf } from "../../../shared/access/memory/request_shares.ts";
+import { tokenHolder } from "../../../shared/access/people/rights.ts";
 import { hasCode, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { lineAuthMs, lineIdleMs } from "../../../shared/base/limits.ts";
 import { type LineCommand, LineReader, parseLine } from "./line_command.ts";
 import { adminTokens } from "../http/auth.ts";
+import { MemoryShare, type RequestMemory } from "../http/request_memory.ts";
 import type { LineService } from "./line_service.ts";
 import type { LineSocket } from "./line_socket.ts";
 import {
@@ -32,6 +35,7 @@ export interface SessionOptions {
   readonly open: boolean;
   /** True if this client must not send the token in plain text. */
   readonly isExposed: boolean;
+  readonly memory?: RequestMemory | undefined;
   /** Called when the client has shown the token. */
   readonly onAdmitted: () => void;
   /** Called when a command begins or ends. */
@@ -103,9 +107,11 @@ async function obey(session: Session, command: LineCommand): Promise<After> {
   if (session.isExposed) return await refuse(session, exposed, "end");
   if (command.kind === "auth") return await authenticate(session, command.token);
   if (!session.admitted) return await refuse(session, authNeeded, "end");
-  if (command.kind === "file_push") return await push(session, command);
-  if (command.kind === "file_pull") return await pull(session, command.name);
-  if (command.kind === "file_list") return await list(session);
+  if (
+    command.kind === "file_push" || command.kind === "file_pull" || command.kind === "file_list"
+  ) {
+    return await transfer(session, command);
+  }
   if (command.kind === "refused") {
     await refuse(session, command.reason, "next");
     return await drain(session, command.body);
@@ -116,6 +122,32 @@ async function obey(session: Session, command: LineCommand): Promise<After> {
     await refuse(session, reasonOf(error), "next");
   }
   return "next";
+}
+
+/** Runs a command that moves data, once it has its share of the memory budget. */
+async function transfer(
+  session: Session,
+  command: Extract<LineCommand, { kind: "file_push" | "file_pull" | "file_list" }>,
+): Promise<After> {
+  const { socket, memory } = session;
+  const link = { movedIfWaiting: () => socket.movedIfWaiting(), cut: () => socket.reset() };
+  const share = memory && new MemoryShare(memory, link);
+  const isPush = command.kind === "file_push";
+  const bodyBytes = isPush ? command.size : 0;
+  const need = transferNeedOf({ method: isPush ? "PUT" : "GET", bodyBytes, contentType: "" });
+  try {
+    await share?.take(requesterOf(tokenHolder), need);
+  } catch (error) {
+    await refuse(session, messageOf(error), "next");
+    // Every download ends its connection.
+    return command.kind === "file_pull" ? "end" : await drain(session, bodyBytes);
+  }
+  try {
+    if (isPush) return await push(session, command);
+    return await (command.kind === "file_pull" ? pull(session, command.name) : list(session));
+  } finally {
+    share?.release();
+  }
 }
 
 async function answerOf(

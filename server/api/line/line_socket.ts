@@ -17,6 +17,7 @@ export class LineSocket {
   readonly #waiting: Uint8Array[] = [];
   readonly #gone = new AbortController();
   #ended = false;
+  #isReading = false;
   #wake: () => void = () => undefined;
 
   /** @param onWritten gets bytes that have left, so that their buffer can be used again */
@@ -47,12 +48,21 @@ export class LineSocket {
     return this.#socket.remoteAddress ?? "";
   }
 
+  /** The bytes moved so far, if a read or a write is waiting for the client. */
+  movedIfWaiting(): number | undefined {
+    const { bytesRead, bytesWritten, writableLength } = this.#socket;
+    const isWaiting = this.#isReading || writableLength > 0;
+    return isWaiting ? bytesRead + bytesWritten - writableLength : undefined;
+  }
+
   /** The next bytes, or "idle" after `idleMs`. @throws never */
   async read(idleMs: number): Promise<LinePiece> {
     const next = this.#waiting.shift();
     if (next !== undefined) return next;
     if (this.#ended || this.#gone.signal.aborted) return "end";
+    this.#isReading = true;
     const how = await this.#woken(idleMs);
+    this.#isReading = false;
     if (how === "idle" && this.#waiting.length === 0 && !this.#ended) return "idle";
     return this.#waiting.shift() ?? "end";
   }

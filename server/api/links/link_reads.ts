@@ -8,7 +8,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { encodeName } from "../../../shared/base/name.ts";
 import { compareNames } from "../../../shared/names/folder_level.ts";
-import { isAlbum } from "../../../shared/files/file_kind.ts";
+import { isAlbum, isFinderFile } from "../../../shared/files/file_kind.ts";
 import { lookOf } from "../../../web/pages/files/file_list.tsx";
 import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/files/share_page.tsx";
 import type { OpenFile } from "../../engine/files/pool.ts";
@@ -32,7 +32,6 @@ import { isLinkVisit } from "../../../shared/peer/link_request.ts";
 import { archiveOf } from "../rest/files/archive.ts";
 import { sendBlockList } from "../rest/files/block_list.ts";
 import { sendFile } from "../rest/files/file_pull.ts";
-import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { isThumbnailView, thumbnailResponse } from "../rest/files/thumbnail.ts";
 import { type LinkVisit, usesPlainHttp, visitorPage } from "./link_visit.ts";
 import { viewerScript } from "../app/static_files.ts";
@@ -140,10 +139,10 @@ async function answerFolder(visit: LinkVisit, path: LinkedPath): Promise<Respons
 }
 
 function answerArchive(
-  { ports, request: { signal } }: LinkVisit,
+  { ports, request }: LinkVisit,
   { files, title }: { readonly files: readonly PickedFile[]; readonly title: string },
 ): Response {
-  return archiveOf(files, { pool: { openCid: ports.openContent }, name: title, signal });
+  return archiveOf(files, { pool: { openCid: ports.openContent }, name: title, request });
 }
 
 function listPage(

@@ -108,7 +108,7 @@ async function listBuckets(request: S3Request, ports: S3Ports): Promise<Response
 /** PUT /B. Clients call it before uploads, so an existing bucket is no error, and stays. */
 async function createBucket(request: S3Request, ports: S3Ports): Promise<Response> {
   const { bucket } = request;
-  await checkConfiguration(request, ports);
+  await checkConfiguration(request);
   const isLocked = headerOf(request, lockHeader)?.toLowerCase() === "true";
   if (!await hasBucket(ports, { bucket, isSure: true })) {
     const acl = aclAskedBy(request);
@@ -130,9 +130,9 @@ async function createBucket(request: S3Request, ports: S3Ports): Promise<Respons
 }
 
 /** Another body is an object whose bucket is in a host name that this node does not know. */
-async function checkConfiguration(request: S3Request, ports: S3Ports): Promise<void> {
+async function checkConfiguration(request: S3Request): Promise<void> {
   const isLong = Number(headerOf(request, "content-length")) > configurationBytesMax;
-  const document = request.body === null || isLong ? "" : await smallBody(request, ports);
+  const document = request.body === null || isLong ? "" : await smallBody(request);
   if (!isLong && (document === "" || parseXml(document)?.name === "CreateBucketConfiguration")) {
     return;
   }

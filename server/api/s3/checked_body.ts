@@ -5,8 +5,9 @@ import { Buffer } from "node:buffer";
 import { assert } from "../../../shared/base/assert.ts";
 import { nothing } from "../../../shared/base/bytes.ts";
 import type { OpenFile } from "../../engine/files/pool.ts";
+import type { MemoryShare } from "../http/request_memory.ts";
 import { isSumName, type SumName } from "./checksums.ts";
-import { type HeldChunks, unframed } from "./chunk_frames.ts";
+import { unframed } from "./chunk_frames.ts";
 import { type ObjectSum, sumsSent } from "./object_sums.ts";
 import { type S3Code, S3Error } from "./s3_error.ts";
 import { type Claim, headerOf, type Seal, type WireRequest } from "./signature.ts";
@@ -25,7 +26,7 @@ export interface CheckedBody {
 interface BodyOptions {
   readonly claim?: Claim | undefined;
   readonly seal?: Seal | undefined;
-  readonly held: HeldChunks;
+  readonly share?: MemoryShare | undefined;
   readonly threads?: SumThreads | undefined;
   /** The checksum to compute, whatever the client sent. */
   readonly algorithm?: SumName | undefined;
@@ -34,7 +35,7 @@ interface BodyOptions {
 /** Prepares the body of a request. @throws {S3Error} when it can already be refused */
 export function checkedBody(
   request: WireRequest & { readonly body: AsyncIterable<Uint8Array> | null },
-  { claim, seal, held, threads, algorithm }: BodyOptions,
+  { claim, seal, share, threads, algorithm }: BodyOptions,
 ): CheckedBody {
   const payload = claim?.payload ?? headerOf(request, "x-amz-content-sha256") ?? "";
   const expected = sumsSent(request);
@@ -43,7 +44,7 @@ export function checkedBody(
   const source: AsyncIterable<Uint8Array> = request.body ?? nothing();
   const plain = !payload.startsWith("STREAMING-") ? source : unframed(source, {
     seal: payload.startsWith("STREAMING-AWS4") ? seal : undefined,
-    held,
+    share,
     onTrailer(name, value) {
       const sent = name.replace("x-amz-checksum-", "");
       if (isSumName(sent) && expected.has(sent)) expected.set(sent, value);

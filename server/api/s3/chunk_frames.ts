@@ -9,26 +9,24 @@
 // Multiple Chunks", and the same with trailing headers
 
 import { createHash } from "node:crypto";
+import { uploadShareBytes } from "../../../shared/access/memory/request_shares.ts";
+import { appendPiece } from "../../../shared/base/bytes.ts";
 import { trailersMax } from "../../../shared/base/request_limits.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
+import type { MemoryShare } from "../http/request_memory.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Seal, sign } from "./signature.ts";
 
 const chunkBytesMax = 16 * 1024 * 1024;
-/** All signed chunks that are held until they are verified. */
-const heldBytesMax = 64 * 1024 * 1024;
+/** An upload's share has room for a signed chunk of this size. SDKs send 64 or 128 KiB. */
+const chunkBytesUsual = 1024 * 1024;
 const lineBytesMax = 4_096;
 const emptyHash = createHash("sha256").digest("hex");
-
-/** Bytes of signed chunks in memory, over all requests of a face. */
-export interface HeldChunks {
-  bytes: number;
-}
 
 export interface FrameOptions {
   /** The signature of the request; undefined when chunks are not signed. */
   readonly seal: Seal | undefined;
-  readonly held: HeldChunks;
+  readonly share?: MemoryShare | undefined;
   /** Gets each trailing header, its name in lower case, before the end of the bytes. */
   readonly onTrailer: (name: string, value: string) => void;
 }
@@ -36,7 +34,7 @@ export interface FrameOptions {
 /** The bytes inside the frames of `body`. @throws {S3Error} when a frame or signature is wrong */
 export async function* unframed(
   body: AsyncIterable<Uint8Array>,
-  { seal, held, onTrailer }: FrameOptions,
+  { seal, share, onTrailer }: FrameOptions,
 ): AsyncGenerator<Uint8Array, void, void> {
   const source = new FrameReader(body);
   let last = seal?.signature ?? "";
@@ -50,26 +48,16 @@ export async function* unframed(
           const text = `Cannot accept a signed chunk over ${chunkBytesMax} bytes`;
           throw new S3Error("InvalidRequest", text);
         }
-        held.bytes += size;
-        try {
-          if (held.bytes > heldBytesMax) {
-            throw new S3Error(
-              "SlowDown",
-              "Cannot accept this chunk now: too many uploads are in progress; try again",
-            );
-          }
-          const pieces: Uint8Array[] = [];
-          const hash = createHash("sha256");
-          for await (const piece of source.take(size)) {
-            hash.update(piece);
-            pieces.push(piece);
-          }
-          const sum = hash.digest("hex");
-          check(seal, { kind: "PAYLOAD", last, signature, rest: `${emptyHash}\n${sum}` });
-          yield* pieces;
-        } finally {
-          held.bytes -= size;
+        if (size > chunkBytesUsual) share?.cover(uploadShareBytes + size);
+        const pieces: Uint8Array[] = [];
+        const hash = createHash("sha256");
+        for await (const piece of source.take(size)) {
+          hash.update(piece);
+          appendPiece(pieces, piece);
         }
+        const sum = hash.digest("hex");
+        check(seal, { kind: "PAYLOAD", last, signature, rest: `${emptyHash}\n${sum}` });
+        yield* pieces;
         last = signature;
       }
       if (size === 0) break;

@@ -28,8 +28,8 @@ export const corsOperations: readonly Operation[] = settingOperations({
   field: "cors",
   right: "write",
   absent: "NoSuchCORSConfiguration",
-  async read(request, ports) {
-    const root = await documentNamed(request, { ports, name: "CORSConfiguration" });
+  async read(request) {
+    const root = await documentNamed(request, "CORSConfiguration");
     const rules = childrenOf(root, "CORSRule").map(corsRuleIn);
     if (rules.length > 0 && rules.length <= rulesMax) return rules;
     throw new S3Error("MalformedXML", `Cannot set CORS: expected 1 to ${rulesMax} rules`);

@@ -43,8 +43,8 @@ export const lifecycleOperations: readonly Operation[] = settingOperations({
   absent: "NoSuchLifecycleConfiguration",
   headers: ["x-amz-transition-default-minimum-object-size"],
   getQuery: ["withUpdatedAt"], // mc asks for a header that it can do without.
-  async read(request, ports) {
-    const root = await documentNamed(request, { ports, name: "LifecycleConfiguration" });
+  async read(request) {
+    const root = await documentNamed(request, "LifecycleConfiguration");
     const rules = childrenOf(root, "Rule").map(lifecycleRuleIn);
     if (rules.length === 0 || rules.length > rulesMax) {
       throw malformed(`expected 1 to ${rulesMax} rules`);

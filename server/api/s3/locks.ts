@@ -67,7 +67,7 @@ async function getLock({ bucket }: S3Request, ports: S3Ports): Promise<Response>
 }
 
 async function putLock(request: S3Request, ports: S3Ports): Promise<Response> {
-  const root = await documentIn(request, ports);
+  const root = await documentIn(request);
   if (root.name !== "ObjectLockConfiguration" || textOf(root, "ObjectLockEnabled") !== "Enabled") {
     throw malformed("ObjectLockEnabled must be Enabled, because object lock cannot be disabled");
   }
@@ -100,7 +100,7 @@ async function getRetention(request: S3Request, ports: S3Ports): Promise<Respons
 
 /** An empty document removes the retention. */
 async function putRetention(request: S3Request, ports: S3Ports): Promise<Response> {
-  const root = await documentIn(request, ports);
+  const root = await documentIn(request);
   const date = textOf(root, "RetainUntilDate");
   if (root.name !== "Retention" || (date === undefined && textOf(root, "Mode"))) {
     throw malformed("expected a Retention with Mode and RetainUntilDate");
@@ -118,7 +118,7 @@ async function getHold(request: S3Request, ports: S3Ports): Promise<Response> {
 }
 
 async function putHold(request: S3Request, ports: S3Ports): Promise<Response> {
-  const root = await documentIn(request, ports);
+  const root = await documentIn(request);
   const status = textOf(root, "Status");
   if (root.name !== "LegalHold" || (status !== "ON" && status !== "OFF")) {
     throw malformed("expected a LegalHold whose Status is ON or OFF");

@@ -93,7 +93,7 @@ async function deleteObject(request: S3Request, ports: S3Ports): Promise<Respons
 
 /** POST ?delete: up to 1,000 keys, each with its own outcome. @throws {S3Error} */
 async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Response> {
-  const root = await documentIn(request, ports);
+  const root = await documentIn(request);
   const objects = childrenOf(root, "Object");
   if (root.name !== "Delete" || objects.length === 0 || objects.length > deletedMax) {
     throw new S3Error("MalformedXML", `Cannot delete: expected 1 to ${deletedMax} objects`);

@@ -55,7 +55,7 @@ export const writeOperations: readonly Operation[] = [
 
 /** PUT of an object's bytes. @throws {S3Error}, and {SkyringError} of the pool */
 async function putObject(request: S3Request, ports: S3Ports): Promise<Response> {
-  const body = checkedBody(request, { ...request, held: ports.held, threads: ports.threads });
+  const body = checkedBody(request, { ...request, threads: ports.threads });
   const headers = headersOfNew(request);
   await requireBucket(request.bucket, ports);
   const { info } = await ports.pool.push(body.bytes, {

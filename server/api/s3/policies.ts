@@ -54,8 +54,8 @@ export const policyOperations: readonly Operation[] = [
     field: "blocked",
     right: "admin",
     absent: "NoSuchPublicAccessBlockConfiguration",
-    async read(request, ports) {
-      const root = await documentNamed(request, { ports, name: "PublicAccessBlockConfiguration" });
+    async read(request) {
+      const root = await documentNamed(request, "PublicAccessBlockConfiguration");
       return Object.fromEntries(
         blocks.map((one) => [one, /^true$/i.test(textOf(root, one) ?? "")]),
       );
@@ -72,8 +72,8 @@ export const policyOperations: readonly Operation[] = [
     field: "ownership",
     right: "write",
     absent: "OwnershipControlsNotFoundError",
-    async read(request, ports) {
-      const root = await documentNamed(request, { ports, name: "OwnershipControls" });
+    async read(request) {
+      const root = await documentNamed(request, "OwnershipControls");
       const [rule = root] = childrenOf(root, "Rule");
       return checkedOwnership(textOf(rule, "ObjectOwnership") ?? "");
     },
@@ -101,8 +101,8 @@ export const policyOperations: readonly Operation[] = [
   },
 ];
 
-async function policyIn(request: S3Request, ports: S3Ports): Promise<string> {
-  const policy = await smallBody(request, ports);
+async function policyIn(request: S3Request): Promise<string> {
+  const policy = await smallBody(request);
   try {
     readPolicy(policy, request);
   } catch (error) {
@@ -141,7 +141,7 @@ function grantXml(
 }
 
 async function putBucketAcl(request: S3Request, ports: S3Ports): Promise<Response> {
-  const acl = await aclIn(request, ports);
+  const acl = await aclIn(request);
   await editBucket(request, {
     ports,
     edit(settings) {
@@ -154,7 +154,7 @@ async function putBucketAcl(request: S3Request, ports: S3Ports): Promise<Respons
 
 /** Objects have no ACL. One that asks for nothing but what holds already changes nothing. */
 async function putObjectAcl(request: S3Request, ports: S3Ports): Promise<Response> {
-  const acl = await aclIn(request, ports);
+  const acl = await aclIn(request);
   await openObject(request, ports);
   checkGrantHeaders(request);
   if (acl === "public-read-write") {
@@ -165,8 +165,8 @@ async function putObjectAcl(request: S3Request, ports: S3Ports): Promise<Respons
 }
 
 /** A list may name the owner, and give everybody what one of the two public ACLs does. */
-async function aclIn(request: S3Request, ports: S3Ports): Promise<BucketSettings["acl"]> {
-  const document = request.body === null ? "" : await smallBody(request, ports);
+async function aclIn(request: S3Request): Promise<BucketSettings["acl"]> {
+  const document = request.body === null ? "" : await smallBody(request);
   if (document === "") return aclAskedBy(request);
   const root = parseXml(document);
   if (root?.name !== "AccessControlPolicy") {

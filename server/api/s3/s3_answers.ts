@@ -1,7 +1,6 @@
 // Answers of the S3 face: XML documents, and errors with the pool's own messages.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
-import type { ErrorCode } from "../../../shared/base/errors.ts";
+import { type ErrorCode, SkyringError } from "../../../shared/base/errors.ts";
 import { bytesResponse, piecesResponse } from "../http/responses.ts";
 import { type S3Code, S3Error } from "./s3_error.ts";
 import { documentOf, text } from "../http/xml.ts";
@@ -68,7 +67,13 @@ export function asS3Error(thrown: unknown): S3Error {
     if (code === "PreconditionFailed") {
       return new S3Error(code, "Cannot change this object: a precondition failed");
     }
-    if (code !== undefined) return new S3Error(code, thrown.message);
+    if (code !== undefined) {
+      const error = new S3Error(code, thrown.message);
+      if (code === "SlowDown") {
+        error.headers["retry-after"] = `${thrown.data["retryAfterSeconds"] ?? 1}`;
+      }
+      return error;
+    }
   }
   return new S3Error("InternalError", "Internal error: see the node's log");
 }

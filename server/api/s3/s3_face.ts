@@ -3,6 +3,7 @@
 // gives a right: cookies and tokens count for nothing here.
 
 import { isSame } from "../../engine/access/auth/signing.ts";
+import { requesterOf, strangerAt } from "../../../shared/access/memory/request_shares.ts";
 import { poolMarkHeader, poolMarkOf } from "../../../shared/api/pool_mark.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
@@ -11,6 +12,7 @@ import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { perCaller } from "../../engine/access/people/per_caller.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import type { WantedBuckets } from "../../engine/files/buckets/wanted_buckets.ts";
+import { coverResponse, takeS3Share } from "../http/http_shares.ts";
 import type { RawRequest, S3Handler } from "../http/raw_request.ts";
 import { causedBy } from "../http/request_end.ts";
 import { hostCheckedHeader, hostCheckedSeal, isServedHost, isSigned } from "../http/s3_routing.ts";
@@ -27,8 +29,7 @@ import { headerOf, queryOf, type SigningKeys } from "./signature.ts";
 import { signerOf } from "./signer.ts";
 import { answerSite } from "./website.ts";
 
-export interface S3FaceOptions
-  extends SignerPorts, Omit<S3Ports, "held" | "guardedFor" | "noteUse"> {
+export interface S3FaceOptions extends SignerPorts, Omit<S3Ports, "guardedFor" | "noteUse"> {
   readonly wanted?: WantedBuckets;
   /** The pool's lineage, once the node has a roster. */
   readonly lineage?: () => string | undefined;
@@ -45,7 +46,6 @@ export function createS3Face(options: S3FaceOptions): S3Handler {
     ...options,
     guardedFor: perCaller((caller): S3Ports => guarded(ports, caller)),
     noteUse: (id) => options.accounts.noteUse(id),
-    held: { bytes: 0 },
     signingKeys: new RecentMap(signingCharactersMax),
   };
   return async (request) => {
@@ -62,7 +62,7 @@ export function createS3Face(options: S3FaceOptions): S3Handler {
       if (isBucketName(place.bucket)) settings = await knownSettings(ports.own, place.bucket);
       response = request.method === "OPTIONS"
         ? preflight(request, settings)
-        : await answer(request, { place, settings, ports });
+        : coverResponse(await answer(request, { place, settings, ports }), request);
     } catch (thrown) {
       response = causedBy(errorAnswer(asS3Error(thrown), { resource, requestId }), thrown);
     }
@@ -90,8 +90,10 @@ async function answer(
   const request: UncheckedRequest = { ...withQueryHeaders(raw), bucket, key, query, settings };
   if (hosted !== "site" && isSigned(raw.target, headerOf(raw, "authorization"))) {
     const signer = await signerOf(raw, { place, ports });
+    await takeS3Share(raw, requesterOf(signer.caller));
     return await runIfAllowed(request, { signer, ports });
   }
+  await takeS3Share(raw, strangerAt(raw.peer ?? "", bucket));
   // A form has its signature in its body, and may be sent to any name of this node.
   if (hosted !== "site" && isForm(request)) {
     return await answerForm(request, { ports, checkStranger: () => checkStranger(raw, ports) });

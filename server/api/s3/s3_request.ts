@@ -9,7 +9,6 @@ import type { OwnRecords } from "../../engine/files/own/own_records.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import type { RawRequest } from "../http/raw_request.ts";
 import type { S3Hosts } from "../http/s3_routing.ts";
-import type { HeldChunks } from "./chunk_frames.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Claim, headerOf, queryOf, type Seal } from "./signature.ts";
 import type { SumThreads } from "./sum_threads.ts";
@@ -57,7 +56,6 @@ export interface S3Ports {
   readonly now: () => number;
   /** `--stale-reads`: S3 clients cannot opt in by themselves. */
   readonly staleReads?: boolean;
-  readonly held: HeldChunks;
   readonly hosts: S3Hosts;
   /** Without them, all sums are made on the main thread. */
   readonly threads?: SumThreads | undefined;

@@ -23,7 +23,7 @@ export interface SettingForm<Field extends keyof BucketSettings> {
   readonly getQuery?: readonly string[];
   /** The status after a put. Default: 200. */
   readonly status?: number;
-  readonly read: (request: S3Request, ports: S3Ports) => Promise<BucketSettings[Field]>;
+  readonly read: (request: S3Request) => Promise<BucketSettings[Field]>;
   readonly show: (value: NonNullable<BucketSettings[Field]>) => Response;
 }
 
@@ -39,7 +39,7 @@ export function settingOperations<Field extends keyof BucketSettings>(
     throw new S3Error(form.absent, `This bucket has no ${query}`, { BucketName: bucket });
   };
   const put: Operation["run"] = async (request, ports) => {
-    const value = await form.read(request, ports);
+    const value = await form.read(request);
     await editBucket(request, { ports, edit: () => ({ [field]: value }) });
     return emptyAnswer(form.status ?? 200);
   };

@@ -22,8 +22,7 @@ export const tagOperations: readonly Operation[] = [
     right: "write",
     absent: "NoSuchTagSet",
     status: 204,
-    read: async (request, ports) =>
-      tagSetIn(await documentNamed(request, { ports, name: "Tagging" }), bucketTagsMax),
+    read: async (request) => tagSetIn(await documentNamed(request, "Tagging"), bucketTagsMax),
     show: (tags) => xmlAnswer("Tagging", tagSetXml(tags)),
   }),
   { ...onObject("GetObjectTagging"), method: "GET", right: "read", run: getTags },
@@ -43,7 +42,7 @@ async function getTags(request: S3Request, ports: S3Ports): Promise<Response> {
 
 async function changeTags(request: S3Request, ports: S3Ports): Promise<Response> {
   const isPut = request.method === "PUT";
-  const tags = isPut ? tagSetIn(await documentNamed(request, { ports, name: "Tagging" })) : [];
+  const tags = isPut ? tagSetIn(await documentNamed(request, "Tagging")) : [];
   const place = versionPlaceOf(request);
   const change = ports.pool.setHeaders(
     nameOf(place),

@@ -174,7 +174,7 @@ async function storePart(opened: OpenedUpload, number: number): Promise<Response
   const algorithm = sumOf(upload)?.algorithm;
   const body = isCopy
     ? await copiedBody(request, { ports, algorithm })
-    : checkedBody(request, { ...request, held: ports.held, threads: ports.threads, algorithm });
+    : checkedBody(request, { ...request, threads: ports.threads, algorithm });
   const { info } = await ports.own.files.push(body.bytes, {
     name: partName(upload, number),
     pendingCheck,
@@ -221,7 +221,7 @@ interface NamedPart {
 async function completeUpload(request: S3Request, ports: S3Ports): Promise<Response> {
   // These checksums are of the object, and not of this document.
   const headers = request.headers.filter(([name]) => !name.startsWith("x-amz-checksum-"));
-  const named = partsIn(await documentIn({ ...request, headers }, ports));
+  const named = partsIn(await documentIn({ ...request, headers }));
   const sum = createHash("md5");
   for (const { tag } of named) sum.update(Buffer.from(tag, "hex"));
   const etag = `${sum.digest("hex")}-${named.length}`;

@@ -35,7 +35,7 @@ async function getVersioning({ bucket }: S3Request, ports: S3Ports): Promise<Res
 }
 
 async function putVersioning(request: S3Request, ports: S3Ports): Promise<Response> {
-  const root = await documentIn(request, ports);
+  const root = await documentIn(request);
   const versioning = textOf(root, "Status");
   if (
     root.name !== "VersioningConfiguration" ||

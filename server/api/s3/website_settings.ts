@@ -15,8 +15,8 @@ export const websiteOperations: readonly Operation[] = settingOperations({
   field: "website",
   right: "admin",
   absent: "NoSuchWebsiteConfiguration",
-  async read(request, ports) {
-    const root = await documentNamed(request, { ports, name: "WebsiteConfiguration" });
+  async read(request) {
+    const root = await documentNamed(request, "WebsiteConfiguration");
     const other = root.children.find(({ name }) => !/^(Index|Error)Document$/.test(name));
     if (other !== undefined) throw missing(`${other.name} in a website configuration`);
     const [index = ""] = childrenOf(root, "IndexDocument").map((one) => textOf(one, "Suffix"));

@@ -2,7 +2,9 @@
 // they pass as they came, and the node decides who may do what. Downloads that break are not taken
 // up here: these clients do it themselves.
 
+import { strangerAt } from "../../../shared/access/memory/request_shares.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
+import { takeS3Share } from "../../api/http/http_shares.ts";
 import { requestKeyHeader } from "../../api/http/requests.ts";
 import type { RawRequest, S3Handler } from "../../api/http/raw_request.ts";
 import {
@@ -24,6 +26,8 @@ import { cdnVisitorHeader, hopByHop } from "../../../shared/peer/forwarded_heade
 /** Any node serves objects. Lists and changes stay at one node, where both are in step. */
 const objectTarget = /^\/[^/?]+\/[^?]/;
 const hostedTarget = /^\/[^?]/;
+/** The key that a signature names. Only a node can verify it. */
+const claimedKey = /(?:Credential=|AWSAccessKeyId=|^AWS )([\w-]{1,128})/;
 
 /** The handler of a gateway. */
 export function createS3Forward(options: ForwardOptions, hosts: S3Hosts): S3Handler {
@@ -44,6 +48,8 @@ export function createS3Forward(options: ForwardOptions, hosts: S3Hosts): S3Hand
       } else if (!isSigned(target, headers.authorization)) {
         throw new S3Error("AccessDenied", "Cannot serve this host: allow it with --allow-host");
       }
+      const key = claimedKey.exec(headers.authorization ?? target)?.[1];
+      await takeS3Share(request, strangerAt(request.peer ?? "", key));
       const length = headers["content-length"];
       const source = {
         body: (request.body && streamOf(request.body)) as Request["body"],

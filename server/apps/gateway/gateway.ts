@@ -6,7 +6,7 @@ import * as v from "valibot";
 import { isMember } from "../../../shared/access/people/rights.ts";
 import type { Endpoint } from "../../../shared/api/endpoint.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { checkAccess } from "../../api/http/auth.ts";
+import { checkAccess, type HttpConfig } from "../../api/http/auth.ts";
 import type { ClusterWord } from "../../api/app/gateway_word.ts";
 import { freeBehind } from "../../platform/net/socket_buffers.ts";
 import type { ServedCertificate, TlsSource } from "../../api/http/served_certificate.ts";
@@ -16,7 +16,6 @@ import { LoginCodes } from "../../api/http/login_codes.ts";
 import { pathsOf } from "../../api/rest/openapi.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
-import type { HttpConfig } from "../../api/http/auth.ts";
 import { lineAddress } from "../../api/line/line_address.ts";
 import { createLineServer } from "../../api/line/line_server.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -27,6 +26,9 @@ import { answerAtFront, type Authentication } from "../../api/app/front.ts";
 import type { FetchHandler } from "../../api/http/adapter.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
 import type { RequestUrl } from "../../api/http/target.ts";
+import { budgetLimitsOf } from "../../../shared/access/memory/request_shares.ts";
+import { RequestMemory } from "../../api/http/request_memory.ts";
+import { nodeMemory } from "../launch/machine_memory.ts";
 import { forward, type ForwardOptions } from "./forward.ts";
 import { createS3Forward } from "./forward_s3.ts";
 import type { S3Domains } from "../../api/http/s3_routing.ts";
@@ -114,7 +116,9 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     };
     return answerAtFront(request, { desk, connection, answer });
   };
+  const memory = new RequestMemory(budgetLimitsOf(nodeMemory()));
   const http = createHttpServer(handler, {
+    memory,
     host,
     port,
     log,
@@ -138,6 +142,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
       return nodes.token;
     },
     open: !options.lineAuth,
+    memory,
     https,
     log,
   });

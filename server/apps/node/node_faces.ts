@@ -328,6 +328,7 @@ export function makeLine(
     },
     open: !config.lineAuth,
     https: network.http.https,
+    memory: network.http.memory,
     log,
   });
 }

@@ -25,6 +25,9 @@ import { createOwnReport, type OwnReport } from "../../engine/cluster/membership
 import { type Opinions, opinionsOf, othersVote } from "../../engine/cluster/membership/opinions.ts";
 import { VotedChanges } from "../../engine/names/voted_changes.ts";
 import { lanCertificateOf } from "../../api/http/managed_https.ts";
+import { budgetLimitsOf } from "../../../shared/access/memory/request_shares.ts";
+import { RequestMemory } from "../../api/http/request_memory.ts";
+import { nodeMemory } from "../launch/machine_memory.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import type { App } from "../../api/app/routes.ts";
 import type { S3Handler } from "../../api/http/raw_request.ts";
@@ -361,6 +364,7 @@ function makeHttp(
       port: seat.port,
       version,
       log,
+      memory: new RequestMemory(budgetLimitsOf(nodeMemory())),
       onWritten: buffers.giveBack,
       s3: {
         domains: config,

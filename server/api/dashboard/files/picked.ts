@@ -82,7 +82,7 @@ export function routePicked(app: App, ui: Ui): void {
         return archiveOf(await filesUnder(pool, { ...order, limit: archiveFilesMax, stale }), {
           pool,
           name: titleOf(order) ?? "files",
-          signal: req.raw.signal,
+          request: req.raw,
         });
       }
       case "share":

@@ -16,7 +16,7 @@ import { hexOf, plainHexOf } from "../../http/hex.ts";
 import { contentHeaders } from "../../../../shared/files/media_types.ts";
 import { chooseRange } from "../../../../shared/files/byte_ranges.ts";
 import { refuseServiceWorker } from "../../http/requests.ts";
-import { staleHeader } from "../../http/responses.ts";
+import { responsePieceBytes, staleHeader } from "../../http/responses.ts";
 
 /** The proof of a member that is sent as bytes: the same JSON as in the other answer. */
 const proofHeader = "skyring-proof";
@@ -97,7 +97,9 @@ function sendJson(member: OpenMember, { request, headers }: Sending): Response {
     yield encoder.encode(before);
     const whole = { start: 0, end: member.size };
     for await (const bytes of member.size === 0 ? [] : member.read(whole, request.signal)) {
-      yield encoder.encode(plainHexOf(bytes));
+      for (let at = 0; at < bytes.length; at += responsePieceBytes) {
+        yield encoder.encode(plainHexOf(bytes.subarray(at, at + responsePieceBytes)));
+      }
     }
     yield encoder.encode(after);
   };

@@ -16,13 +16,12 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { encodeName } from "../../../../shared/base/name.ts";
 import { createKeyedTurns } from "../../../platform/work/keyed_turns.ts";
-import { Semaphore } from "../../../platform/work/semaphore.ts";
 import { serve } from "../../app/serve.ts";
 import { parseParameters, refuseUnknown } from "../../http/parameter_values.ts";
 import { plainHeaders } from "../../http/plain_headers.ts";
 import { plainRequest } from "../../http/plain_request.ts";
 import { problemResponse } from "../../http/problems.ts";
-import { contentLength, parsedJson, readSmall } from "../../http/requests.ts";
+import { parsedJson, readSmall } from "../../http/requests.ts";
 import { type JsonResponse, jsonResponse, wholeBodyOf } from "../../http/responses.ts";
 import { pushFile } from "./file_push.ts";
 import type { App } from "../../app/routes.ts";
@@ -31,18 +30,12 @@ import type { Services } from "../../app/services.ts";
 type Results = Shaped<typeof uploadsAnswer>;
 type Upload = BatchedFile & { readonly bytes: Uint8Array };
 
-/** The batches of one caller that are in memory. Further ones wait. */
-const heldBytesMax = 16 * MiB;
 const listBytesMax = MiB;
 const newline = 0x0a;
 
 /** Adds the route. */
 export function routeUploads(app: App, services: Services): void {
-  const memory = new Semaphore(() => heldBytesMax);
-  serve(app, fileApi.uploadFiles, async ({ request }) => {
-    const length = Math.min(batchBytesMax, contentLength(request.headers) ?? Infinity);
-    return await memory.run(() => storeAll(request, services), length);
-  });
+  serve(app, fileApi.uploadFiles, ({ request }) => storeAll(request, services));
 }
 
 async function storeAll(request: Request, services: Services): Promise<JsonResponse<Results>> {

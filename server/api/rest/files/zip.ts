@@ -44,8 +44,9 @@ const none = new Uint8Array(0);
 
 /** The archive's length in bytes. */
 export function zipLength(entries: readonly ZipEntry[]): number {
-  const { placed, end } = layOut(entries);
-  return directory(placed, { end, crcs: [] }).reduce((sum, part) => sum + part.length, end);
+  const last = layOut(entries).reduce<Placed | undefined>((_, one) => one, undefined);
+  const start = last === undefined ? 0 : endOf(last);
+  return directory(entries, []).reduce((sum, part) => sum + part.length, start);
 }
 
 /**
@@ -55,9 +56,8 @@ export async function* zipOf<Entry extends ZipEntry>(
   entries: readonly Entry[],
   read: (entry: Entry) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
-  const { placed, end } = layOut(entries);
   const crcs: number[] = [];
-  for (const one of placed) {
+  for (const one of layOut(entries)) {
     const { size } = one.entry;
     yield localHeader(one);
     let [crc, at] = [0, 0];
@@ -69,21 +69,25 @@ export async function* zipOf<Entry extends ZipEntry>(
     if (size > 0) yield descriptor(one, crc);
     crcs.push(crc);
   }
-  yield* directory(placed, { end, crcs });
+  yield* directory(entries, crcs);
 }
 
-function layOut<Entry extends ZipEntry>(entries: readonly Entry[]) {
-  const placed: Placed<Entry>[] = [];
+/** Places one entry at a time, so that a download does not keep a second list of its files. */
+function* layOut<Entry extends ZipEntry>(entries: readonly Entry[]): Generator<Placed<Entry>> {
   let end = 0;
   for (const entry of entries) {
     const name = new TextEncoder().encode(safeName(entry.name));
     if (name.length === 0) continue; // the folder that the archive itself stands for
     const packed = entry.size + blockHeadBytes * Math.ceil(entry.size / most16);
     const one = { entry, name, offset: end, packed };
-    placed.push(one);
-    end += localHeader(one).length + packed + (packed > 0 ? descriptor(one, 0).length : 0);
+    yield one;
+    end = endOf(one);
   }
-  return { placed, end };
+}
+
+function endOf(one: Placed): number {
+  const { offset, packed } = one;
+  return offset + localHeader(one).length + packed + (packed > 0 ? descriptor(one, 0).length : 0);
 }
 
 /** A name that stays in the folder into which it is unpacked, also where `\` divides folders. */
@@ -182,13 +186,17 @@ function unixModeOf({ name, mode }: ZipEntry): number {
   return modeOf("file", mode !== undefined && kindOf({ mode }) === "file" ? mode : 0o644);
 }
 
-/** The central directory, which begins at the `end` of the files, and the end records. */
-function directory(
-  placed: readonly Placed[],
-  { end, crcs }: { readonly end: number; readonly crcs: readonly number[] },
-): Uint8Array[] {
-  const parts = placed.map((one, index) => directoryEntry(one, crcs[index] ?? 0));
-  const [count, size] = [parts.length, parts.reduce((sum, part) => sum + part.length, 0)];
+/** The central directory, which follows the files, and the end records. */
+function* directory(entries: readonly ZipEntry[], crcs: readonly number[]): Generator<Uint8Array> {
+  let [count, size] = [0, 0];
+  let last: Placed | undefined;
+  for (last of layOut(entries)) {
+    const part = directoryEntry(last, crcs[count++] ?? 0);
+    size += part.length;
+    yield part;
+  }
+  const end = last === undefined ? 0 : endOf(last);
+  const parts: Uint8Array[] = [];
   if (count >= most16 || end + size >= most32) {
     parts.push(
       record([4, 0x06064b50], [8, 44], [2, version], [2, version], [4, 0], [4, 0]),
@@ -201,5 +209,5 @@ function directory(
     record([4, 0x06054b50], [2, 0], [2, 0], [2, few], [2, few]),
     record([4, Math.min(size, most32)], [4, Math.min(end, most32)], [2, 0]),
   );
-  return parts;
+  yield joined(parts);
 }

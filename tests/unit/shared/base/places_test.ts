@@ -50,3 +50,13 @@ Deno.test("networkOf() gives one network for all addresses of an IPv6 customer",
   assert.equal(networkOf("::1"), "0:0:0:0");
   assert.equal(networkOf("fe80::1%eth0"), "fe80:0:0:0");
 });
+
+Deno.test("Places keeps a few places for newcomers from idle connections with a token", () => {
+  const places = new Places<string>(64);
+  fill(places, "1.1.1.1", 64);
+  for (let index = 0; index < 64; index++) {
+    places.trust(`1.1.1.1#${index}`);
+    places.setBusy(`1.1.1.1#${index}`, index === 0);
+  }
+  assert.deepEqual(fill(places, "2.2.2.2", 3), ["1.1.1.1#1", "1.1.1.1#2", "2.2.2.2#0"]);
+});

@@ -12,6 +12,8 @@ import {
   createLineServer,
   type LineServerOptions,
 } from "../../../../../server/api/line/line_server.ts";
+import { MemoryShare, RequestMemory } from "../../../../../server/api/http/request_memory.ts";
+import { budgetLimitsOf } from "../../../../../shared/access/memory/request_shares.ts";
 import { createLog } from "../../../../../server/platform/work/log.ts";
 import { standingStill } from "../../../../e2e/until.ts";
 import { createFixturePool, type FixturePool } from "../../../../http/fixture_pool.ts";
@@ -30,7 +32,9 @@ interface Bench {
 interface BenchOptions {
   readonly change?: (pool: FixturePool) => Partial<Pool>;
   readonly open?: boolean;
-  readonly limits?: Partial<Pick<LineServerOptions, "idleMs" | "authMs" | "connectionsMax">>;
+  readonly limits?: Partial<
+    Pick<LineServerOptions, "idleMs" | "authMs" | "connectionsMax" | "memory">
+  >;
   readonly heal?: Services["heal"];
 }
 
@@ -295,3 +299,21 @@ Deno.test("a client that does not show the token in time loses its place, howeve
       clearInterval(trickle);
     }
   }, { open: false, limits: { authMs: 200 } }));
+
+Deno.test("transfers draw on the memory budget, and a refused push skips its body", () => {
+  const { clients, pages } = budgetLimitsOf(Infinity);
+  const memory = new RequestMemory({ pages, clients: { ...clients, sharesMax: 1, waitingMax: 0 } });
+  const other = new MemoryShare(memory, { movedIfWaiting: () => undefined, cut: assert.fail });
+  return withLine(async ({ talk }) => {
+    other.take({ client: "other", owner: "other" }, { lane: "clients", bytes: 1 });
+    assert.match(
+      await talk("FILE PUSH 3 a\nabc", "NODE PING\n"),
+      /^ERR .* retry in 2 seconds\nPONG\n$/,
+    );
+    assert.match(await talk("FILE PULL a\n"), /^ERR .* retry in 2 seconds\n$/);
+    other.release();
+    await talk("FILE PUSH 3 a\nabc");
+    assert.equal(await talk("FILE PULL a\n"), "abc");
+    assert.equal(memory.lanes.clients.heldBytes, 0);
+  }, { limits: { memory } });
+});

@@ -25,10 +25,9 @@ function framed(parts: readonly Uint8Array[], isSigned: boolean): Uint8Array {
   }));
 }
 
-/** The bytes that came out, and the status of the refusal. No signed bytes may stay counted. */
+/** The bytes that came out, and the status of the refusal. */
 async function read(body: ReadableStream<Uint8Array>, isSigned: boolean) {
-  const held = { bytes: 0 };
-  const options = { seal: isSigned ? seal : undefined, held, onTrailer: () => undefined };
+  const options = { seal: isSigned ? seal : undefined, onTrailer: () => undefined };
   const pieces: Uint8Array[] = [];
   let status: number | undefined;
   try {
@@ -37,7 +36,6 @@ async function read(body: ReadableStream<Uint8Array>, isSigned: boolean) {
     if (!(error instanceof S3Error)) throw error;
     status = error.status;
   }
-  assert.equal(held.bytes, 0);
   return { bytes: Buffer.concat(pieces), status };
 }
 

@@ -98,10 +98,9 @@ async function taken(text: string, step: number): Promise<readonly [string, stri
     (_, index) => bytes.slice(index * step, (index + 1) * step),
   );
   const request = { ...put, body: ReadableStream.from(pieces) };
-  const options = { claim: readClaim(put), seal: check(put), held: { bytes: 0 } };
+  const options = { claim: readClaim(put), seal: check(put) };
   const body = checkedBody(request, options);
   const found = Buffer.concat(await Array.fromAsync(body.bytes)).toString();
-  assert.equal(options.held.bytes, 0);
   return [found, body.md5()];
 }
 
@@ -126,7 +125,7 @@ Deno.test("checkedBody() makes the MD5 of a body, and checks the one that a clie
     const body = ReadableStream.from([new TextEncoder().encode("hello world")]);
     const headers = [["content-length", "11"], ...sent] as const;
     const claim = { ...readClaim(put), payload: "UNSIGNED-PAYLOAD" };
-    const options = { claim, seal: check(put), held: { bytes: 0 } };
+    const options = { claim, seal: check(put) };
     const checked = checkedBody({ ...put, headers, body }, options);
     for await (const _ of checked.bytes) continue;
     return checked.md5();

@@ -37,7 +37,7 @@ Deno.test("checkedBody() checks the signed hash of a large body on another threa
       ["content-length", String(bytes.length)],
     ] as const;
     const request = { method: "PUT", target: "/a/b", headers, body: ReadableStream.from([sent]) };
-    const body = checkedBody(request, { held: { bytes: 0 }, threads });
+    const body = checkedBody(request, { threads });
     await Array.fromAsync(body.bytes);
     return body.md5();
   };

@@ -1,0 +1,252 @@
+// Decides which requests may use a server's memory, which wait, and which are refused or cut off.
+//
+// A client (one credential) may hold as much as it leaves free, and an owner (all credentials of a
+// user) three times as much. So one client gets half of an idle budget, and several leave some for
+// the next. The number of shares obeys the same rule, because each one occupies a connection.
+// Source: Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches"
+//
+// Invariants: no request waits while it holds a share, so shares cannot deadlock. Only settle()
+// can exceed the budget. A client's requests start in the order of their arrival.
+
+import { assert } from "../../base/assert.ts";
+
+/** Shorter than the 30 seconds after which davfs2, several S3 SDKs and our library give up. */
+export const shareWaitMsMax = 20_000;
+/** How many times the free part a client and an owner may hold. */
+const factors = { client: 1, owner: 3 } as const;
+const levels = ["client", "owner"] as const;
+
+/** Who sends a request. A client always has the same owner. */
+export interface Requester {
+  readonly client: string;
+  readonly owner: string;
+}
+
+/** A request for a share. */
+export interface Demand extends Requester {
+  readonly bytes: number;
+}
+
+export interface BudgetLimits {
+  readonly bytes: number;
+  readonly sharesMax: number;
+  readonly waitingMax: number;
+  /** Requests that hold a share or wait for one. It keeps connections free for others. */
+  readonly requestsMax: number;
+}
+
+/** What the caller must do with a request. An evicted one has already lost its share. */
+export interface Verdict<Key> {
+  readonly kind: "start" | "refuse" | "evict";
+  readonly key: Key;
+}
+
+interface Holding {
+  readonly bytes: number;
+  readonly shares: number;
+}
+
+interface Waiting<Key> extends Demand {
+  readonly key: Key;
+  readonly since: number;
+}
+
+const nothing: Holding = { bytes: 0, shares: 0 };
+
+/** One budget. A key names a request. */
+export class MemoryBudget<Key> {
+  readonly #limits: BudgetLimits;
+  readonly #shares = new Map<Key, Demand>();
+  readonly #held = { client: new Map<string, Holding>(), owner: new Map<string, Holding>() };
+  /** In the order of arrival, as is each client's queue. */
+  readonly #waiting = new Map<Key, Waiting<Key>>();
+  readonly #queues = new Map<string, Waiting<Key>[]>();
+  #heldBytes = 0;
+
+  constructor(limits: BudgetLimits) {
+    assert(limits.sharesMax < limits.requestsMax, "a request can wait while all shares are taken");
+    this.#limits = limits;
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  get waiting(): number {
+    return this.#waiting.size;
+  }
+
+  /** The requests that hold a share. */
+  holders(): Iterable<Key> {
+    return this.#shares.keys();
+  }
+
+  /** Asks for a share. The request waits unless a verdict names it. */
+  ask(key: Key, { demand, now }: { demand: Demand; now: number }): Verdict<Key>[] {
+    assert(!this.#shares.has(key) && !this.#waiting.has(key), "a request asks once");
+    const wanted = this.#capped(demand);
+    if (this.#waiting.size === 0 && this.#fits(wanted)) {
+      this.#add(key, wanted);
+      return [{ kind: "start", key }];
+    }
+    const waiting = { ...wanted, key, since: now };
+    const queue = this.#queues.get(wanted.client) ?? [];
+    queue.push(waiting);
+    this.#queues.set(wanted.client, queue);
+    this.#waiting.set(key, waiting);
+    return [...this.#startWaiting(), ...this.#refuseExcess()];
+  }
+
+  /**
+   * Raises a share to `demand`, or creates it, if that needs no wait. Only the owner's limit
+   * applies, since a busy client is always at its own. @returns whether it did
+   */
+  grow(key: Key, demand: Demand): boolean {
+    const [before, wanted] = [this.#shares.get(key), this.#capped(demand)];
+    if (before !== undefined && before.bytes >= wanted.bytes) return true;
+    if (this.#waiting.has(key)) return false;
+    this.#remove(key);
+    const hasPlace = this.#shares.size + this.#waiting.size < this.#limits.requestsMax;
+    const fits = hasPlace && this.#fits(wanted, ["owner"]);
+    const after = fits ? wanted : before;
+    if (after !== undefined) this.#add(key, after);
+    return fits;
+  }
+
+  /** Sets a share to the memory that its response occupies, even beyond the budget. */
+  settle(key: Key, bytes: number): Verdict<Key>[] {
+    const before = this.#remove(key);
+    if (before !== undefined) this.#add(key, { client: before.client, owner: before.owner, bytes });
+    return this.#startWaiting();
+  }
+
+  /** Ends a request, whether it holds a share, waits or is unknown. */
+  release(key: Key): Verdict<Key>[] {
+    this.#remove(key);
+    this.#dequeue(key);
+    return this.#startWaiting();
+  }
+
+  /** Evicts `stalled` holders for waiting clients that hold less, and ends overdue waits. */
+  step({ stalled, now }: { stalled: Iterable<Key>; now: number }): Verdict<Key>[] {
+    const verdicts: Verdict<Key>[] = [];
+    for (const key of stalled) {
+      const share = this.#shares.get(key);
+      if (share === undefined || !this.#heads().some((one) => this.#outranks(one, share))) continue;
+      verdicts.push({ kind: "evict", key }, ...this.release(key));
+    }
+    for (const { key, since } of this.#waiting.values()) {
+      if (now - since < shareWaitMsMax) break;
+      this.#dequeue(key);
+      verdicts.push({ kind: "refuse", key });
+    }
+    return [...verdicts, ...this.#startWaiting()];
+  }
+
+  /** Any request must be able to run, even on the smallest machine. */
+  #capped(demand: Demand): Demand {
+    const most = Math.floor(this.#limits.bytes / 2);
+    return demand.bytes > most ? { ...demand, bytes: most } : demand;
+  }
+
+  #holding(level: keyof Requester, who: Requester): Holding {
+    return this.#held[level].get(who[level]) ?? nothing;
+  }
+
+  #fits(demand: Demand, limited: readonly (keyof Requester)[] = levels): boolean {
+    const freeBytes = this.#limits.bytes - this.#heldBytes - demand.bytes;
+    const freeShares = this.#limits.sharesMax - this.#shares.size - 1;
+    const isFair = (level: keyof Requester): boolean => {
+      const { bytes, shares } = this.#holding(level, demand);
+      return shares === 0 || bytes + demand.bytes <= factors[level] * freeBytes &&
+          shares + 1 <= factors[level] * freeShares;
+    };
+    return freeBytes >= 0 && freeShares >= 0 && limited.every(isFair);
+  }
+
+  /** Whether a waiting request has a better right to memory than a stalled share. */
+  #outranks(waiting: Demand, share: Demand): boolean {
+    const level = waiting.owner === share.owner ? "client" : "owner";
+    const [own, other] = [this.#holding(level, waiting), this.#holding(level, share)];
+    return own.shares === 0 || own.bytes + waiting.bytes <= other.bytes - share.bytes;
+  }
+
+  /** The next request of each waiting client, starting with those who hold least. */
+  #heads(): Waiting<Key>[] {
+    const compare = (level: keyof Requester, one: Demand, other: Demand): number =>
+      this.#holding(level, one).bytes - this.#holding(level, other).bytes;
+    return [...this.#queues.values()].flatMap(([head]) => head ?? []).sort((one, other) =>
+      compare("owner", one, other) || compare("client", one, other) || one.since - other.since
+    );
+  }
+
+  #startWaiting(): Verdict<Key>[] {
+    const verdicts: Verdict<Key>[] = [];
+    for (let next = this.#nextToStart(); next !== undefined; next = this.#nextToStart()) {
+      this.#dequeue(next.key);
+      this.#add(next.key, next);
+      verdicts.push({ kind: "start", key: next.key });
+    }
+    return verdicts;
+  }
+
+  #nextToStart(): Waiting<Key> | undefined {
+    if (this.#waiting.size === 0) return undefined;
+    // Freed memory is kept for an owner who has none. Small shares would else starve a large one.
+    let isReserved = false;
+    for (const head of this.#heads()) {
+      const isNew = this.#holding("owner", head).shares === 0;
+      if ((isNew || !isReserved) && this.#fits(head)) return head;
+      isReserved ||= isNew;
+    }
+    return undefined;
+  }
+
+  /** If too many wait, refuses the latest request of the longest queue. */
+  #refuseExcess(): Verdict<Key>[] {
+    const { waitingMax, requestsMax } = this.#limits;
+    if (this.#waiting.size <= Math.min(waitingMax, requestsMax - this.#shares.size)) return [];
+    // The owner comes first, since strangers can pose as any number of clients.
+    const byOwner = Map.groupBy(this.#queues.values(), ([head]) => head?.owner);
+    const lengthOf = (queues: readonly Waiting<Key>[][]): number =>
+      queues.reduce((sum, queue) => sum + queue.length, 0);
+    const queues = [...byOwner.values()]
+      .reduce((most, each) => lengthOf(each) >= lengthOf(most) ? each : most);
+    const last = queues.reduce((most, each) => each.length >= most.length ? each : most).at(-1);
+    assert(last !== undefined, "no queue is empty");
+    this.#dequeue(last.key);
+    return [{ kind: "refuse", key: last.key }, ...this.#startWaiting()];
+  }
+
+  #dequeue(key: Key): void {
+    const waiting = this.#waiting.get(key);
+    if (waiting === undefined) return;
+    this.#waiting.delete(key);
+    const queue = this.#queues.get(waiting.client) ?? [];
+    queue.splice(queue.indexOf(waiting), 1);
+    if (queue.length === 0) this.#queues.delete(waiting.client);
+  }
+
+  #add(key: Key, share: Demand): void {
+    this.#shares.set(key, share);
+    this.#count(share, 1);
+  }
+
+  #remove(key: Key): Demand | undefined {
+    const share = this.#shares.get(key);
+    if (share === undefined) return undefined;
+    this.#shares.delete(key);
+    this.#count(share, -1);
+    return share;
+  }
+
+  #count(share: Demand, sign: 1 | -1): void {
+    this.#heldBytes += sign * share.bytes;
+    for (const level of levels) {
+      const { bytes, shares } = this.#holding(level, share);
+      const after = { bytes: bytes + sign * share.bytes, shares: shares + sign };
+      if (after.shares === 0) this.#held[level].delete(share[level]);
+      else this.#held[level].set(share[level], after);
+    }
+  }
+}
