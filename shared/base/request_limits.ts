@@ -1,5 +1,5 @@
 // Limits of what the parsers of requests accept, beside the bytes of a body. Without them, a small
-// request could cost minutes or gigabytes. docs/internals/requests.md has the size limits.
+// request could cost minutes or gigabytes. docs/limits.md lists them for users.
 
 /** No body of the API is nested deeper than three levels. */
 export const jsonDepthMax = 32;
