@@ -242,7 +242,7 @@ simulatedTest(
         assert.match(page, /Lower it to 6 minutes/);
         assert.doesNotMatch(page, /Cannot lower/);
       }
-      assert.match(await submit(path, { value: long }), /longer than 128 characters/);
+      assert.match(await submit(path, { value: long }), /3,000 characters; the limit is 128/);
     }
     await submit("settings/storage", { value: "6", unit: "months" });
     assert.match(await run(node, "settings"), /keep-versions +180d \(180 days\).*at most 30 days/s);

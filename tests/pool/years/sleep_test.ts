@@ -21,7 +21,7 @@ simulatedTest(
       (await runVerb(line.split(" "), { url: first.url, token: testToken, folder: pool.folder }))
         .text;
     const status = () => first.json("/api/status");
-    await run("settings set grace 5s");
+    await run("settings set grace 5s --force");
 
     await test.step("after two nights, one click sets a longer wait", async () => {
       for (let night = 0; night < 2; night++) {
@@ -70,8 +70,8 @@ simulatedTest(
     await test.step("a stopped node's absence adds up across restarts", async () => {
       await desktop.start();
       await pool.settled();
-      await run("settings set grace 5s");
-      await run("settings set away 40s");
+      await run("settings set grace 5s --force");
+      await run("settings set away 40s --force");
       await desktop.stop();
       await waitFor(20_000);
       const others = pool.running;
