@@ -1,85 +1,113 @@
-// The pages of buckets: one form for the settings, and one for object lock.
+// The pages of buckets, and the limits that forms set for them.
 
 import assert from "node:assert/strict";
+import { type Edits, sendForm } from "./html_forms.ts";
 import { type Office, withOffice } from "./office.ts";
 
-const page = "/ui/buckets?name=team";
+const [page, action] = ["/ui/buckets?name=team", "/ui/forms/buckets/save"];
 
-/** The fields of the form of settings, as a browser would send them untouched. */
-async function shownFields({ admin }: Office): Promise<Record<string, string>> {
-  const shown = (await admin(`GET ${page}`)).text.matchAll(/name="shown-(\w+)" value="(.*?)"/g);
-  return Object.fromEntries(
-    [...shown].flatMap(([, name, value]) => [[name, value], [`shown-${name}`, value]]),
-  );
-}
-
-function post({ admin }: Office, path: string, fields: Record<string, string>) {
-  return admin(`POST ${path}`, { body: new URLSearchParams({ name: "team", ...fields }) });
+function save({ admin }: Office, edits: Edits, { from = page, accepts = false } = {}) {
+  return sendForm(admin, { page: from, action, edits, accepts });
 }
 
 Deno.test("a bucket has one Save, which changes only what was edited", () =>
   withOffice(async (office) => {
     const { admin, order } = office;
     assert.match((await admin("GET /ui/buckets")).text, />team<\/a><\/td><td class="num">14 B/);
-    assert.equal((await admin(`GET ${page}`)).text.match(/>Save</g)?.length, 1);
-    const fields = await shownFields(office);
+    const { text: from } = await admin(`GET ${page}`);
+    assert.equal(from.match(/>Save</g)?.length, 1);
     await order("PATCH /api/buckets/team?force=1", { public: "download", expireDays: 9 });
-    assert.equal((await post(office, "/ui/buckets", fields)).status, 303);
-    await post(office, "/ui/buckets", { ...fields, quota: "1GiB", index: "index.html" });
+    assert.match((await save(office, {}, { from })).text, /Nothing was changed/);
+    await save(office, { quota: "1GiB", index: "index.html" }, { from });
     const saved = await order("GET /api/buckets/team");
     assert.deepEqual(
       [saved.public, saved.expireDays, saved.quota, saved.website.index],
       ["download", 9, 2 ** 30, "index.html"],
     );
-    await post(office, "/ui/buckets", { ...await shownFields(office), error: "404.html" });
-    assert.equal((await order("GET /api/buckets/team")).website.error, "404.html");
+    await save(office, { error: "404.html" }, { from });
+    const { website } = await order("GET /api/buckets/team");
+    assert.deepEqual(website, { index: "index.html", error: "404.html" });
   }));
 
-Deno.test("a refused form keeps what was edited", () =>
+Deno.test("a bucket's form shows each reason at its field", () =>
   withOffice(async (office) => {
-    const edits = { quota: "0", versioning: "Enabled", trashDays: "9" };
-    const { text } = await post(office, "/ui/buckets", { ...await shownFields(office), ...edits });
-    assert.match(text, /<option value="Enabled" selected.*name="quota" value="0"/s);
-    assert.match(text, /name="trashDays" value="9".*name="shown-trashDays" value=""/s);
-    const body = new URLSearchParams({ name: "anna", role: "admin", quota: "0" });
-    const person = (await office.admin("POST /ui/person", { body })).text;
-    assert.match(person, /<option value="admin" selected.*name="quota" value="0"/s);
-    assert.doesNotMatch(person, /value="office" checked/);
-    assert.match((await office.admin("GET /ui/person?name=anna")).text, /value="office" checked/);
+    const lock = { mode: "GOVERNANCE", days: "30", sure: "1" };
+    const cases = [
+      [{ quota: "0" }, "quota", /at least 1 byte/],
+      [{ quota: "50000000" }, "quota", /unit is missing/],
+      [{ quota: "1.500 GB" }, "quota", /1\.5 GB or 1500 GB/],
+      [{ expireDays: "0" }, "expireDays", /whole number of days from 1/],
+      [{ error: "404.html" }, "index", /needs an index page/],
+      [{ lock: "1" }, "sure", /Tick this box/],
+      [{ ...lock, sure: false }, "sure", /Tick this box/],
+      [{ ...lock, mode: "" }, "mode", /Choose a mode/],
+      ...["", "0", "1.5"].map((days) => [{ ...lock, days }, "days", /whole number/] as const),
+    ] as const;
+    const before = await office.order("GET /api/buckets/team");
+    for (const [edits, field, reason] of cases) {
+      const { status, text } = await save(office, { ...edits, versioning: "Enabled" });
+      assert.equal(status, 422, field);
+      assert.match(RegExp(`name="${field}"[^>]*aria-invalid[^>]*`).exec(text)?.[0] ?? "", reason);
+    }
+    assert.deepEqual(await office.order("GET /api/buckets/team"), before);
   }));
 
 Deno.test("the form sets the hold, even for a folder that is no bucket", () =>
   withOffice(async (office) => {
     await office.order("PUT /api/files/My%20Logs/a", "a");
-    for (const name of ["team", "My Logs"]) {
-      const inPath = encodeURIComponent(name);
-      for (
-        const [hold, shown, saved] of [["off", "on", false], ["on", "off", undefined]] as const
-      ) {
-        const { text } = await office.admin(`GET /ui/buckets?name=${inPath}`);
-        assert.match(text, new RegExp(`name="shown-hold" value="${shown}"`));
-        await post(office, "/ui/buckets", { name, hold, "shown-hold": shown });
-        assert.equal((await office.order(`GET /api/buckets/${inPath}`)).hold, saved);
+    for (const name of ["team", "My%20Logs"]) {
+      for (const [hold, saved] of [["off", false], ["on", undefined]] as const) {
+        await save(office, { hold }, { from: `/ui/buckets?name=${name}` });
+        assert.equal((await office.order(`GET /api/buckets/${name}`)).hold, saved);
       }
     }
   }));
 
-Deno.test("object lock is switched on by its form, only after the tick", () =>
+Deno.test("the button of object lock saves the other settings too", () =>
   withOffice(async (office) => {
-    const lock = (fields: Record<string, string>) => post(office, "/ui/buckets/lock", fields);
-    const wish = { mode: "GOVERNANCE", days: "30", sure: "1" };
-    assert.match((await lock({ ...wish, sure: "" })).text, /tick the confirmation box/);
-    assert.match((await lock({ ...wish, days: "" })).text, /choose a mode and a number of days/);
-    for (const days of ["0", "1.5", "soon"]) {
-      assert.equal((await lock({ ...wish, days })).status, 422, days);
+    await save(office, { mode: "GOVERNANCE", days: "30", sure: "1", lock: "1", quota: "5GB" });
+    const { lock, versioning, quota } = await office.order("GET /api/buckets/team");
+    assert.deepEqual(
+      [lock, versioning, quota],
+      [{ retention: { mode: "GOVERNANCE", days: 30 } }, "Enabled", 5e9],
+    );
+  }));
+
+Deno.test("a new bucket needs a free name, and learns which rule its name breaks", () =>
+  withOffice(async ({ admin }) => {
+    const create = async (name: string) => {
+      const form = { page: "/ui/buckets", action: "/ui/forms/buckets/create", edits: { name } };
+      return (await sendForm(admin, form)).text;
+    };
+    assert.match(await create("team"), /value="team".*already exists/s);
+    assert.match(await create("a..b"), /must begin and end with a letter or digit/);
+    assert.match(await create("media"), /media: private.*was created/s);
+  }));
+
+Deno.test("a bucket's form asks before a loss or anonymous access", () =>
+  withOffice(async (office) => {
+    const { order } = office;
+    for (const letter of "abc") await order("PUT /api/files/team/f", letter.repeat(1_000));
+    assert.equal((await save(office, { quota: "2kB" })).status, 200);
+    const cases = [
+      ["expireDays", 9, /All files older than 9 days/],
+      ["expireVersionDays", 1, /deleted 1 day after/],
+      ["trashDays", 0, /up to 2\S* kB, will be permanently deleted/],
+      ["quota", 500, /from 2\S* kB to 500 B.* total up to 2/],
+      ["public", "public", /without a login: anyone can read, list, upload and delete/],
+    ] as const;
+    for (const [field, value, warning] of cases) {
+      const saved = async () => (await order("GET /api/buckets/team"))[field];
+      const [before, edits] = [await saved(), { [field]: field === "quota" ? "500 B" : value }];
+      assert.match((await save(office, edits)).text, warning);
+      assert.equal(await saved(), before);
+      await save(office, edits, { accepts: true });
+      assert.equal(await saved(), value);
     }
-    assert.equal((await office.order("GET /api/buckets/team")).lock, null);
-    assert.equal((await lock(wish)).status, 303);
-    const { lock: set, versioning } = await office.order("GET /api/buckets/team");
-    assert.deepEqual([set, versioning], [
-      { retention: { mode: "GOVERNANCE", days: 30 } },
-      "Enabled",
-    ]);
+    const raised = { quota: "600B", expireDays: "10", trashDays: "", public: "none" };
+    assert.equal((await save(office, raised)).status, 200);
+    // A limit above the pool's retention deletes nothing sooner, and is not the time that applies.
+    assert.match((await save(office, { trashDays: "40" })).text, /trash 30 days \(the pool/);
   }));
 
 /** The hidden fields of a page's first form that posts to `action`. */
@@ -100,12 +128,7 @@ Deno.test("forms ask before a limit deletes data", () =>
       const { text } = await admin(`GET ${path}?name=${typed.name}`);
       return await send(path, [...hiddenFields(text, path), ...Object.entries(typed)]);
     };
-    assert.equal((await submit("/ui/buckets", { name: "team", quota: "2kB" })).status, 303);
     const cases = [
-      ["/ui/buckets", "team", "expireDays", 9, /All files older than 9 days/],
-      ["/ui/buckets", "team", "expireVersionDays", 1, /deleted 1 day after/],
-      ["/ui/buckets", "team", "trashDays", 0, /up to 2\S* kB, will be permanently deleted/],
-      ["/ui/buckets", "team", "quota", 500, /from 2\S* kB to 500 B.* total up to 2/],
       ["/ui/person", "anna", "quota", 500, /limits of anna.*to 500 B/],
       ["/ui/people", "dora", "quota", 500, /limits of dora.*to 500 B/],
     ] as const;
@@ -119,18 +142,12 @@ Deno.test("forms ask before a limit deletes data", () =>
       await send(path, hiddenFields(text, path));
       assert.equal(await saved(), value);
     }
-    const raised = { name: "team", quota: "600B", expireDays: "10", trashDays: "" };
-    assert.equal((await submit("/ui/buckets", raised)).status, 303);
-    // A limit above the pool's retention deletes nothing sooner, and is not the time that applies.
-    assert.equal((await submit("/ui/buckets", { name: "team", trashDays: "40" })).status, 303);
-    assert.match((await admin("GET /ui/buckets?name=team")).text, /trash 30 days \(the pool/);
   }));
 
 Deno.test("forms refuse a size that is probably a slip, but scripts keep its meaning", () =>
   withOffice(async ({ admin, order }) => {
     const slips = [["50000000", /unit is missing/], ["1.500 GB", /1\.5 GB or 1500 GB/]] as const;
     const forms = [
-      ["/ui/buckets?name=team", "/ui/buckets", { name: "team" }, "quota"],
       ["/ui/person?name=anna", "/ui/person", { name: "anna" }, "quota"],
       ["/ui/people", "/ui/people", { name: "dora" }, "quota"],
       ["/ui/node/add", "/ui/invite", {}, "capacity"],

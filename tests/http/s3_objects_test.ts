@@ -285,36 +285,6 @@ Deno.test("lifecycle rules end what fits them, when it is due, and nothing that 
     assert.deepEqual(await left(), ["held", "no held"]);
   }));
 
-Deno.test("the page of a bucket shows and changes its settings", () =>
-  withS3Server(async ({ ask, api }) => {
-    const post = async (path: string, fields: Record<string, string>) => {
-      const answer = await ask(path, {
-        method: "POST",
-        body: new URLSearchParams({ name: Bucket, ...fields }),
-      });
-      await answer.text();
-      return answer.status;
-    };
-    assert.equal(await post("/ui/buckets/create", {}), 303);
-    assert.equal(
-      await post("/ui/buckets", { public: "list", quota: "2GiB", expireDays: "7", trashDays: "" }),
-      303,
-    );
-    assert.equal(await post("/ui/buckets", { public: "none", quota: "much" }), 422);
-    const { json } = await api("GET /api/buckets/media");
-    assert.deepEqual([json.public, json.quota, json.expireDays, json.trashDays], [
-      "list",
-      2 ** 31,
-      7,
-      null,
-    ]);
-    assert.match(
-      await (await ask("/ui/buckets")).text(),
-      /anyone can read and list.*files expire after 7 days/s,
-    );
-    assert.match(await (await ask("/ui/buckets?name=media")).text(), /name="quota" value="2GiB"/);
-  }));
-
 Deno.test("the buckets of the settings are created when the pool can write, and never changed", () =>
   withS3Server(async ({ api, ports }) => {
     await api("PUT /api/buckets/old", {});

@@ -5,6 +5,9 @@ import { dayMs } from "./lifecycle.ts";
 import type { SettingForm } from "./setting_declaration.ts";
 import type { DefaultRetention } from "./versioning.ts";
 
+/** The longest period of a bucket's settings. */
+export const daysMax = 1_000_000;
+
 /** Reads one of several words. */
 export function readChoice<const Choice extends string>(
   text: string,
@@ -46,11 +49,16 @@ export function readLock(text: string): Reading<{ retention?: DefaultRetention }
 /** The form field for a number of days, which responses have under the same name. */
 export function daysField<const Name extends string>(
   name: Name,
-  label: string,
+  { label, min = 1 }: { readonly label: string; readonly min?: number },
 ): SettingForm<number | null, Readonly<Record<Name, number | null>>> {
   return {
     fields: [{ name, label, kind: "days", show: (view) => String(view[name] ?? "") }],
-    read: (text) => ({ value: text === "" ? null : Number(text) }),
+    read(text) {
+      if (text === "") return { value: null };
+      return /^\d+$/.test(text) && Number(text) >= min && Number(text) <= daysMax
+        ? { value: Number(text) }
+        : { advice: `enter a whole number of days from ${min} to a million, or nothing` };
+    },
   };
 }
 

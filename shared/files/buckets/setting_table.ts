@@ -15,6 +15,7 @@ import { newQuota, readQuota } from "./quota_values.ts";
 import { declareSetting } from "./setting_declaration.ts";
 import {
   daysField,
+  daysMax,
   exactSize,
   readChoice,
   readDays,
@@ -28,8 +29,8 @@ import { spellDuration } from "../../base/duration_words.ts";
 /** No bucket can keep deleted files for longer, because their records expire. */
 const trashDaysMax = tombstoneAgeMs / dayMs;
 
-const days = v.pipe(count, v.maxValue(1_000_000));
-const expiryDays = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(1_000_000));
+const days = v.pipe(count, v.maxValue(daysMax));
+const expiryDays = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(daysMax));
 const website = v.object({
   index: v.pipe(v.string(), v.regex(/^[^/]+$/)),
   error: v.optional(v.string()),
@@ -149,7 +150,7 @@ export const settingTable = [
           help: "locks each new version; MODE is governance or compliance",
           read: readLock,
         },
-        form: null, // It cannot be undone, so it has a form of its own.
+        form: null, // It cannot be undone, so it has a section of its own.
       },
     },
   }),
@@ -214,7 +215,7 @@ export const settingTable = [
           lifecycle: withOwnRule(stored.lifecycle ?? [], { days: days ?? undefined }),
         }),
         flag: { usage: "--expire DAYS", help: "deletes files at this age", read: readDays },
-        form: daysField("expireDays", "Delete files after (days)"),
+        form: daysField("expireDays", { label: "Delete files after (days)" }),
       },
       expireVersionDays: {
         store: (days, { stored }) => ({
@@ -225,7 +226,7 @@ export const settingTable = [
           help: "deletes kept versions this long after they were replaced",
           read: readDays,
         },
-        form: daysField("expireVersionDays", "Delete old versions after (days)"),
+        form: daysField("expireVersionDays", { label: "Delete old versions after (days)" }),
       },
     },
   }),
@@ -256,7 +257,10 @@ export const settingTable = [
           help: "shortens the retention of deleted files and earlier versions",
           read: readDays,
         },
-        form: daysField("trashDays", "Days in the trash (at most the pool's retention)"),
+        form: daysField("trashDays", {
+          label: "Days in the trash (at most the pool's retention)",
+          min: 0,
+        }),
       },
     },
   }),
@@ -352,9 +356,13 @@ export const settingTable = [
             kind: "text",
             show: ({ website }) => website?.error ?? "",
           }],
-          read: (index, error) => ({
-            value: index === "" ? null : { index, error: error || undefined },
-          }),
+          read(index, error) {
+            if (index.includes("/")) return { advice: "enter a file name without a folder" };
+            if (index !== "") return { value: { index, error: error || undefined } };
+            return error === ""
+              ? { value: null }
+              : { advice: "a website needs an index page. Enter one, or clear the error page" };
+          },
         },
       },
     },

@@ -58,7 +58,7 @@ function setting(
       names: [top],
       outcome: allOf(admin.outcome, change.outcome ?? true),
       situations: change.situations ?? {},
-      perform(visitor) {
+      async perform(visitor) {
         if (admin.way === "s3") return visitor.s3("PUT", `${bucket}?${s3?.query}=`, s3);
         if (admin.way === "cli") {
           return visitor.cli(
@@ -70,11 +70,12 @@ function setting(
           );
         }
         if (admin.way === "dashboard") {
-          return visitor.form(`/ui/buckets${creates ? "/create" : ""}`, {
-            name: bucket,
-            formerAccess: "keep",
-            ...form,
-          });
+          const fields = { name: bucket, _page: "/ui/buckets", _consent: "yes" };
+          // It is refused if the bucket exists.
+          if (creates) {
+            await visitor.form("/ui/forms/buckets/create", { ...fields, formerAccess: "keep" });
+          }
+          return visitor.form("/ui/forms/buckets/save", { ...fields, ...form });
         }
         return visitor.json(
           creates ? "PUT" : "PATCH",

@@ -34,9 +34,10 @@ const exemptions: Exemptions = {
 /** What to type in, by path and field, or by field or setting. The default is "a". */
 const examples: Readonly<Record<string, string>> = {
   "/ui/people name": "dora",
-  "/ui/buckets/create name": "fresh",
-  "/ui/buckets/lock mode": "GOVERNANCE",
-  "/ui/buckets/lock days": "1",
+  "/ui/forms/buckets/create name": "fresh",
+  "/ui/forms/buckets/save mode": "GOVERNANCE",
+  "/ui/forms/buckets/save days": "1",
+  "/ui/forms/buckets/save sure": "1",
   "/ui/file/rename as": "b.txt",
   "/ui/files/move as": "b.txt",
   "/ui/file/copies replicas": "1",
@@ -147,7 +148,8 @@ function controlsOf(form: string): Control[] {
   return [...tags].flatMap(([tag, kind]): Control[] => {
     const [name, type] = [attributeOf(tag, "name"), kind ?? attributeOf(tag, "type")];
     if (name === undefined || name === "review" || type === "file") return [];
-    const isOff = /checkbox|radio/.test(type ?? "") && !/ (checked|required)\b/.test(tag);
+    const isOff = /checkbox|radio/.test(type ?? "") && !/ (checked|required)\b/.test(tag) &&
+      name !== "sure";
     if (isOff) return [];
     const chosen = /<option [^>]*\bselected\b[^>]*>/.exec(tag)?.[0] ?? tag;
     const value = attributeOf(chosen, "value") ?? (type === "checkbox" ? "on" : "");

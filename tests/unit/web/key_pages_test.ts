@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { createFixture } from "../../http/app_fixture.ts";
 import { createKeyPool } from "../server/engine/files/keys/key_pool.ts";
+import { fieldsOfForm } from "../../http/html_forms.ts";
 
 Deno.test("the pages of keys show, change and delete a value, but no newer one", async () => {
   const { ask } = createFixture();
@@ -14,12 +15,13 @@ Deno.test("the pages of keys show, change and delete a value, but no newer one",
     assert.ok(!html.includes("<u>"), `${path} shows the key as text`);
     return { html, status: answer.status };
   };
-  const post = (path: string, fields: Record<string, string>) =>
-    ask(path, {
-      method: "POST",
-      body: new URLSearchParams({ key, ...fields }),
-      headers: { "content-type": "application/x-www-form-urlencoded" },
-    });
+  const post = (html: string, verb: string, value?: string) => {
+    const action = `/ui/forms/entries/${verb}`;
+    const body = fieldsOfForm(html, action);
+    if (value !== undefined) body.set("value", value);
+    const headers = { "content-type": "application/x-www-form-urlencoded" };
+    return ask(action, { method: "POST", body, headers });
+  };
   const one = `/ui/key?${new URLSearchParams({ key })}`;
   const put = await ask(`/api/kv/${encodeURIComponent(key)}`, {
     method: "PUT",
@@ -33,18 +35,14 @@ Deno.test("the pages of keys show, change and delete a value, but no newer one",
   assert.match((await page("/ui/keys?prefix=other")).html, /No keys\./);
   const { html } = await page(one);
   assert.match(html, />\n\nfirst\n&lt;\/textarea&gt;&lt;b&gt;<\/textarea>/);
-  const version = /name="version" value="([^"]+)"/.exec(html)?.[1] ?? "";
-  const saved = await post("/ui/key/save", { version, type: "text/plain", value: "a\r\nb" });
+  const saved = await post(html, "save", "a\r\nb");
   assert.equal(saved.status, 303, await saved.text());
   assert.equal(await bytesOf(), "a\nb");
-  assert.equal((await post("/ui/key/save", { version, value: "late" })).status, 412);
-  assert.equal((await post("/ui/key/delete", { version })).status, 412);
+  assert.match(await (await post(html, "save", "late")).text(), /late<\/textarea>.*Someone else/s);
+  assert.match(await (await post(html, "delete")).text(), /Someone else has changed this key/);
   assert.equal(await bytesOf(), "a\nb", "the page showed an older version");
-  const now = /name="version" value="([^"]+)"/.exec((await page(one)).html)?.[1] ?? "";
-  assert.equal(
-    (await post("/ui/key/delete", { version: now })).headers.get("location"),
-    "/ui/keys",
-  );
+  const deleted = await post((await page(one)).html, "delete");
+  assert.match(deleted.headers.get("location") ?? "", /^\/ui\/keys\?/);
   assert.equal((await page(one)).status, 404);
 });
 

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { places } from "../../../web/charts/places.ts";
 import { createFixture, type Fixture } from "../../http/app_fixture.ts";
 import { openSetNodes } from "../server/engine/files/sets/set_nodes.ts";
+import { stamped } from "../../http/html_forms.ts";
 
 async function withSets(body: (fixture: Fixture) => Promise<void>): Promise<void> {
   const nodes = await openSetNodes(1);
@@ -42,12 +43,12 @@ Deno.test("the page of a set names what is missing, then the root and a proof", 
     );
     assert.match((await page("/ui/set?index=9")).html, /expected 0 to 8/);
     const form = { "content-type": "application/x-www-form-urlencoded" };
-    const gone = await ask("/ui/set/delete", {
+    const gone = await ask("/ui/forms/sets/delete", {
       method: "POST",
       headers: form,
-      body: new URLSearchParams({ id }),
+      body: stamped({ id }),
     });
-    assert.equal(gone.headers.get("location"), "/ui/sets");
+    assert.match(gone.headers.get("location") ?? "", /^\/ui\/sets\?/);
     assert.equal((await page("/ui/set")).status, 404);
   }));
 

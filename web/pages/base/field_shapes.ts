@@ -38,6 +38,9 @@ export function sizeBy<Value>(read: (text: string) => Reading<Value>): TextShape
   });
 }
 
+/** The text of a size or a rate that its handler reads, checked only for slips. */
+export const sizeText: TextShape<string> = sizeBy((value) => ({ value }));
+
 /** A whole number in a range. With `empty`, the field is optional, and has that value. */
 export function wholeNumber<Empty = never>(
   range: { readonly min: number; readonly max: number; readonly empty?: Empty },

@@ -89,10 +89,13 @@ export function SearchField({ label, ...input }: InputAttributes & { readonly la
 /** A checkbox, labelled by its children. */
 export function Checkbox({ children, ...input }: InputAttributes & { readonly children?: Child }) {
   return (
-    <label class="check">
-      <input type="checkbox" {...input} />
-      {children}
-    </label>
+    <>
+      <label class="check">
+        <input type="checkbox" {...input} />
+        {children}
+      </label>
+      <FieldRefusal {...input} />
+    </>
   );
 }
 

@@ -1,6 +1,7 @@
 // What became of the form that was just sent.
 
 import type { Child } from "hono/jsx";
+import { SelectField } from "./fields.tsx";
 import { Refusal, TextNotice } from "./picture.tsx";
 
 /**
@@ -73,15 +74,9 @@ export function FormResult({ address, row, children }: {
 }
 
 /** The choice that a new user or bucket needs if others can reach the folder of that name. */
-export function FormerAccessField() {
+export function FormerAccessField({ value }: { readonly value?: string }) {
+  const options = [["", "choose"], ["end", "revoke it"], ["keep", "keep it"]] as const;
   return (
-    <label class="field">
-      <span>Existing access</span>
-      <select class="select" name="formerAccess" required>
-        <option value="">choose</option>
-        <option value="end">revoke it</option>
-        <option value="keep">keep it</option>
-      </select>
-    </label>
+    <SelectField label="Existing access" name="formerAccess" {...{ value, options }} required />
   );
 }

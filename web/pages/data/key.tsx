@@ -1,12 +1,36 @@
 // One key: its value, with a form to change a short text, and a form to delete it.
 
+import * as v from "valibot";
 import { formatSize } from "../../../shared/base/units.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
-import { Hidden } from "../base/fields.tsx";
+import { FieldRefusal } from "../base/fields.tsx";
+import { bindForm, buttonForm, Form, FormNotice } from "../base/form.tsx";
+import type { FormSpec, Shown } from "../base/form_spec.ts";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import type { KeyView } from "./key_view.ts";
 import { Ago, MaybeOld } from "../base/picture.tsx";
-import { Sheet } from "../base/sheet.tsx";
+import { FormSheet } from "../base/sheet.tsx";
+
+/** The page sends only `value`. Its handler needs the stored `type` and `version`. */
+export const keyForm = {
+  action: "/ui/forms/entries/save",
+  subject: ["key"],
+  edits: true,
+  fields: { value: v.string(), type: v.string(), version: v.string() },
+  bytesMax: 1_000_000,
+} as const satisfies FormSpec;
+
+/** It deletes no other version than the one that the page showed. */
+export const deleteKeyForm = {
+  action: "/ui/forms/entries/delete",
+  subject: ["key", "version"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** What the form edits. */
+export function keyValues({ text, version, row: { type } }: KeyView): Shown<typeof keyForm> {
+  return { value: text ?? "a value that cannot be shown here", type, version };
+}
 
 /** The whole page. */
 export function KeyPage({ view, frame }: PageProps<KeyView>) {
@@ -20,17 +44,17 @@ export function KeyPage({ view, frame }: PageProps<KeyView>) {
         says={<>Its type is {type}. It was changed {changed}.</>}
       />
       {view.stale && <MaybeOld what="value" />}
-      <ValueForm view={view} />
+      <FormNotice frame={frame} />
+      <ValueForm view={view} frame={frame} />
       <div class="acts block">
         <a class="btn" href={`/api/kv/${urlComponent(key)}`} download>Download</a>
         <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>
       </div>
-      <Sheet
+      <FormSheet
         id="delete"
-        action="/ui/key/delete"
+        form={buttonForm(deleteKeyForm, { key, version: view.version })}
         title={`Delete ${key}?`}
         says="The key disappears at once, on every node. Its value cannot be restored."
-        given={{ key, version: view.version }}
         deed="Delete key"
         risky
       />
@@ -38,24 +62,25 @@ export function KeyPage({ view, frame }: PageProps<KeyView>) {
   );
 }
 
-function ValueForm({ view: { row, version, text } }: { readonly view: KeyView }) {
-  if (text === null) {
+function ValueForm({ view, frame }: PageProps<KeyView>) {
+  const form = bindForm(frame, keyForm, { subject: { key: view.row.key }, shown: keyValues(view) });
+  if (view.text === null && form.refused === undefined) {
     return <p>The value is too long to edit here, or it is not plain text.</p>;
   }
+  const { value, ...area } = form.text("value");
   return (
-    <form method="post" action="/ui/key/save">
-      <input type="hidden" name="key" value={row.key} />
-      <Hidden type={row.type} version={version} />
+    <Form {...form.props} look="">
       <label>
         <span class="sr">Value</span>
         {/* Browsers drop a line break at the very beginning. */}
-        <textarea class="input" name="value" rows={8} spellcheck={false}>
-          {`\n${text}`}
+        <textarea class="input" {...area} rows={8} spellcheck={false}>
+          {`\n${value}`}
         </textarea>
       </label>
+      <FieldRefusal {...area} />
       <div class="tools block-s">
         <button type="submit" class="btn">Save</button>
       </div>
-    </form>
+    </Form>
   );
 }

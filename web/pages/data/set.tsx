@@ -5,15 +5,24 @@
 import { formatSize } from "../../../shared/base/units.ts";
 import { places } from "../../charts/places.ts";
 import { proofKey, proofPath, type ProofStep } from "../../charts/proof.ts";
+import { buttonForm } from "../base/form.tsx";
+import type { FormSpec } from "../base/form_spec.ts";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { Command, Glyph, MaybeOld, Picture, Refusal, Section } from "../base/picture.tsx";
-import { Sheet } from "../base/sheet.tsx";
+import { FormSheet } from "../base/sheet.tsx";
 import { memberHref, type MemberView, setHref, type SetView } from "./set_view.ts";
 import { counted, listed, whole } from "../base/words.ts";
 
 /** Ranges of missing indexes that are written out. */
 const rangesMax = 24;
 const digitsShown = 8;
+
+/** "Delete set". */
+export const deleteSetForm = {
+  action: "/ui/forms/sets/delete",
+  subject: ["id"],
+  fields: {},
+} as const satisfies FormSpec;
 
 /** The whole page. */
 export function SetPage({ view, frame }: PageProps<SetView>) {
@@ -33,13 +42,12 @@ export function SetPage({ view, frame }: PageProps<SetView>) {
       <div class="acts block">
         <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>
       </div>
-      <Sheet
+      <FormSheet
         id="delete"
-        action="/ui/set/delete"
+        form={buttonForm(deleteSetForm, { id: set.id })}
         title={`Delete ${set.id}?`}
         says={"The set disappears at once, on every node, and cannot be restored. Its members are " +
           "deleted later, if no file or other set uses them."}
-        given={{ id: set.id }}
         deed="Delete set"
         risky
       />

@@ -2,90 +2,82 @@
 
 import * as v from "valibot";
 import { type BucketChange, bucketChangeShape } from "../../../../shared/api/bucket_answers.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
 import { settingOptions } from "../../../../shared/files/buckets/bucket_settings.ts";
-import { bucketHref, BucketPage, BucketsPage } from "../../../../web/pages/data/buckets.tsx";
+import { publicWords } from "../../../../shared/files/buckets/public_access.ts";
+import { capital } from "../../../../shared/base/words.ts";
+import { bucketForm, BucketPage, bucketValues } from "../../../../web/pages/data/bucket_page.tsx";
+import { hasTopFolder } from "../../../engine/files/buckets/buckets.ts";
+import { bucketHref, BucketsPage, newBucketForm } from "../../../../web/pages/data/buckets.tsx";
 import { bucketView, changeBucket } from "../../../engine/files/buckets/bucket_changes.ts";
 import type { App } from "../../app/routes.ts";
-import { formerAccessIn } from "../../../../shared/api/people_answers.ts";
 import { claimBucket } from "../../../engine/jobs/folders/reused_names.ts";
-import { type Asked, fieldOf, formPage, isEdited } from "../base/form_page.ts";
-import { type Ui, unlessRefused } from "../base/page_routes.ts";
+import { atField, fieldError } from "../base/form_values.ts";
+import { type FormInput, serveForm } from "../base/serve_form.ts";
+import { page, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { readAccessKeys, readBucketList } from "./bucket_overview.ts";
-import { reviewField } from "../../../../web/pages/base/outcome.tsx";
 
-const path = "/ui/buckets";
+type Edits = FormInput<typeof bucketForm>;
 
 /** Adds the pages. */
 export function routeBucketPages(app: App, ui: Ui): void {
   const { services } = ui;
-  const page = formPage(app, {
-    ui,
-    path,
-    done: { saved: "The settings were saved." },
-    async render({ request, fields, frame, outcome, error }) {
-      const name = fields.get("name")?.normalize("NFC");
-      if (name !== undefined && new URL(request.url).pathname !== `${path}/create`) {
-        const edits = new Map(error ? [...fields].filter(([one]) => isEdited(fields, one)) : []);
-        return BucketPage({ view: await bucketView(services, name), frame, outcome, edits });
-      }
-      const asksForAccess = error?.data["formerAccess"] !== undefined;
+  app.get("/ui/buckets", ({ req }) =>
+    page(ui, req.raw, async (frame) => {
+      const name = req.query("name")?.normalize("NFC");
+      if (name !== undefined) return BucketPage({ view: await bucketView(services, name), frame });
       const [list, keys] = await Promise.all([
-        readBucketList(services, request.signal),
-        unlessRefused(readAccessKeys(services, request.url)),
+        readBucketList(services, req.raw.signal),
+        unlessRefused(readAccessKeys(services, req.url)),
       ]);
-      const view = { list, keys, outcome, name, asksForAccess };
-      return BucketsPage({ view, frame: { ...frame, here: path } });
+      return BucketsPage({ view: { list, keys }, frame });
+    }));
+  serveForm(app, {
+    ui,
+    spec: bucketForm,
+    stored: async ({ name }) => bucketValues(await bucketView(services, name)),
+    async run(edits) {
+      const { subject: { name: bucket }, force, confirm } = edits;
+      const change = checked({ ...changeIn(edits), ...lockIn(edits) });
+      if (change.public !== undefined && change.public !== "none") {
+        confirm(`You are about to open ${bucket}/ without a login: ${publicWords[change.public]}.`);
+      }
+      await changeBucket(services, { bucket, change, force });
+      return { told: "The settings were saved." };
     },
   });
-  const save = async (
-    { fields }: Asked,
-    order: Pick<Parameters<typeof changeBucket>[1], "change" | "claim">,
-  ) => {
-    const bucket = nameOf(fields);
-    await changeBucket(services, {
-      bucket,
-      ...order,
-      force: !order.claim && !fields.has(reviewField),
-    });
-    return bucketHref(bucket) + (order.claim ? "" : "&done=saved");
-  };
-  page.form(path, (asked) => save(asked, { change: checked(changeIn(asked.fields)) }));
-  page.form(`${path}/lock`, (asked) => save(asked, { change: checked(lockIn(asked)) }));
-  page.form(`${path}/create`, (asked) => {
-    const wish = { name: nameOf(asked.fields), formerAccess: formerAccessIn(asked.fields) };
-    const change = checked(changeIn(asked.fields));
-    return save(asked, { change, claim: (create) => claimBucket(services, wish, create) });
+  serveForm(app, {
+    ui,
+    spec: newBucketForm,
+    async run({ values }) {
+      const bucket = values.name;
+      if (await hasTopFolder(services, { bucket, isSure: true })) {
+        throw fieldError("name", `Cannot create bucket ${bucket}: it already exists`, "conflict");
+      }
+      const claim = (create: () => Promise<void>) => claimBucket(services, values, create);
+      await atField("name", changeBucket(services, { bucket, change: {}, claim }));
+      return { told: "The bucket was created.", next: bucketHref(bucket) };
+    },
   });
 }
 
-function nameOf(form: URLSearchParams): string {
-  return (form.get("name") ?? "").normalize("NFC");
-}
-
-function lockIn(asked: Asked): object {
-  const [mode, days] = [fieldOf(asked, "mode"), fieldOf(asked, "days")];
-  const fault = fieldOf(asked, "sure") !== "1"
-    ? "this change cannot be undone, so tick the confirmation box first"
-    : (mode === "") !== (days === "") &&
-      "to lock each new version, choose a mode and a number of days";
-  if (fault) throw new SkyringError("bad_setting", `Cannot set object lock: ${fault}`);
-  return { lock: mode === "" ? {} : { retention: { mode, days: Number(days) } } };
+/** A lock cannot be undone, so it has exactly the mode and days that the user saw. */
+function lockIn({ values, typed: { mode = "", days = "" } }: Edits): object {
+  if (!["mode", "days", "sure", "lock"].some((name) => name in values)) return {};
+  if (!values["sure"]) throw fieldError("sure", "Tick this box to set object lock");
+  if (mode === "" && days === "") return { lock: {} };
+  if (mode === "") throw fieldError("mode", "Choose a mode, or clear the retention");
+  if (!/^0*[1-9]\d{0,5}$/.test(days)) throw fieldError("days", "Enter a whole number of days");
+  return { lock: { retention: { mode, days: Number(days) } } };
 }
 
 /** The settings whose fields were edited. */
-function changeIn(fields: URLSearchParams): object {
+function changeIn({ values, stored }: Edits): object {
   const change: Record<string, unknown> = {};
   for (const { field, form } of settingOptions) {
     const names = form?.fields.map(({ name }) => name) ?? [];
-    if (form === null || !fields.has(names[0] ?? "")) continue;
-    if (!names.some((name) => isEdited(fields, name))) continue;
-    const texts = names.map((name) => fieldOf({ fields }, name));
-    const reading = form.read(...texts);
-    if ("advice" in reading) {
-      const text = `Cannot use ${texts[0]} for ${field}: ${reading.advice}`;
-      throw new SkyringError("bad_setting", text);
-    }
+    if (form === null || !names.some((name) => name in values)) continue;
+    const reading = form.read(...names.map((name) => values[name] ?? stored[name] ?? ""));
+    if ("advice" in reading) throw fieldError(names[0] ?? field, capital(reading.advice));
     if (reading.value !== undefined) change[field] = reading.value;
   }
   return change;
@@ -95,5 +87,5 @@ function checked(change: object): BucketChange {
   const read = v.safeParse(bucketChangeShape, change);
   if (read.success) return read.output;
   const [issue] = read.issues;
-  throw new SkyringError("bad_setting", `Cannot use ${issue.received} for ${v.getDotPath(issue)}`);
+  throw fieldError(v.getDotPath(issue) ?? "", `Cannot use ${issue.received}: ${issue.message}`);
 }

@@ -1,14 +1,13 @@
-// The pages of keys: the list, one key with its value, and the forms that change or delete it. A
-// form changes only the version that its page showed.
+// The pages of keys: the list, one key with its value, and the forms that change or delete it.
 
-import { KeyPage } from "../../../../web/pages/data/key.tsx";
-import { keyHref } from "../../../../web/pages/data/key_view.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { deleteKeyForm, keyForm, KeyPage, keyValues } from "../../../../web/pages/data/key.tsx";
+import type { KeyView } from "../../../../web/pages/data/key_view.ts";
 import { KeysPage } from "../../../../web/pages/data/keys.tsx";
 import { encodeCursor, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
-import { seeOther } from "../../app/page_answer.ts";
-import { readForm } from "../../app/form_fields.ts";
 import { page, type Ui } from "../base/page_routes.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 /** A longer value is not shown in the form, in bytes. */
 const shownBytesMax = 16_384;
@@ -25,43 +24,45 @@ export function routeKeyPages(app: App, ui: Ui): void {
       const view = { now: now(), prefix, cursor, items, next: encodeCursor(next), stale };
       return KeysPage({ view, frame });
     }));
+  const read = async (key: string, signal?: AbortSignal): Promise<KeyView> => {
+    // In an outage, the known value is shown after a second. Programs get an error after five.
+    const options = { stale: true, ...signal && { signal } };
+    const { bytes, version, stale, ...row } = await keys.get(key, options);
+    return { now: now(), row: { ...row, key }, version, stale, text: textOf(bytes) };
+  };
   app.get("/ui/key", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const key = new URL(req.url).searchParams.get("key") ?? "";
-      const { signal } = req.raw;
-      // In an outage, the known value is shown after a second. Programs get an error after five.
-      const { bytes, version, stale, ...row } = await keys.get(key, { stale: true, signal });
-      const view = { now: now(), row: { ...row, key }, version, stale, text: textOf(bytes) };
-      return KeyPage({ view, frame });
+      return KeyPage({ view: await read(key, req.raw.signal), frame });
     }));
-  /** Runs a form's action, and then shows another page. */
-  const deed = (path: string, run: (form: KeyForm) => Promise<string>) =>
-    app.post(path, async ({ req }) => {
-      const fields = await readForm(req.raw);
-      const condition = { kind: "matches", versions: [fields.get("version") ?? ""] } as const;
-      const key = fields.get("key") ?? "";
-      return seeOther(await run({ key, condition, fields, signal: req.raw.signal }));
-    });
-  deed("/ui/key/save", async ({ key, condition, fields, signal }) => {
-    // Forms send each line break as two characters. Only texts without them can be changed here.
-    const text = (fields.get("value") ?? "").replaceAll("\r\n", "\n");
-    const type = fields.get("type") ?? "text/plain; charset=utf-8";
-    const bytes = new TextEncoder().encode(text);
-    await keys.put({ key, bytes, type, condition, signal });
-    return keyHref(key);
+  serveForm(app, {
+    ui,
+    spec: keyForm,
+    stored: async ({ key }) => keyValues(await read(key)),
+    async run({ subject: { key }, values, stored: { value, type, version }, request: { signal } }) {
+      // Forms send each line break as two characters. Only texts without them can be changed here.
+      const bytes = new TextEncoder().encode((values.value ?? value).replaceAll("\r\n", "\n"));
+      const condition = { kind: "matches", versions: [version] } as const;
+      await keys.put({ key, bytes, type, condition, signal }).catch(explainChange);
+      return { told: "The value was saved." };
+    },
   });
-  deed("/ui/key/delete", async ({ key, condition, signal }) => {
-    await keys.remove(key, { condition, signal });
-    return "/ui/keys";
+  serveForm(app, {
+    ui,
+    spec: deleteKeyForm,
+    async run({ subject: { key, version }, request: { signal } }) {
+      const condition = { kind: "matches", versions: [version] } as const;
+      await keys.remove(key, { condition, signal }).catch(explainChange);
+      return { told: "The key was deleted.", next: "/ui/keys" };
+    },
   });
 }
 
-interface KeyForm {
-  readonly key: string;
-  readonly condition: { readonly kind: "matches"; readonly versions: readonly string[] };
-  readonly fields: URLSearchParams;
-  /** Aborts when the visitor has gone. */
-  readonly signal: AbortSignal;
+/** The engine names the new version, which means nothing on a page. */
+function explainChange(error: unknown): never {
+  if (!hasCode(error, "precondition_failed")) throw error;
+  const text = "Someone else has changed this key since you opened the page. Check its value first";
+  throw new SkyringError("precondition_failed", text);
 }
 
 /** The bytes as text that a form gives back unchanged; null if there is none. */

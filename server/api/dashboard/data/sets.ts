@@ -4,7 +4,7 @@
 import { assert } from "../../../../shared/base/assert.ts";
 import { isRefusal } from "../../../../shared/base/errors.ts";
 import { isLeft, nodesOfProof, proofPlaces } from "../../../../shared/files/merkle/proof.ts";
-import { SetPage, SetPart } from "../../../../web/pages/data/set.tsx";
+import { deleteSetForm, SetPage, SetPart } from "../../../../web/pages/data/set.tsx";
 import type { MemberView, SetRow, SetView } from "../../../../web/pages/data/set_view.ts";
 import { SetsPage, SetsPart } from "../../../../web/pages/data/sets.tsx";
 import type { Sets } from "../../../engine/files/sets/set_service.ts";
@@ -13,9 +13,8 @@ import { hashBlock } from "../../../engine/blocks/block_hash.ts";
 import { hexOf } from "../../http/hex.ts";
 import { encodeCursor, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
-import { seeOther } from "../../app/page_answer.ts";
-import { readForm } from "../../app/form_fields.ts";
 import { routeLive, type Ui } from "../base/page_routes.ts";
+import { serveForm } from "../base/serve_form.ts";
 import { checkAddress } from "../pool/tab_page.ts";
 
 /** Adds the pages. @throws never */
@@ -31,10 +30,13 @@ export function routeSetPages(app: App, ui: Ui): void {
   routeLive(app, ui, { path: "sets", read: list, Page: SetsPage, Part: SetsPart });
   const one = (request: Request) => setView(sets, { request, now: now(), script: checkAddress() });
   routeLive(app, ui, { path: "set", read: one, Page: SetPage, Part: SetPart });
-  app.post("/ui/set/delete", async ({ req }) => {
-    const id = (await readForm(req.raw)).get("id") ?? "";
-    await sets.remove(id, { signal: req.raw.signal });
-    return seeOther("/ui/sets");
+  serveForm(app, {
+    ui,
+    spec: deleteSetForm,
+    async run({ subject: { id }, request: { signal } }) {
+      await sets.remove(id, { signal });
+      return { told: "The set was deleted.", next: "/ui/sets" };
+    },
   });
 }
 
