@@ -2,7 +2,6 @@
 // pool, extends object lock, prunes, and tells the pool how that went.
 
 import { dirname } from "node:path";
-import * as v from "valibot";
 import { healthApi } from "../../shared/api/endpoints/health_endpoints.ts";
 import { nodeApi } from "../../shared/api/endpoints/node_endpoints.ts";
 import { type MinAge, parseKeepRule } from "../../shared/backup/keep_rule.ts";
@@ -16,8 +15,8 @@ import { hasCode, messageOf, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { counted, listed, sinceText } from "../../shared/base/words.ts";
-import { readShape } from "../../web/client/answer_shape.ts";
-import { requestFor } from "../../web/client/api_call.ts";
+import { checkAnswer } from "../../web/client/answer_shape.ts";
+import { callApi, requestFor } from "../../web/client/api_call.ts";
 import {
   type BackupWriter,
   type RunTotals,
@@ -93,9 +92,6 @@ interface Written extends RunResult {
   pruneFault?: CliFailure | undefined;
   postponed?: PrunePostponed;
 }
-
-const roomShape = v.object({ room: v.optional(v.object({ used: v.number() })) });
-const lineageShape = v.object({ roster: v.object({ lineage: v.string() }) });
 
 /** Backs the pool up once. @throws {CliFailure} if no run was written */
 export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitCode> {
@@ -177,7 +173,7 @@ export function failureAt(
 
 /** Identifies the pool. @throws as the client */
 export async function readLineage({ client }: BackupPorts): Promise<string> {
-  return readShape(lineageShape, await client.json(...requestFor(nodeApi.getStatus))).roster
+  return (await callApi(client, nodeApi.getStatus)).roster
     .lineage;
 }
 
@@ -188,10 +184,10 @@ function skewIn({ headers }: Pick<Response, "headers">): number {
 
 /** @throws {CliFailure} if this computer's clock is ahead, and as the client */
 async function readPoolFacts({ client, output }: BackupPorts): Promise<PoolFacts> {
-  const { room } = readShape(roomShape, await client.json(...requestFor(healthApi.getHealth)));
+  const { room } = await callApi(client, healthApi.getHealth);
   const status = await client.request(...requestFor(nodeApi.getStatus));
   const skewMs = skewIn(status);
-  const { roster: { lineage } } = readShape(lineageShape, await status.json());
+  const { roster: { lineage } } = checkAnswer(nodeApi.getStatus.gives, await status.json());
   if (skewMs > clockToleranceMs) {
     output.warn(`this computer's clock is ${sinceText(skewMs)} behind the pool's`);
   }
@@ -368,8 +364,7 @@ export async function requireOwnRuns(
   { backup, reporter, now }: { backup: PackBackup; reporter: Reporter; now: number },
 ): Promise<void> {
   const { client } = ports;
-  const { lineage } =
-    readShape(lineageShape, await client.json(...requestFor(nodeApi.getStatus))).roster;
+  const { lineage } = (await callApi(client, nodeApi.getStatus)).roster;
   const foreign = await foreignRun({ reporter, lineage, latestTime: now }, backup);
   if (foreign === undefined) return;
   await backup.loadIndex();

@@ -1,7 +1,6 @@
 // Decides whether an encrypted backup may be pruned now, and which of its runs go. Old runs are
 // worth most when something has just gone wrong, so every doubt stops it.
 
-import * as v from "valibot";
 import { healthApi } from "../../shared/api/endpoints/health_endpoints.ts";
 import {
   doubtAbout,
@@ -16,8 +15,7 @@ import { hasCode, messageOf } from "../../shared/base/errors.ts";
 import { counted } from "../../shared/base/words.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { dayMs } from "../../shared/files/buckets/lifecycle.ts";
-import { readShape } from "../../web/client/answer_shape.ts";
-import { requestFor } from "../../web/client/api_call.ts";
+import { callApi } from "../../web/client/api_call.ts";
 import { unlessDamaged } from "../engine/upkeep/rescue/backup_port.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
@@ -26,8 +24,6 @@ import { type Pruned, prunePacks } from "./packs/pack_prune.ts";
 import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
 import type { LockedBackup } from "./backup_target.ts";
 import { mergeIndexes } from "./packs/merged_indexes.ts";
-
-const healthShape = v.object({ problems: v.array(v.object({ code: v.string() })) });
 
 interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
   readonly keep: KeepRule;
@@ -53,10 +49,7 @@ export async function pruneBackup(
   const { backup, lock, keep, now, minAge, isForced = false, followsRun } = request;
   const refusal = (why: string) =>
     new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
-  const { problems } = readShape(
-    healthShape,
-    await client.json(...requestFor(healthApi.getHealth)),
-  );
+  const { problems } = await callApi(client, healthApi.getHealth);
   if (!isForced && problems.some(({ code }) => code === "no_quorum")) {
     throw refusal("too few nodes are online to tell whether a folder is on hold");
   }

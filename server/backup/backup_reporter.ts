@@ -2,7 +2,6 @@
 // stops a run. It has the target's name, and none of its keys.
 
 import { hostname } from "node:os";
-import { backupListAnswer } from "../../shared/api/backup_answers.ts";
 import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import {
   type BackupNews,
@@ -10,8 +9,7 @@ import {
   reportTextMax,
 } from "../../shared/backup/backup_report.ts";
 import { hasCode, messageOf, undefinedIf } from "../../shared/base/errors.ts";
-import { readShape } from "../../web/client/answer_shape.ts";
-import { requestFor } from "../../web/client/api_call.ts";
+import { callApi } from "../../web/client/api_call.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import type { Place } from "./backup_target.ts";
 import { randomBytes } from "../platform/work/random.ts";
@@ -44,9 +42,9 @@ export class Reporter implements Disposable {
 
   /** Whether the pool knows of a complete run to this target. @throws as the client */
   async hasSucceeded(): Promise<boolean> {
-    const listed = this.#ports.client.json(...requestFor(backupApi.listBackups));
+    const listed = callApi(this.#ports.client, backupApi.listBackups);
     const answer = await undefinedIf("forbidden", listed);
-    return answer !== undefined && readShape(backupListAnswer, answer).items
+    return answer !== undefined && answer.items
       .some(({ target, hasSucceeded }) => hasSucceeded && target === this.#head.target);
   }
 
@@ -85,7 +83,7 @@ export class Reporter implements Disposable {
 
   /** @returns why it did not arrive */
   #send(json: BackupNews): Promise<unknown> {
-    const send = () => this.#ports.client.json(...requestFor(backupApi.reportBackup, { json }));
+    const send = () => callApi(this.#ports.client, backupApi.reportBackup, { json });
     return this.#last = this.#last.then(send).then(() => undefined, (error) => error);
   }
 }

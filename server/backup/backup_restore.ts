@@ -2,8 +2,6 @@
 // blocks, and then the records. So an interrupted restore goes on where it stopped. A backup has
 // whole leaves. The pool encodes those of coded files, or keeps copies if it has too few nodes.
 
-import { restoredRecordAnswer } from "../../shared/api/access_answers.ts";
-import { restoredAnswer } from "../../shared/api/backup_answers.ts";
 import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import { shrunkFilesMin } from "../../shared/backup/keep_rule.ts";
 import { isRefusal, type SkyringError } from "../../shared/base/errors.ts";
@@ -15,8 +13,7 @@ import type { Version } from "../../shared/files/kept_list.ts";
 import { ownFolders } from "../../shared/names/own_names.ts";
 import { restoredAtOnceMax } from "../../shared/names/record_json.ts";
 import { type Content, contentsOf } from "../../shared/upkeep/replication/contents.ts";
-import { readShape } from "../../web/client/answer_shape.ts";
-import { requestFor } from "../../web/client/api_call.ts";
+import { callApi } from "../../web/client/api_call.ts";
 import { type Backup, unlessDamaged } from "../engine/upkeep/rescue/backup_port.ts";
 import { versionsOfPage } from "../engine/upkeep/rescue/rescued_items.ts";
 import {
@@ -169,9 +166,11 @@ async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
     try {
       const json = { ...JSON.parse(line), keys: saved.keys };
       name = String(json.name);
-      const request = requestFor(backupApi.restoreInternalRecord, { json, isRepeatable: true });
-      const answer = await run.client.json(...request);
-      const { outcome, subject, needsSecret } = readShape(restoredRecordAnswer, answer);
+      const { outcome, subject, needsSecret } = await callApi(
+        run.client,
+        backupApi.restoreInternalRecord,
+        { json, isRepeatable: true },
+      );
       if (needsSecret) {
         lockedCount++;
         continue;
@@ -274,14 +273,12 @@ async function post(
   run: Run,
   { records, dryRun }: { readonly records: readonly SavedRecord[]; readonly dryRun: boolean },
 ): Promise<SavedRecord[]> {
-  const request = requestFor(backupApi.restoreBackupRecords, {
+  const { items, needMax } = await callApi(run.client, backupApi.restoreBackupRecords, {
     query: { "dry-run": dryRun, replace: run.replaces },
     json: { items: records.map(jsonOfRecord) },
     isRepeatable: true,
     quietMs: restoreQuietMs,
   });
-  const answer = await run.client.json(...request);
-  const { items, needMax } = readShape(restoredAnswer, answer);
   run.needMax = needMax;
   return records.filter(({ key }, index) => {
     const { outcome = "failed", reason = "the node gave no reason", state } = items[index] ?? {};

@@ -5,7 +5,7 @@ import { healthApi } from "../../shared/api/endpoints/health_endpoints.ts";
 import { pauseAfter, retryDelayMs, runsUpTo } from "../../shared/backup/run_times.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import { requestFor } from "../../web/client/api_call.ts";
+import { callApi } from "../../web/client/api_call.ts";
 import { CliFailure, failureOf } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
@@ -26,7 +26,7 @@ export async function backUpRegularly(
   const { everyMs, target: { cacheFolder } } = order;
   let ports = given;
   // A wrong token needs a person. A node that does not answer may still be starting.
-  await ports.client.json(...requestFor(healthApi.getHealth)).catch((error) => {
+  await callApi(ports.client, healthApi.getHealth).catch((error) => {
     if (hasCode(error, "unauthorized", "forbidden")) throw error;
   });
   await new Reporter(ports, order).announce();

@@ -3,11 +3,11 @@
 
 import * as v from "valibot";
 import { savedRecordListAnswer } from "../../shared/api/access_answers.ts";
-import { type PoolKeys, poolKeysAnswer } from "../../shared/api/backup_answers.ts";
+import type { PoolKeys } from "../../shared/api/backup_answers.ts";
 import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
-import { pathFor, requestFor } from "../../web/client/api_call.ts";
+import { callApi, pathFor } from "../../web/client/api_call.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { answersOf } from "./pool_pages.ts";
@@ -78,10 +78,9 @@ async function poolKeys(
   { client, output, isEncrypted }: SnapshotPorts,
 ): Promise<PoolKeys | undefined> {
   try {
-    const answer = await client.json(
-      ...requestFor(backupApi.exportPoolKeys, { isRepeatable: true }),
-    );
-    const { keys, hasSecret } = readShape(poolKeysAnswer, answer);
+    const { keys, hasSecret } = await callApi(client, backupApi.exportPoolKeys, {
+      isRepeatable: true,
+    });
     return isEncrypted || !hasSecret ? keys : undefined;
   } catch (error) {
     if (!hasCode(error, "forbidden")) throw error;

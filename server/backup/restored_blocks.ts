@@ -2,10 +2,12 @@
 // at a time, so that a backup behind a network can read neighbours in one request.
 
 import { Buffer } from "node:buffer";
+import { blockApi } from "../../shared/api/endpoints/block_endpoints.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
 import { encodeCarHeader, encodeCarSection } from "../../shared/blocks/car.ts";
 import type { Content } from "../../shared/upkeep/replication/contents.ts";
+import { pathFor } from "../../web/client/api_call.ts";
 import { bodyOf } from "../../web/client/sent_body.ts";
 import { blocksOf } from "../engine/blocks/dag_blocks.ts";
 import { type BlockSource, isDamage } from "../engine/upkeep/rescue/backup_port.ts";
@@ -105,7 +107,7 @@ export class BlockSender {
     if (car === undefined) return;
     this.#cars.delete(form);
     const body = bodyOf(Buffer.concat([encodeCarHeader(car.root), ...car.pieces]));
-    const path = `/api/cars?${form}`;
+    const path = `${pathFor(blockApi.storeCar)}?${form}`;
     await (await client.request("POST", path, { body, isRepeatable: true })).arrayBuffer();
     progress.add(car.bytes);
   }

@@ -1,12 +1,12 @@
 // What every verb gets, how many transfers run at once, and how failed ones are reported.
 
 import { reachOf } from "../../shared/access/address/reach.ts";
+import type { Shaped } from "../../shared/api/fields.ts";
+import type { loginAnswer } from "../../shared/api/node_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { isLoopback } from "../platform/net/loopback.ts";
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
-import { readShape } from "../../web/client/answer_shape.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
-import { loginAnswer } from "../../shared/api/node_answers.ts";
 import type { CliArguments, VerbUsage } from "./cli_arguments.ts";
 import { CliFailure, type ExitCode, failureOf } from "./cli_failure.ts";
 import type { Login } from "./login_file.ts";
@@ -35,8 +35,11 @@ export interface Command<Values = unknown> {
  * The address in an answer that people can open. Beside a node this is its public one, and a
  * gateway's address is better than that of a node behind it.
  */
-export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url">): string {
-  const { url, address } = readShape(loginAnswer, answer);
+export function linkIn(
+  answer: Shaped<typeof loginAnswer>,
+  { url: asked }: Pick<SkyringClient, "url">,
+): string {
+  const { url, address } = answer;
   return address !== undefined && isLoopback(new URL(asked).hostname) ? address : asked + url;
 }
 
@@ -46,11 +49,11 @@ export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url
  * pool's mDNS name, and would not see a page's warning about plain HTTP.
  */
 export function sharedLinkIn(
-  answer: unknown,
+  answer: Shaped<typeof loginAnswer>,
   { client, terminal }: Pick<Command, "client" | "terminal">,
 ): string {
   if (terminal.json) return linkIn(answer, client);
-  const { address, poolAddress } = readShape(loginAnswer, answer);
+  const { address, poolAddress } = answer;
   const direct = linkIn(answer, client);
   const link = terminal.outputIsTerminal && poolAddress || direct;
   if (link !== address && link !== direct) {

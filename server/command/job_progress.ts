@@ -4,8 +4,8 @@
 import { jobApi } from "../../shared/api/endpoints/job_endpoints.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { counted, countedOf, whole } from "../../shared/base/words.ts";
-import { requestFor } from "../../web/client/api_call.ts";
-import type { JobProgress, Stayed } from "../../web/client/operations.ts";
+import { callApi } from "../../web/client/api_call.ts";
+import type { JobProgress, Stayed } from "../../web/client/jobs.ts";
 import { within } from "../platform/work/until_aborted.ts";
 import { type ExitCode, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
@@ -56,7 +56,7 @@ export async function withJobProgress<Result>(
 async function cancelJob({ client }: Command, id: string | undefined): Promise<string> {
   // The node cancels the job itself, unless its first response was already on the way.
   if (id === undefined) return "if a job has started, it should stop now; check with skyring jobs";
-  const request = client.json(...requestFor(jobApi.cancelJob, { params: { id }, isCleanup: true }));
+  const request = callApi(client, jobApi.cancelJob, { params: { id }, isCleanup: true });
   return await within(request, cancelMsMax).catch(() => undefined)
     ? `cancelled job ${id}; its changes so far are not reverted`
     : `job ${id} may still be running; stop it with skyring jobs --cancel ${id}`;

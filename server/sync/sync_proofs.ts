@@ -1,9 +1,8 @@
 // The state of `sync` says that the pool got certain bytes. Where that is in doubt, the pool must
 // prove it. Without proof, the local file stays: its version is forgotten, or the user is asked.
 
+import { blockApi } from "../../shared/api/endpoints/block_endpoints.ts";
 import { nodeApi } from "../../shared/api/endpoints/node_endpoints.ts";
-import { fieldsOf } from "../../shared/api/fields.ts";
-import { statusAnswer } from "../../shared/api/node_answers.ts";
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
 import {
   awaitsDecision,
@@ -12,8 +11,7 @@ import {
   rolledBackSince,
 } from "../../shared/sync/lost_versions.ts";
 import { isFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
-import { readShape } from "../../web/client/answer_shape.ts";
-import { requestFor } from "../../web/client/api_call.ts";
+import { callApi, pathFor } from "../../web/client/api_call.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { someOf } from "../command/question.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -22,13 +20,12 @@ import { conditions } from "./state_database.ts";
 import type { SyncContext } from "./sync_context.ts";
 
 const askedAtOnce = 4;
-const statusShape = fieldsOf(statusAnswer, ["roster", "bootId"]);
 
 /** Which pool answers, and which start of which node. */
 export async function statusOf(
   { client }: SyncContext,
 ): Promise<{ readonly roster: { readonly lineage: string }; readonly bootId: string }> {
-  return readShape(statusShape, await client.json(...requestFor(nodeApi.getStatus)));
+  return await callApi(client, nodeApi.getStatus);
 }
 
 /**
@@ -106,7 +103,7 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
     if (!isOlderThere && !mayBeRolledBack) return;
     if ((await versionsOf(client, `${folder}/${name}`)).includes(base.cid)) return;
     // A file that was moved out of the folder leaves no version behind.
-    const block = `/api/blocks/${base.cid}`;
+    const block = pathFor(blockApi.getBlock, { params: { cid: base.cid } });
     if (!isOlderThere && await undefinedIf("not_found", client.request("HEAD", block))) return;
     missing.push(version);
   });

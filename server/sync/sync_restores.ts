@@ -7,7 +7,7 @@ import { counted } from "../../shared/base/words.ts";
 import { foldersOf } from "../../shared/sync/folder_renames.ts";
 import { bare, foldersAbove, isFolder, type Step } from "../../shared/sync/sides.ts";
 import { utcText } from "../../shared/jobs/undo/hold.ts";
-import type { RestoreList } from "../../web/client/undo.ts";
+import type { RestoreList } from "../../shared/api/undo_answers.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
 import { timeText } from "../command/terminal.ts";

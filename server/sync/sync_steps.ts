@@ -40,7 +40,7 @@ import { requirePresent, requireSameRoot } from "./sync_root.ts";
 import { isSmallIgnoreFile } from "./sync_unsent.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { Survey } from "./sync_survey.ts";
-import type { LinkOptions } from "../../web/client/files.ts";
+import type { LinkOptions } from "../../web/client/file_writes.ts";
 import { isExcluded, requireSendable } from "./upload_guard.ts";
 import type { SyncChange } from "./sync_context.ts";
 import type { Transfer } from "./sync_summary.ts";

@@ -19,7 +19,7 @@ import {
   topOf,
 } from "../../shared/sync/sides.ts";
 import { type CheckedSides, contentChecks } from "../../shared/sync/sync_plan.ts";
-import { requestFor } from "../../web/client/api_call.ts";
+import { callApi } from "../../web/client/api_call.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { isFailureOfPool } from "../command/command.ts";
@@ -279,8 +279,8 @@ export async function checkContents(context: SyncContext, listing: Listing): Pro
 export async function suggestOwnFolder(
   { context: { client, options }, folder }: Pass,
 ): Promise<void> {
-  const me = await client.json(...requestFor(loginApi.getCaller));
-  if (typeof me["name"] !== "string" || me["isLimited"] || folder.includes("/")) return;
+  const me = await callApi(client, loginApi.getCaller);
+  if (typeof me.name !== "string" || me.isLimited || folder.includes("/")) return;
   const text = `Cannot sync ${folder}/: you have no access there. To sync to your home folder, ` +
     `run: ${shellCommand("sync", [options.typedRoot, `${me["name"]}/${folder}`])}`;
   throw new SkyringError("forbidden", text, { data: { name: `${folder}/` } });

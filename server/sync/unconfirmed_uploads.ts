@@ -3,13 +3,12 @@
 
 import { settingApi } from "../../shared/api/endpoints/setting_endpoints.ts";
 import { versionsShape } from "../../shared/api/file_answers.ts";
-import { settingsAnswer } from "../../shared/api/setting_answers.ts";
 import { hasCode, isRefusal } from "../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../shared/base/limits.ts";
 import { parseDuration } from "../../shared/base/units.ts";
 import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
-import { requestFor } from "../../web/client/api_call.ts";
+import { callApi } from "../../web/client/api_call.ts";
 import type { PastVersions } from "../../web/client/past_files.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
@@ -130,10 +129,10 @@ async function readPast(client: SyncContext["client"], name: string): Promise<Pa
 
 /** How long the trash lasts. For a caller who may not read the settings, it assumes the default. */
 async function trashPeriodMs(client: SyncContext["client"]): Promise<number> {
-  const answer = await client.json(...requestFor(settingApi.listSettings)).catch((error) => {
+  const answer = await callApi(client, settingApi.listSettings).catch((error) => {
     if (!hasCode(error, "forbidden")) throw error;
   });
-  const { items } = readShape(settingsAnswer, answer ?? { items: [] });
+  const { items } = answer ?? { items: [] };
   const retention = items.find(({ name }) => name === "keep-versions")?.value ?? "";
   return Math.min(tombstoneAgeMs, parseDuration(retention) ?? Infinity);
 }

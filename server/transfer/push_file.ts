@@ -9,7 +9,7 @@ import { kindOf } from "../../shared/files/file_attributes.ts";
 import { printable } from "../../shared/base/visible.ts";
 import { pathFor } from "../../web/client/api_call.ts";
 import type { FileInfo } from "../../web/client/file_info.ts";
-import type { WriteOptions } from "../../web/client/files.ts";
+import type { WriteOptions } from "../../web/client/file_writes.ts";
 import type { Content } from "../../web/client/sent_body.ts";
 import type { EncryptFor } from "../../web/client/skyring_client.ts";
 import { batchedBytesMax } from "../../web/client/upload_batches.ts";

@@ -3,6 +3,7 @@
 
 import { Buffer } from "node:buffer";
 import { basename } from "node:path";
+import { ipfsApi } from "../../shared/api/endpoints/ipfs_endpoints.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { chunkBytesDefault, MiB } from "../../shared/base/limits.ts";
@@ -11,6 +12,7 @@ import { codecOf } from "../../shared/blocks/cid.ts";
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { dateOf, kindOf } from "../../shared/files/file_attributes.ts";
 import { type Content, isSameStamp } from "../../shared/sync/sides.ts";
+import { requestFor } from "../../web/client/api_call.ts";
 import { type OldCopy, PoolVersion, readerOf } from "../../web/client/changed_leaves.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import {
@@ -117,12 +119,15 @@ export async function hasContent(
   if (!isLikely || content.hash !== undefined || isOneLeaf) return false;
   try {
     const version = new PoolVersion(content, async (inner) => {
-      const answer = await client.request("GET", `/ipfs/${inner}?format=raw`);
+      const block = { params: { path: inner }, query: { format: "raw" } };
+      const answer = await client.request(...requestFor(ipfsApi.getIpfsPath, block));
       return new Uint8Array(await answer.arrayBuffer());
     });
     const isSame = await version.equals(readerOf(copyOf(local)));
     if (isSame !== undefined) return isSame;
-    const { body } = await client.request("GET", `/ipfs/${cid}`);
+    const { body } = await client.request(
+      ...requestFor(ipfsApi.getIpfsPath, { params: { path: cid } }),
+    );
     return body !== null && await hasBytes(local, body);
   } catch (error) {
     if (hasCode(error, "not_found", "unavailable")) return false;

@@ -85,12 +85,18 @@ export function allFieldsOf<Entries extends v.ObjectEntries>(
   return fieldsOf(shape, Object.keys(shape.entries)) as v.ObjectSchema<Entries, undefined>;
 }
 
-function tolerant(shape: v.GenericSchema): v.GenericSchema {
-  if (shape.type === "picklist") return v.string();
+/** A shape that checks only the types of another one. */
+export function tolerant(shape: v.GenericSchema): v.GenericSchema {
+  if (shape.type === "picklist") return v.union([v.string(), v.number()]);
   if (shape.type === "number") return v.number();
   if ("item" in shape) return v.array(tolerant(shape.item as v.GenericSchema));
   if ("wrapped" in shape) {
-    return Object.assign({}, shape, { wrapped: tolerant(shape.wrapped as v.GenericSchema) });
+    const inner = tolerant(shape.wrapped as v.GenericSchema);
+    if (shape.type === "nullable") return v.nullable(inner);
+    return shape.type === "nullish" ? v.nullish(inner) : v.optional(inner);
+  }
+  if (shape.type === "union" && "options" in shape) {
+    return v.union((shape.options as v.GenericSchema[]).map(tolerant));
   }
   return shape.type === "object"
     ? allFieldsOf(shape as v.ObjectSchema<v.ObjectEntries, undefined>)

@@ -7,7 +7,11 @@ import { jobId } from "../upkeep/admin/job.ts";
 import { text, time, whole } from "./fields.ts";
 
 /** The schema of a parameter, with its description for the API reference. */
-export type Parameter<Shape = v.GenericSchema> = Shape & { readonly about: string };
+export type Parameter<Shape = v.GenericSchema> = Shape & {
+  readonly about: string;
+  /** Set if a client must escape its slashes, because a URL would drop a segment such as `..`. */
+  readonly isOneSegment?: true;
+};
 
 /** Items on one page of a list. */
 export const pageLimitMax = 1_000;

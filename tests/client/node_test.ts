@@ -53,6 +53,8 @@ try {
 } catch (error) {
   if (error instanceof SkyringError && error.code === "not_found") console.log(stored.cid);
 }
+// @ts-expect-error: the type of a result comes from its schema
+const share: string = (await skyring.nodes.status()).share;
 // @ts-expect-error: a name is a text
 await skyring.files.get(7);
 `;

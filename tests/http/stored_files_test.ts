@@ -37,7 +37,19 @@ Deno.test("StoredFiles shares lookups, and claims distinct names", async () => {
   const files = new StoredFiles({
     askJson() {
       lookups++;
-      return Promise.resolve({ value: { items: [{ name: "a (3).jpg", size: 0 }] } });
+      return Promise.resolve({
+        value: {
+          items: [{
+            name: "a (3).jpg",
+            cid: "a",
+            size: 0,
+            blocks: 0,
+            chunkBytes: 1,
+            modifiedAt: 1,
+            writer: "a",
+          }],
+        },
+      });
     },
   });
   const names = await Promise.all(Array.from({ length: 100 }, () => files.claimNumbered("a.jpg")));

@@ -1,15 +1,14 @@
 // The client for the change feed, which keeps a file list up to date without listing all files
 // again.
 
-import * as v from "valibot";
 import {
   changesAnswer,
   changeWaitSecondsMax,
   unlessRenamedHeader,
 } from "../../shared/api/change_answers.ts";
 import { syncApi } from "../../shared/api/endpoints/sync_endpoints.ts";
-import { fieldsOf } from "../../shared/api/fields.ts";
-import { readShape } from "./answer_shape.ts";
+import type { Shaped } from "../../shared/api/fields.ts";
+import { checkAnswer } from "./answer_shape.ts";
 import { requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { doubtsOf, type KnownFile, readKnownFile } from "./file_info.ts";
@@ -40,42 +39,13 @@ export interface RenameCondition {
 }
 
 /** One page of changes. */
-export interface ChangePage {
+export interface ChangePage extends Omit<Shaped<typeof changesAnswer>, "items"> {
   /** The current state of each changed name. `file` is null if the name has no file now. */
   readonly items: readonly { readonly name: string; readonly file: KnownFile | null }[];
-  /**
-   * Folder renames that have started (`movedAt` is null) or finished. `from` or `to` is null if you
-   * cannot access that folder. The moved files are reported in `items` too.
-   */
-  readonly renames: readonly {
-    readonly from: string | null;
-    readonly to: string | null;
-    readonly movedAt: number | null;
-    /** Identifies the rename on every node. */
-    readonly id: string;
-  }[];
-  /** Valid once you have read all pages. `seen` has the IDs of renames that a replay may repeat. */
-  readonly checkpoint?: { readonly token: string; readonly seen: readonly string[] } | undefined;
-  /** Oldest first. Absent if the pool cannot list all renames since the checkpoint. */
-  readonly replayed?: ChangePage["renames"] | undefined;
-  readonly cursor: string;
-  /** Whether more changes are available now. */
-  readonly more: boolean;
-  /** The node's clock, in milliseconds since the epoch. */
-  readonly time: number;
   /** Whether recent changes may be missing. A later page will have them. */
   readonly stale: boolean;
-  /** True if the page is stale because the folder is being renamed, and lacks some files. */
-  readonly isRenaming?: boolean | undefined;
 }
 
-const pageShape = v.object({
-  ...fieldsOf(
-    changesAnswer,
-    ["renames", "checkpoint", "replayed", "cursor", "more", "time", "isRenaming"],
-  ).entries,
-  items: v.array(v.object({ name: v.string(), file: v.unknown() })),
-});
 /** The time that a node gets to respond to a long poll, in addition to the requested `waitMs`. */
 const responseMs = 30_000;
 
@@ -109,7 +79,7 @@ export async function fetchChanges(
     quietMs: wait * 1_000 + responseMs,
   });
   const { value, headers } = await connection.askJson(...request);
-  const page = readShape(pageShape, value);
+  const page = checkAnswer(changesAnswer, value);
   const decrypt = (name: string | null): string | null =>
     cipher === undefined || name === null ? name : cipher.show(name) ?? null;
   const items = page.items.flatMap(({ name: stored, file }) => {

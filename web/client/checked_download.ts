@@ -3,12 +3,14 @@
 // sends wrong bytes is replaced by another one.
 
 import { sha256 } from "@noble/hashes/sha2.js";
+import { ipfsApi } from "../../shared/api/endpoints/ipfs_endpoints.ts";
 import { joined } from "../../shared/base/bytes.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { checkedBytes } from "../../shared/blocks/checked_content.ts";
 import { digestOf, parseCid } from "../../shared/blocks/cid.ts";
 import { fileSizeOf } from "../../shared/blocks/dag_reader.ts";
+import { pathFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Download, downloadedBytes } from "./download.ts";
 
@@ -70,7 +72,7 @@ export async function blockOf(
   const liars: string[] = [];
   for (;;) {
     const asked = { ...call, except: liars };
-    const path = `/ipfs/${cid}?format=raw`;
+    const path = pathFor(ipfsApi.getIpfsPath, { params: { path: cid }, query: { format: "raw" } });
     const { response, bytes } = await connection.askWhole("GET", path, asked);
     const digest = digestOf(cid);
     if ((await hashPieces([bytes])).every((byte, at) => byte === digest[at])) return bytes;

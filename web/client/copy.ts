@@ -1,17 +1,9 @@
 // Copies a file or a folder on a node, and waits for the job that copies a folder.
 
-import * as v from "valibot";
 import { folderApi } from "../../shared/api/endpoints/folder_endpoints.ts";
-import { fieldsOf } from "../../shared/api/fields.ts";
-import { jobAnswer } from "../../shared/api/job_answers.ts";
-import { SkyringError } from "../../shared/base/errors.ts";
-import { readShape } from "./answer_shape.ts";
-import { requestFor } from "./api_call.ts";
+import { callApi } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
-import { type JobProgress, pollJob } from "./operations.ts";
-
-const jobShape = fieldsOf(jobAnswer, ["id", "state", "blocks", "error"]);
-const startShape = v.object({ job: v.nullable(jobShape) });
+import { awaitJob, type Job, type JobProgress, requireDone } from "./jobs.ts";
 
 /** How a file or a folder is copied. */
 export interface CopyOptions extends CallOptions {
@@ -34,20 +26,13 @@ export async function copyAtNode(
     readonly to: string;
   },
 ): Promise<Copied> {
-  const started = await connection.askJson(
-    ...requestFor(folderApi.copy, { ...call, json: { from, to, replace } }),
-  );
-  let { job } = readShape(startShape, started.value);
-  if (job === null) return { files: 1 };
-  job = await pollJob(connection, {
-    ...call,
-    job,
-    read: (value) => readShape(jobShape, value),
-    onAnswer: ({ id, blocks }) => onProgress?.({ id, ...blocks }),
-  });
-  onProgress?.({ id: job.id, ...job.blocks });
-  if (job.state === "done") return { files: job.blocks.done };
-  const outcome = job.state === "failed" ? "failed" : `was ${job.state}`;
-  const text = job.error?.detail ?? `Cannot copy ${from}: the job ${outcome}`;
-  throw new SkyringError("conflict", text, { data: { id: job.id } });
+  const json = { from, to, replace };
+  const { job: started } = await callApi(connection, folderApi.copy, { ...call, json });
+  if (started === null) return { files: 1 };
+  const onState = ({ id, blocks }: Job) => onProgress?.({ id, ...blocks });
+  onState(started);
+  const job = await awaitJob(connection, started.id, { ...call, onState });
+  onState(job);
+  requireDone(job, `copy ${from}`);
+  return { files: job.blocks.done };
 }

@@ -1,9 +1,11 @@
 // The bytes of a file on their way to the reader. When the connection breaks, another node sends
 // the rest, by CID: so it is always the rest of the same version, even if the file has changed.
 
+import { ipfsApi } from "../../shared/api/endpoints/ipfs_endpoints.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { unreachable } from "./answer_error.ts";
+import { requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { livenessOf, readSoon } from "./quiet_watch.ts";
 import type { Progress } from "./sent_body.ts";
@@ -65,7 +67,8 @@ export async function* downloadedBytes(
   const requestUntil = (end: number) => {
     const range = `bytes=${part.start + done}-${part.start + end - 1}`;
     const ask = { ...call, headers: { range }, insists, except: [base, ...avoided] };
-    return connection.ask("GET", `/ipfs/${cid}`, ask).catch((error) => {
+    const request = requestFor(ipfsApi.getIpfsPath, { ...ask, params: { path: cid } });
+    return connection.ask(...request).catch((error) => {
       if (versionPath === undefined || !hasCode(error, "not_found")) throw error;
       const headers = { range, "if-range": `"${cid}"` };
       return connection.ask("GET", versionPath, { ...ask, headers });

@@ -2,19 +2,12 @@
 // the memory. When a node fails, another one continues.
 
 import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
-import { only } from "../../shared/base/bytes.ts";
-import { SkyringError } from "../../shared/base/errors.ts";
 import { namesAtOnceMax } from "../../shared/base/limits.ts";
-import { allowed, checkMark, checkName, checkOldName, encodeName } from "../../shared/base/name.ts";
-import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
+import { allowed, checkMark, checkName, checkOldName } from "../../shared/base/name.ts";
+import { dateOf, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
 import { foldForSearch } from "../../shared/names/search_fold.ts";
-import { streamOf } from "../../shared/peer/byte_stream.ts";
-import { requestFor } from "./api_call.ts";
-import type { Ask, CallOptions, Connection } from "./connection.ts";
-import { changedDownload, type OldCopy } from "./changed_leaves.ts";
-import { checkedDownload, verifiedSize } from "./checked_download.ts";
-import { downloadedBytes, type DownloadPace, type Part } from "./download.ts";
-import type { DecryptWith, EncryptFor } from "./encryption.ts";
+import { callApi, pathFor, requestFor } from "./api_call.ts";
+import type { CallOptions, Connection } from "./connection.ts";
 import {
   type Doubts,
   doubtsOf,
@@ -23,16 +16,23 @@ import {
   readFileInfo,
   readKnownFile,
 } from "./file_info.ts";
+import { type FileContent, type GetOptions, openFile } from "./file_reads.ts";
+import {
+  FileWrites,
+  type LinkOptions,
+  type PutOptions,
+  type Write,
+  type WriteOptions,
+} from "./file_writes.ts";
 import { moveAtNode, type Moved, moveEach, type MoveOptions } from "./folder_moves.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { KeptVersions } from "./kept_versions.ts";
 import { pagesOf } from "./pages.ts";
-import { type LargeUpload, PartUploads } from "./part_uploads.ts";
 import { type PastVersions, readVersions } from "./past_files.ts";
-import { bodyOf, bytesIn, type Content, type Progress, type SentBody } from "./sent_body.ts";
+import { bodyOf, type Content } from "./sent_body.ts";
 import { Trash } from "./trash.ts";
 import { Undo } from "./undo.ts";
-import { batchedBytesMax, UploadBatches } from "./upload_batches.ts";
+import { batchedBytesMax } from "./upload_batches.ts";
 import {
   type ChangeOptions,
   type ChangePage,
@@ -40,93 +40,6 @@ import {
   type RenameCondition,
   renameHeaders,
 } from "./changes.ts";
-
-/** A header for some hundred recipients fits. Small files come whole with it. */
-const beginningBytes = 64 * 1024;
-
-/** How a name gets its content. */
-export interface WriteOptions extends CallOptions, FileAttributes, RenameCondition {
-  /** Copies of each block, 1 to 9. Default: the pool's own number, normally 3. */
-  readonly replicas?: number | undefined;
-  /** The k of a code k+m, with `replicas` as m+1; 1 for whole copies. Default: the policy's. */
-  readonly need?: number | undefined;
-  /** An ID by which `versions()` shows whether this write was applied. */
-  readonly operation?: string | undefined;
-  /** True refuses to replace a file. A CID replaces only that version. */
-  readonly onlyIf?: "absent" | { readonly cid: string } | undefined;
-}
-
-/** How content gets a name. */
-export interface LinkOptions extends WriteOptions {
-  /** The old name of a file that is renamed: its earlier versions get the new name, too. */
-  readonly formerly?: string | undefined;
-  /**
-   * Also removes the name `formerly`, which otherwise remains as a copy with a new file ID. The
-   * rename is then atomic.
-   */
-  readonly move?: boolean | undefined;
-  /** The name of a file with this content. Its copies or shards serve the new name too. */
-  readonly like?: string | undefined;
-}
-
-/** How a file is stored. */
-export interface PutOptions extends WriteOptions {
-  /** The length of a stream, if known. A full node then refuses before the bytes come. */
-  readonly size?: number | undefined;
-  readonly chunkSize?: string | undefined;
-  readonly onProgress?: Progress | undefined;
-  /** Encrypts the content here, in the age format. Nodes never see a key. */
-  readonly encrypt?: EncryptFor | undefined;
-  /**
-   * Lets bytes of up to 256 KiB share a request with other such calls that wait at the same time,
-   * which is much faster for many files. It does nothing with `encrypt` or `signal`.
-   */
-  readonly batch?: boolean | undefined;
-  /** Called just before the request that stores the file. It cancels the upload by throwing. */
-  readonly beforeCommit?: (() => void) | undefined;
-  /** A larger file is sent in parts of this size, in whole MiB. Default: 16 MiB. */
-  readonly partBytes?: number | undefined;
-  /**
-   * Leaves the parts in the pool for a day if the upload is aborted, and sends only what is missing
-   * if the same name, size and `mtime` come again. It does nothing with `encrypt`.
-   */
-  readonly resume?: boolean | undefined;
-}
-
-/** Which bytes of a file to get: [start, end), by default all. */
-export interface GetOptions extends CallOptions {
-  readonly start?: number | undefined;
-  readonly end?: number | undefined;
-  /** If the file has another version now, the whole file comes, from byte 0. */
-  readonly cid?: string | undefined;
-  /** The id of a version that the file's bucket keeps. Default: the present one. */
-  readonly versionId?: string | undefined;
-  /** Gets the file as it was at this time, in ms since the epoch. */
-  readonly at?: number | undefined;
-  readonly onProgress?: Progress | undefined;
-  /**
-   * Checks all bytes against the CID. Default: true. For a small range, whole blocks of up to 1 MiB
-   * are loaded, so a program that reads many ranges may turn this off.
-   */
-  readonly verify?: boolean | undefined;
-  /** Decrypts the content here. Ranges and sizes are then those of the plain content. */
-  readonly decrypt?: DecryptWith | undefined;
-  /**
-   * An earlier copy of the file. Blocks that it has at the same offset are not downloaded. All
-   * bytes are then checked. It does nothing with `decrypt`.
-   */
-  readonly old?: OldCopy | undefined;
-  /** Requests the content in ranges, each when this permits it. Not with `decrypt`. */
-  readonly pace?: DownloadPace | undefined;
-}
-
-/** An opened file. Read its `body`, or all of it with one of the methods, but only once. */
-export interface FileContent extends Doubts, Part {
-  readonly cid: string;
-  readonly body: ReadableStream<Uint8Array>;
-  bytes(): Promise<Uint8Array>;
-  text(): Promise<string>;
-}
 
 /** Which files to list. */
 export interface ListOptions extends CallOptions {
@@ -148,8 +61,7 @@ export interface ListOptions extends CallOptions {
 export class Files {
   readonly #connection: Connection;
   readonly #nameSecret: string | undefined;
-  readonly #batches: UploadBatches;
-  readonly #parts: PartUploads;
+  readonly #writes: FileWrites;
   /** Files that were deleted lately. */
   readonly trash: Trash;
   /** The versions that buckets with versioning keep. */
@@ -162,8 +74,7 @@ export class Files {
   constructor(connection: Connection, nameSecret?: string) {
     this.#connection = connection;
     this.#nameSecret = nameSecret;
-    this.#batches = new UploadBatches(connection);
-    this.#parts = new PartUploads(connection);
+    this.#writes = new FileWrites(connection);
     this.trash = new Trash(connection, () => this.#cipher());
     const names = {
       hide: (name: string) => this.#hidden(name, checkOldName),
@@ -203,7 +114,7 @@ export class Files {
     const { formerly, move, signal, patienceMs, onWait, unlessRenamed } = options;
     const old = formerly && await this.#hidden(formerly, checkOldName);
     const like = options.like && await this.#hidden(options.like, checkOldName);
-    const query = { from: cid, formerly: old, like, move: move ? "1" : undefined };
+    const query = { from: cid, formerly: old, like, move };
     const answer = await this.#write(name, options, { query });
     const file = await this.#infoOf(answer);
     if (move && formerly && formerly !== file.name && !(answer as { moved?: boolean }).moved) {
@@ -215,58 +126,7 @@ export class Files {
 
   /** Opens a file and resolves before its content has come. */
   async get(name: string, options: GetOptions = {}): Promise<FileContent> {
-    const {
-      start = 0,
-      end,
-      cid,
-      onProgress,
-      verify = true,
-      decrypt,
-      versionId,
-      at,
-      old,
-      pace,
-      ...call
-    } = options;
-    if (decrypt !== undefined) {
-      return await this.#getDecrypted(name, {
-        ...options,
-        decrypt,
-        old: undefined,
-        pace: undefined,
-      });
-    }
-    // A proxy that compresses would change the length.
-    const headers: Record<string, string> = { "accept-encoding": "identity" };
-    const usesRanges = old !== undefined || pace !== undefined;
-    if (!usesRanges && (start > 0 || end !== undefined)) {
-      headers["range"] = `bytes=${start}-${end === undefined ? "" : end - 1}`;
-    }
-    if (cid !== undefined) headers["if-range"] = `"${cid}"`;
-    const query = versionId !== undefined
-      ? `?version-id=${encodeURIComponent(versionId)}`
-      : at === undefined
-      ? ""
-      : `?at=${at}`;
-    const path = await this.#path(name);
-    const method = usesRanges ? "HEAD" : "GET";
-    const answer = await this.#connection.ask(method, path + query, { ...call, headers });
-    const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
-    // A proxy may drop the length of a HEAD response, or set it to 0. Any other length is verified
-    // with the first block.
-    const offered = usesRanges && !Number(answer.headers.get("content-length"))
-      ? partIn(await verifiedSize(this.#connection, found, call), {})
-      : partOf(answer);
-    const part = usesRanges && (cid ?? found) === found
-      ? partIn(offered.size, { start, end })
-      : offered;
-    const versionPath = path + (query || `?version=${found}`);
-    const download = { ...call, cid: found, part, onProgress, versionPath, pace };
-    const first = usesRanges ? undefined : answer;
-    const bytes = old
-      ? changedDownload(this.#connection, { ...download, old })
-      : (verify ? checkedDownload : downloadedBytes)(this.#connection, first, download);
-    return contentOf(streamOf(bytes), { ...part, cid: found, ...doubtsOf(answer.headers) });
+    return await openFile(this.#connection, await this.#hidden(name, checkOldName), options);
   }
 
   /**
@@ -281,18 +141,24 @@ export class Files {
       readonly version?: string | undefined;
     } = {},
   ): Promise<FileInfo & Doubts> {
-    const counting = copies === true ? "" : `&copies=${copies || 0}`;
-    const chosen = version === undefined ? "" : `&version=${encodeURIComponent(version)}`;
-    const path = `${await this.#path(name)}?view=info${counting}${chosen}`;
-    const ask = { ...options, mayBeSlow: copies === true };
-    const { value, headers } = await this.#connection.askJson("GET", path, ask);
+    const { value, headers } = await this.#connection.askJson(...requestFor(fileApi.getFile, {
+      ...options,
+      params: await this.#params(name),
+      query: { view: "info", copies: copies === true ? undefined : copies || "0", version },
+      mayBeSlow: copies === true,
+    }));
     return { ...await this.#infoOf(value), ...doubtsOf(headers) };
   }
 
   /** What a name held before, also if the file is deleted. link() restores a version. */
   async versions(name: string, options: CallOptions = {}): Promise<PastVersions> {
-    const path = `${await this.#path(name)}?view=versions`;
-    return readVersions((await this.#connection.askJson("GET", path, options)).value);
+    const query = { view: "versions" } as const;
+    const request = requestFor(fileApi.getFile, {
+      ...options,
+      params: await this.#params(name),
+      query,
+    });
+    return readVersions((await this.#connection.askJson(...request)).value);
   }
 
   /** The files under these names. One request asks for many, and no node counts copies. */
@@ -329,11 +195,11 @@ export class Files {
     const { words = "", copies = true, onDoubts, at, onUnknown, onWithheld, ...call } = options;
     const names = await this.#cipher();
     const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
-    const query: Record<string, string> = names === undefined
-      ? { prefix, words, ...(copies ? {} : { copies: "0" }) }
+    const query = names === undefined
+      ? { prefix, words, copies: copies ? undefined : "0" as const }
       : { prefix: folder === "" ? "" : `${names.hide(folder.slice(0, -1))}/` };
-    if (at !== undefined) query["at"] = String(at);
-    for await (const page of pagesOf(this.#connection, "/api/files", { ...call, query })) {
+    const path = pathFor(fileApi.listFiles, { query: { ...query, at } });
+    for await (const page of pagesOf(this.#connection, path, call)) {
       onDoubts?.(doubtsOf(page.headers));
       if (typeof page.withheld === "number" && page.withheld > 0) onWithheld?.(page.withheld);
       for (const hidden of Array.isArray(page.unknown) ? page.unknown.map(String) : []) {
@@ -405,15 +271,12 @@ export class Files {
     const { cid, moved, operation, mayBeSave, unlessRenamed, ...call } = options;
     const headers = renameHeaders(unlessRenamed);
     if (cid !== undefined) headers["if-match"] = `"${cid}"`;
-    const to = typeof moved === "string" ? { to: await this.#hidden(moved, checkOldName) } : {};
-    const fields = {
-      ...moved && { moved: "1", ...to },
-      ...operation && { operation },
-      ...mayBeSave && { save: "1" },
-    };
-    const query = String(new URLSearchParams(fields));
-    const path = await this.#path(name) + (query && `?${query}`);
-    await this.#connection.ask("DELETE", path, { ...call, headers });
+    const to = typeof moved === "string" ? await this.#hidden(moved, checkOldName) : undefined;
+    const query = { moved: Boolean(moved), to, operation: operation || undefined, save: mayBeSave };
+    const params = await this.#params(name);
+    await this.#connection.ask(
+      ...requestFor(fileApi.deleteFile, { ...call, params, query, headers }),
+    );
   }
 
   /** Changes how many copies a file has, 1 to 9. With `need`, it converts the file first. */
@@ -422,81 +285,14 @@ export class Files {
     count: number,
     { need, ...options }: CallOptions & Pick<WriteOptions, "need"> = {},
   ): Promise<FileInfo> {
-    const json = { replicas: count, need };
-    const path = await this.#path(name);
-    const { value } = await this.#connection.askJson("PATCH", path, { ...options, json });
-    return await this.#infoOf(value);
+    const asked = { ...options, params: await this.#params(name), json: { replicas: count, need } };
+    return await this.#infoOf(await callApi(this.#connection, fileApi.setFileCopies, asked));
   }
 
-  async #write(
-    name: string,
-    { replicas, need, onlyIf, unlessRenamed, signal, patienceMs, onWait, mtime, mode, operation }:
-      WriteOptions,
-    { query, sent, batched, beforeCommit }: Pick<PutOptions, "beforeCommit"> & {
-      readonly query: Readonly<Record<string, string | undefined>>;
-      readonly sent?: Pick<LargeUpload, "body" | "onProgress" | "partBytes" | "key" | "usesBase">;
-      /** The content, if it may share a request. */
-      readonly batched?: Uint8Array | undefined;
-    },
-  ): Promise<unknown> {
-    const attributes = { mtime: mtime?.toString(), mode: mode?.toString(8) };
-    const form = { replicas: replicas?.toString(), need: need?.toString() };
-    const given = Object.entries({ ...query, ...attributes, ...form, operation })
-      .filter((entry): entry is [string, string] => entry[1] !== undefined);
-    const headers = renameHeaders(unlessRenamed);
-    if (onlyIf === "absent") headers["if-none-match"] = "*";
-    else if (onlyIf !== undefined) headers["if-match"] = `"${onlyIf.cid}"`;
+  async #write(name: string, options: WriteOptions, write: Write): Promise<unknown> {
+    const { mode } = options;
     const rules = mode !== undefined && kindOf({ mode }) === "folder" ? checkMark : checkName;
-    const hidden = await this.#hidden(name, rules);
-    const call = { signal, patienceMs, onWait };
-    const sendAlone = async (more: Ask) => {
-      beforeCommit?.();
-      const path = `/api/files/${encodeName(hidden)}?${new URLSearchParams(given)}`;
-      const ask = { ...sent && { body: sent.body, onSent: sent.onProgress }, ...call, ...more };
-      return (await this.#connection.askJson("PUT", path, ask)).value;
-    };
-    const upload = { name: hidden, query: Object.fromEntries(given), headers, beforeCommit };
-    const sendWhole = (body: SentBody) => sendAlone({ headers, body });
-    const infoPath = `/api/files/${encodeName(hidden)}?view=info&copies=estimate`;
-    const answer = batched
-      ? this.#batches.add({ ...upload, sendAlone, signal, bytes: batched })
-      : sent
-      ? this.#parts.put({ ...upload, ...call, ...sent, sendWhole, infoPath })
-      : sendAlone({ headers });
-    return await answer;
-  }
-
-  async #getDecrypted(
-    name: string,
-    { decrypt, start, end, cid, onProgress, ...call }: GetOptions & {
-      readonly decrypt: DecryptWith;
-    },
-  ): Promise<FileContent> {
-    const { headerLength, openSealed } = await import("./encryption.ts");
-    // The encryption also shows whether somebody has changed the bytes.
-    const file = await this.get(name, { ...call, end: beginningBytes, verify: false });
-    const head = await file.bytes();
-    const header = headerLength(head);
-    if (header === undefined) {
-      throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file's header is incomplete");
-    }
-    const sealed = await openSealed(head, { header, size: file.size, keys: decrypt });
-    const { size } = sealed;
-    const isOther = cid !== undefined && cid !== file.cid;
-    const part = partIn(size, isOther ? {} : { start, end });
-    const chunks = sealed.chunksOf(part);
-    const source = chunks.end <= head.length
-      ? only(head.subarray(chunks.start, chunks.end))
-      : downloadedBytes(this.#connection, undefined, {
-        ...call,
-        cid: file.cid,
-        part: { ...chunks, size: file.size },
-        onProgress: undefined,
-      });
-    const total = part.end - part.start;
-    const plain = counted(sealed.decrypt(source, part), (done) => onProgress?.({ done, total }));
-    const { stale, copiesUnknown } = file;
-    return contentOf(streamOf(plain), { ...part, cid: file.cid, stale, copiesUnknown });
+    return await this.#writes.write(await this.#hidden(name, rules), options, write);
   }
 
   async #cipher(): Promise<NameCipher | undefined> {
@@ -506,8 +302,8 @@ export class Files {
     return await this.#names;
   }
 
-  async #path(name: string): Promise<string> {
-    return `/api/files/${encodeName(await this.#hidden(name, checkOldName))}`;
+  async #params(name: string): Promise<{ readonly name: string }> {
+    return { name: await this.#hidden(name, checkOldName) };
   }
 
   /** The name that nodes know. */
@@ -531,46 +327,4 @@ function isFound(
   const folded = foldForSearch(name);
   return name.startsWith(prefix) &&
     words.split(/\s+/).every((word) => folded.includes(foldForSearch(word)));
-}
-
-/** The requested bytes of a file. @throws {SkyringError} range_unsatisfiable */
-function partIn(size: number, { start = 0, end = size }: Pick<GetOptions, "start" | "end">): Part {
-  if (start === 0 || start < Math.min(end, size)) return { start, end: Math.min(end, size), size };
-  const text = `Cannot read that range: the file has ${size} bytes`;
-  throw new SkyringError("range_unsatisfiable", text, { data: { size } });
-}
-
-async function* counted(
-  pieces: AsyncGenerator<Uint8Array>,
-  onDone: (done: number) => void,
-): AsyncGenerator<Uint8Array> {
-  let done = 0;
-  for await (const piece of pieces) {
-    done += piece.length;
-    onDone(done);
-    yield piece;
-  }
-}
-
-/** Which bytes an answer has, from its headers. @throws {SkyringError} bad_message */
-function partOf({ status, headers }: Response): Part {
-  if (status !== 206) {
-    const length = headers.get("content-length");
-    const size = Number(length);
-    if (length !== null && Number.isSafeInteger(size)) return { start: 0, end: size, size };
-  }
-  const [, first, last, all] = /^bytes (\d+)-(\d+)\/(\d+)$/.exec(headers.get("content-range") ?? "")
-    ?.map(Number) ?? [];
-  if (first === undefined || last === undefined || all === undefined) {
-    throw new SkyringError("bad_message", "Cannot read the response: it has no Content-Length");
-  }
-  return { start: first, end: last + 1, size: all };
-}
-
-function contentOf(
-  body: ReadableStream<Uint8Array>,
-  facts: Omit<FileContent, "body" | "bytes" | "text">,
-): FileContent {
-  const bytes = () => bytesIn(body);
-  return { ...facts, body, bytes, text: async () => new TextDecoder().decode(await bytes()) };
 }

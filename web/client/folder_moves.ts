@@ -2,12 +2,14 @@
 // the client renames file by file.
 
 import { folderApi } from "../../shared/api/endpoints/folder_endpoints.ts";
+import type { Shaped } from "../../shared/api/fields.ts";
+import type { movedAnswer } from "../../shared/api/file_answers.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { callApi } from "./api_call.ts";
 import { type RenameCondition, renameHeaders } from "./changes.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import type { FileInfo } from "./file_info.ts";
-import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
+import { type JobProgress, runAsJob, type Stayed } from "./jobs.ts";
 
 /** How a file or a folder is moved. */
 export interface MoveOptions extends CallOptions, RenameCondition {
@@ -23,16 +25,7 @@ export interface MoveOptions extends CallOptions, RenameCondition {
 }
 
 /** What became of a move. */
-export interface Moved {
-  readonly files: number;
-  /** Files of a folder that still have their old names, and why. */
-  readonly stayed: readonly Stayed[];
-  /** How many they are, if `stayed` lists only the first. */
-  readonly failed?: number;
-  /** The attachments of a folder that have moved with it, and that have ended; absent if none. */
-  readonly carried?: readonly string[];
-  readonly ended?: readonly string[];
-}
+export type Moved = Omit<Shaped<typeof movedAnswer>, "isDone" | "job">;
 
 interface FolderMove extends MoveOptions {
   /** Folder names end with a slash. */
@@ -46,10 +39,11 @@ export async function moveAtNode(
   { from, to, replace = false, confirm, onProgress, unlessRenamed, ...call }: FolderMove,
 ): Promise<Moved> {
   const [headers, json] = [renameHeaders(unlessRenamed), { from, to, replace, confirm }];
-  const { files, stayed, failed, carried = [], ended = [] } = await runAtNode(
+  const { files, stayed, failed, carried = [], ended = [] } = await runAsJob(
     (query) => callApi(connection, folderApi.move, { ...call, headers, json, query }),
-    ({ job, files }) => onProgress?.(job?.done ?? files, job),
+    (job) => onProgress?.(job.done, job),
   );
+  onProgress?.(files);
   const attached = carried.length + ended.length > 0 && { carried, ended };
   return { files, stayed, ...failed !== undefined && { failed }, ...attached };
 }

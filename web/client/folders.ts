@@ -2,6 +2,12 @@
 // attached to them. To rename one, use `files.move()`.
 
 import { folderApi } from "../../shared/api/endpoints/folder_endpoints.ts";
+import type { Shaped } from "../../shared/api/fields.ts";
+import type {
+  deletedFolderAnswer,
+  folderAnswer,
+  folderMoveAnswer,
+} from "../../shared/api/folder_answers.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import {
   attachedWithin,
@@ -12,46 +18,14 @@ import {
 import { callApi } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
-import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
+import { type JobProgress, runAsJob } from "./jobs.ts";
 import type { ReleaseNeed } from "./release_check.ts";
 
-/** Something that is attached to a folder, and holds for all names below it. */
-export interface FolderAttachment {
-  /** Such as `group-right`, `user-key`, `link` or `setting`. */
-  readonly kind: string;
-  /** With its last slash; "" is the whole pool. */
-  readonly folder: string;
-  /** The name of the user, group or setting, or the id of the key or link. */
-  readonly id: string;
-  /** The user with whom it ends. */
-  readonly user?: string | undefined;
-  /** What it is, for people. */
-  readonly text: string;
-}
+/** A folder, with what is attached to it, below it and above it. */
+export type FolderInfo = Shaped<typeof folderAnswer>;
 
-/** A folder. */
-export interface FolderInfo {
-  readonly name: string;
-  readonly files: number;
-  readonly bytes: number;
-  /** False if it has too many files to count them all. */
-  readonly isWhole: boolean;
-  /** What is attached to it, below it and above it. A member gets only what concerns them. */
-  readonly attached: readonly FolderAttachment[];
-  /** The access in it that is paused, because its folder was deleted. */
-  readonly paused?: readonly FolderAttachment[] | undefined;
-  /** Whether more is attached, which only admins see. */
-  readonly hasHidden: boolean;
-  /** A digest of the access that the caller may not see, if there is any. */
-  readonly hiddenAccess?: string | undefined;
-  /** Its two names during a rename. `files.move()` resumes an interrupted one. */
-  readonly unfinishedRename?: {
-    readonly from: string;
-    readonly to: string;
-    /** Whether a job will finish it, so that there is no need to resume it. */
-    readonly hasJob?: boolean | undefined;
-  } | undefined;
-}
+/** A permission, key, link or setting that applies to all names below a folder. */
+export type FolderAttachment = FolderInfo["attached"][number];
 
 /** How a folder is deleted. */
 export interface DeleteFolderOptions extends CallOptions {
@@ -70,16 +44,7 @@ export interface DeleteFolderOptions extends CallOptions {
 }
 
 /** The result of a deletion. */
-export interface DeletedFolder {
-  readonly files: number;
-  /** Files that were kept, and why. `failed` says how many they are, if these are not all. */
-  readonly stayed: readonly Stayed[];
-  readonly failed?: number | undefined;
-  /** The attachments that were removed. */
-  readonly ended: readonly FolderAttachment[];
-  /** The access that was paused, if any. */
-  readonly paused?: readonly FolderAttachment[] | undefined;
-}
+export type DeletedFolder = Omit<Shaped<typeof deletedFolderAnswer>, "isDone" | "job">;
 
 /** The folders of a pool. All methods throw SkyringError, or the reason of an abort. */
 export class Folders {
@@ -133,7 +98,7 @@ export class Folders {
       operation: operation || undefined,
       until,
     };
-    const { isDone: _isDone, job: _job, ...deleted } = await runAtNode(
+    const { isDone: _isDone, job: _job, ...deleted } = await runAsJob(
       (wait) =>
         callApi(this.#connection, folderApi.deleteFolder, {
           ...call,
@@ -141,7 +106,7 @@ export class Folders {
           // Any release can report the progress of a job that has started.
           needs: wait.job === undefined ? needs : undefined,
         }),
-      ({ job }) => job && onProgress?.(job),
+      onProgress,
     );
     return deleted;
   }
@@ -179,7 +144,7 @@ export class Folders {
     folder: string,
     at: number,
     call: CallOptions = {},
-  ): Promise<{ readonly isMoved: boolean; readonly to: string | null }> {
+  ): Promise<Shaped<typeof folderMoveAnswer>> {
     const query = { folder, at: Math.floor(at) };
     return await callApi(this.#plainConnection(), folderApi.findFolderMove, { ...call, query });
   }

@@ -1,35 +1,17 @@
 // The versions that buckets with versioning keep, by their ids, and their locks.
 
-import * as v from "valibot";
 import { versionApi } from "../../shared/api/endpoints/version_endpoints.ts";
-import { keptVersionShape } from "../../shared/api/version_answers.ts";
-import { readShape } from "./answer_shape.ts";
-import { pathFor, requestFor } from "./api_call.ts";
+import type { Shaped } from "../../shared/api/fields.ts";
+import type { keptVersionShape } from "../../shared/api/version_answers.ts";
+import { callApi, itemsOf, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type FileInfo, readFileInfo } from "./file_info.ts";
-import { pagesOf } from "./pages.ts";
+
+/** One version of a file, or a delete marker. Its `id` is "null" without versioning. */
+export type KeptVersion = Shaped<typeof keptVersionShape>;
 
 /** Until when a version cannot be deleted, in ms since the epoch. */
-export interface Retention {
-  readonly mode: "GOVERNANCE" | "COMPLIANCE";
-  readonly until: number;
-}
-
-/** One version of a file, or a delete marker. Size in bytes, times in ms since the epoch. */
-export interface KeptVersion {
-  readonly name: string;
-  /** "null" if it was written without versioning. */
-  readonly id: string;
-  readonly isLatest: boolean;
-  readonly writtenAt: number;
-  /** The user who stored it. */
-  readonly by?: string | undefined;
-  /** null for a delete marker. */
-  readonly cid: string | null;
-  readonly size: number;
-  readonly retention: Retention | null;
-  readonly legalHold: boolean;
-}
+export type Retention = NonNullable<KeptVersion["retention"]>;
 
 /** Which version. What list() yields will do. */
 export type VersionName = Pick<KeptVersion, "name" | "id">;
@@ -70,9 +52,7 @@ export class KeptVersions {
   /** Makes a copy of a version the present one. */
   async restore(version: VersionName, call: CallOptions = {}): Promise<FileInfo> {
     const asked = { ...call, query: await this.#query(version) };
-    const { value } = await this.#connection.askJson(
-      ...requestFor(versionApi.restoreKeptVersion, asked),
-    );
+    const value = await callApi(this.#connection, versionApi.restoreKeptVersion, asked);
     return { ...readFileInfo(value), name: version.name };
   }
 
@@ -99,12 +79,10 @@ export class KeptVersions {
     query: { readonly name: string } | { readonly prefix: string },
     call: CallOptions,
   ): AsyncGenerator<KeptVersion> {
-    const path = pathFor(versionApi.listKeptVersions, { query });
-    for await (const { items } of pagesOf(this.#connection, path, call)) {
-      for (const row of readShape(v.array(keptVersionShape), items)) {
-        const name = await this.#names.show(row.name);
-        if (name !== undefined) yield { ...row, name };
-      }
+    const rows = itemsOf(this.#connection, versionApi.listKeptVersions, { ...call, query });
+    for await (const row of rows) {
+      const name = await this.#names.show(row.name);
+      if (name !== undefined) yield { ...row, name };
     }
   }
 

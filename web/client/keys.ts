@@ -1,34 +1,23 @@
 // Keys with small values. Reads see every change that was answered before, and conditional writes
 // are exact, so several programs can share counters, settings and locks.
 
+import { kvApi } from "../../shared/api/endpoints/kv_endpoints.ts";
 import { backoffMs } from "../../shared/base/backoff.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import { keyAnswer } from "../../shared/api/key_answers.ts";
-import { fieldsOf } from "../../shared/api/fields.ts";
-import { readShape } from "./answer_shape.ts";
+import type { keyAnswer } from "../../shared/api/key_answers.ts";
+import type { Shaped } from "../../shared/api/fields.ts";
+import { callApi, itemsOf, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
-import { pagesOf } from "./pages.ts";
 import { bodyOf } from "./sent_body.ts";
 
-const keyShape = fieldsOf(keyAnswer, ["key", "size", "type", "modifiedAt", "etag"]);
 /** How often update() tries while others change the same key. */
 const updatesMax = 100;
 /** Longest pauses between these tries, in milliseconds: the first, and all. */
 const [pauseMsFirst, pauseMsMax] = [10, 500];
 
-/** A key without its value. */
-export interface KeyInfo {
-  readonly key: string;
-  /** Bytes of the value. */
-  readonly size: number;
-  /** The value's media type. */
-  readonly type: string;
-  /** Milliseconds since the epoch. */
-  readonly modifiedAt: number;
-  /** The version for conditions; null when another write has followed already. */
-  readonly etag: string | null;
-}
+/** A key without its value. `etag` is null if another write has followed already. */
+export type KeyInfo = Shaped<typeof keyAnswer>;
 
 /** A value and its version. */
 export interface KeyValue {
@@ -60,8 +49,8 @@ export class Keys {
     call: CallOptions = {},
   ): Promise<KeyValue | undefined> {
     try {
-      const path = pathOf(key);
-      const { response: answer, bytes } = await this.#connection.askWhole("GET", path, call);
+      const request = requestFor(kvApi.getKey, { ...call, params: { key } });
+      const { response: answer, bytes } = await this.#connection.askWhole(...request);
       return {
         bytes,
         text: new TextDecoder().decode(bytes),
@@ -82,20 +71,21 @@ export class Keys {
     { onlyIf, type, ...call }: KeyCondition & { readonly type?: string | undefined } = {},
   ): Promise<KeyInfo> {
     const isText = typeof value === "string";
-    const answer = await this.#connection.askJson("PUT", pathOf(key), {
+    return await callApi(this.#connection, kvApi.setKey, {
       ...call,
+      params: { key },
       body: bodyOf(value),
       headers: {
         "content-type": type ?? (isText ? "text/plain; charset=utf-8" : "application/octet-stream"),
         ...conditionOf(onlyIf),
       },
     });
-    return readShape(keyShape, answer.value);
   }
 
   /** Deletes a key. @throws {SkyringError} not_found, precondition_failed */
   async delete(key: string, { onlyIf, ...call }: KeyCondition = {}): Promise<void> {
-    await this.#connection.ask("DELETE", pathOf(key), { ...call, headers: conditionOf(onlyIf) });
+    const asked = { ...call, params: { key }, headers: conditionOf(onlyIf) };
+    await this.#connection.ask(...requestFor(kvApi.deleteKey, asked));
   }
 
   /**
@@ -127,15 +117,8 @@ export class Keys {
 
   /** All keys that begin with `prefix`, in the order of their bytes. */
   async *list(prefix = "", call: CallOptions = {}): AsyncGenerator<KeyInfo> {
-    const pages = pagesOf(this.#connection, "/api/kv", { ...call, query: { prefix } });
-    for await (const { items } of pages) {
-      for (const item of items) yield readShape(keyShape, item);
-    }
+    yield* itemsOf(this.#connection, kvApi.listKeys, { ...call, query: { prefix } });
   }
-}
-
-function pathOf(key: string): string {
-  return `/api/kv/${encodeURIComponent(key)}`;
 }
 
 function conditionOf(onlyIf: KeyCondition["onlyIf"]): Record<string, string> {

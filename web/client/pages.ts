@@ -2,7 +2,7 @@
 
 import { SkyringError } from "../../shared/base/errors.ts";
 import { allPages } from "../../shared/base/paging.ts";
-import type { CallOptions, Connection } from "./connection.ts";
+import type { Ask, Connection } from "./connection.ts";
 
 /** How many items each request asks for. */
 export const pageSize = 1_000;
@@ -20,10 +20,10 @@ export interface Page {
 export async function* pagesOf(
   connection: Connection,
   path: string,
-  { query, ...call }: CallOptions & { readonly query?: Readonly<Record<string, string>> },
+  call: Ask,
 ): AsyncGenerator<Page> {
   const [, route, given] = /^([^?]*)(.*)$/s.exec(path) ?? [];
-  const asked = { ...Object.fromEntries(new URLSearchParams(given)), ...query };
+  const asked = Object.fromEntries(new URLSearchParams(given));
   yield* allPages(async (cursor: string | undefined) => {
     const search = new URLSearchParams({ limit: String(pageSize), ...asked });
     if (cursor !== undefined) search.set("cursor", cursor);

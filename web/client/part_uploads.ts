@@ -8,7 +8,7 @@
 // Such a request can also leave out ranges that the file's current version, the base, has at the
 // same offset. The node fills them in. Whatever goes wrong with that, the bytes are sent after all.
 
-import { allFieldsOf, type Shaped } from "../../shared/api/fields.ts";
+import type { Shaped } from "../../shared/api/fields.ts";
 import {
   partAnswer,
   partBytesUsual,
@@ -20,7 +20,7 @@ import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
 import { orAborted, waitFor, workIsOver } from "../../shared/peer/wait.ts";
-import { readShape } from "./answer_shape.ts";
+import { checkAnswer } from "./answer_shape.ts";
 import { type ByteRange, PoolVersion } from "./changed_leaves.ts";
 import { blockOf } from "./checked_download.ts";
 import {
@@ -62,8 +62,6 @@ const baseQuietMs = { least: 120_000, perMiB: 1_000 } as const;
 /** For requests that are made after an upload has failed. */
 const afterFailure = { patienceMs: 0, quietMs: 5_000 } as const;
 
-const uploadShape = allFieldsOf(partUploadAnswer);
-const partShape = allFieldsOf(partAnswer);
 type StoredPart = Shaped<typeof partAnswer>;
 
 /** An upload that the pool has begun. */
@@ -105,8 +103,8 @@ export interface LargeUpload extends CallOptions {
   readonly usesBase?: boolean;
   /** Retries the first request too. Without it, a node that is down fails the upload at once. */
   readonly insists?: boolean;
-  /** Where the upload begins. Default: /api/parts. */
-  readonly partsPath?: string;
+  /** Where the upload begins: startUpload, or startLinkUpload. Both have the same paths below. */
+  readonly partsPath: string;
   /** Describes the stored file, if the caller may read it. It is asked after a lost response. */
   readonly infoPath: string | undefined;
   /** Whether the parts stay after an error that is not temporary. Default: after an abort. */
@@ -207,7 +205,7 @@ export class PartUploads {
 
   /** @returns undefined if the node asks for the file in a single request */
   async #begin(upload: LargeUpload): Promise<Begun | undefined> {
-    const { name, body: { size }, partBytes, query, headers, partsPath = "/api/parts" } = upload;
+    const { name, body: { size }, partBytes, query, headers, partsPath } = upload;
     const key = upload.key ?? toHex(crypto.getRandomValues(new Uint8Array(16)));
     const { signal, patienceMs, onWait } = upload;
     const ask = { json: { name, size, partBytes, key }, headers, signal, patienceMs, onWait };
@@ -216,7 +214,7 @@ export class PartUploads {
       const request = { ...ask, quietMs: completeQuietMs.least, isRepeatable: true };
       const begin = (more: Ask) => this.#connection.askJson("POST", path, { ...request, ...more });
       const { value } = await (upload.insists ? this.#insist(upload, begin) : begin({}));
-      const begun = readShape(uploadShape, value);
+      const begun = checkAnswer(partUploadAnswer, value);
       const base = upload.usesBase ? begun.base : undefined;
       const current = base &&
         new PoolVersion(base, (cid) => blockOf(this.#connection, cid, { signal, patienceMs }));
@@ -326,7 +324,7 @@ export class PartUploads {
         body: bodyOfPart(slice),
         onSent: ({ done }) => onSent(start + done),
       });
-      const stored = readShape(partShape, response.value);
+      const stored = checkAnswer(partAnswer, response.value);
       if (stored.size !== end) {
         throw new SkyringError(
           "bad_message",

@@ -1,31 +1,17 @@
 // Storage policies: whether the files of the pool or of a folder are copies, or shards of a code.
 
 import { policyApi } from "../../shared/api/endpoints/policy_endpoints.ts";
-import { allFieldsOf, fieldsOf } from "../../shared/api/fields.ts";
-import { startedJobAnswer } from "../../shared/api/job_answers.ts";
-import { policyListAnswer, policyPlanShape } from "../../shared/api/policy_answers.ts";
+import type { Shaped } from "../../shared/api/fields.ts";
+import type { policyListAnswer } from "../../shared/api/policy_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { allowed, checkName } from "../../shared/base/name.ts";
 import { type Form, parseForm } from "../../shared/upkeep/policies/form.ts";
 import type { PolicyPlan } from "../../shared/upkeep/policies/plan.ts";
-import { readShape } from "./answer_shape.ts";
-import { type ApiCall, type ApiRequest, requestFor } from "./api_call.ts";
+import { callApi } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 
-const listShape = fieldsOf(policyListAnswer, ["items"]);
-const planShape = allFieldsOf(policyPlanShape);
-const jobShape = fieldsOf(startedJobAnswer, ["id"]);
-
 /** The policy of a folder. The code k+m has `need` k and `replicas` m+1; copies have `need` 1. */
-export interface PolicyInfo extends Form {
-  /** It ends with a slash, or is "" for the pool. */
-  readonly folder: string;
-  /** It goes once its files are converted. */
-  readonly isUnset: boolean;
-  readonly state: "converting" | "stopped" | "done";
-  /** The job that converts the stored files. */
-  readonly job: string | null;
-}
+export type PolicyInfo = Shaped<typeof policyListAnswer>["items"][number];
 
 /** How a policy is changed. */
 export interface PolicyOptions extends CallOptions {
@@ -53,10 +39,7 @@ export class Policies {
 
   /** All policies, in the order of their folders. */
   async list(options: CallOptions = {}): Promise<readonly PolicyInfo[]> {
-    const { value } = await this.#connection.askJson(
-      ...requestFor(policyApi.listPolicies, options),
-    );
-    return readShape(listShape, value).items;
+    return (await callApi(this.#connection, policyApi.listPolicies, options)).items;
   }
 
   /** Sets "4+2" or "3" for a folder, or for the pool with "". Stored files are converted. */
@@ -83,26 +66,15 @@ export class Policies {
       throw new SkyringError("bad_request", text);
     }
     const asked = { ...call, query: { "dry-run": dryRun, force } };
-    const { value } = await this.#connection.askJson(...changeRequest(checked, { asked, form }));
-    const { plan } = readShape(planShape, value);
-    return { plan, job: dryRun ? null : readShape(jobShape, value).id };
+    const [connection, ofFolder] = [this.#connection, { ...asked, params: { folder: checked } }];
+    const result =
+      await (checked === ""
+        ? form
+          ? callApi(connection, policyApi.setPoolPolicy, { ...asked, json: form })
+          : callApi(connection, policyApi.unsetPoolPolicy, asked)
+        : form
+        ? callApi(connection, policyApi.setFolderPolicy, { ...ofFolder, json: form })
+        : callApi(connection, policyApi.unsetFolderPolicy, ofFolder));
+    return { plan: result.plan, job: "id" in result ? result.id : null };
   }
-}
-
-function changeRequest(
-  folder: string,
-  { asked, form }: {
-    readonly asked: ApiCall<typeof policyApi.unsetPoolPolicy>;
-    readonly form: Form | undefined;
-  },
-): ApiRequest {
-  if (folder === "") {
-    return form
-      ? requestFor(policyApi.setPoolPolicy, { ...asked, json: form })
-      : requestFor(policyApi.unsetPoolPolicy, asked);
-  }
-  const ofFolder = { ...asked, params: { folder } };
-  return form
-    ? requestFor(policyApi.setFolderPolicy, { ...ofFolder, json: form })
-    : requestFor(policyApi.unsetFolderPolicy, ofFolder);
 }

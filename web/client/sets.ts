@@ -3,15 +3,15 @@
 // or another tree, and asks the next node.
 
 import * as v from "valibot";
+import { setApi } from "../../shared/api/endpoints/set_endpoints.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { provesMember } from "../../shared/files/merkle/proof.ts";
 import { leafHash, RootBuilder } from "../../shared/files/merkle/tree.ts";
-import { addedAnswer, memberAnswer, setAnswer } from "../../shared/api/set_answers.ts";
-import { fieldsOf } from "../../shared/api/fields.ts";
-import { readShape } from "./answer_shape.ts";
+import { memberAnswer, type setAnswer } from "../../shared/api/set_answers.ts";
+import type { Shaped } from "../../shared/api/fields.ts";
+import { callApi, itemsOf, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
-import { pagesOf } from "./pages.ts";
 import { bodyOf, bytesIn, type Content } from "./sent_body.ts";
 import type { SetRoot, SetStore } from "./set_store.ts";
 
@@ -24,11 +24,6 @@ const batchBytes = 1024 * 1024;
 /** How long a node may take to store such a request. Milliseconds. */
 const batchQuietMs = 120_000;
 
-const setShape = v.object({
-  ...fieldsOf(setAnswer, ["id", "setCount", "root"]).entries,
-  missing: v.optional(setAnswer.entries.missing, []),
-});
-const addedShape = fieldsOf(addedAnswer, ["hash"]);
 const proofShape = memberAnswer.entries.proof;
 
 /** A member on its way, and the number of members of its set. */
@@ -38,15 +33,10 @@ interface Member {
   readonly size: number;
 }
 
-/** A set as a node describes it. */
-export interface SetInfo {
-  readonly id: string;
+/** A set. `missing` has the first 1,000 indexes without a member, except in a list. */
+export interface SetInfo extends Pick<Shaped<typeof setAnswer>, "id" | "root" | "missing"> {
   /** The number of members when it is complete. */
   readonly size: number;
-  /** null while members are missing. */
-  readonly root: string | null;
-  /** The first 1,000 indexes without a member; lists leave them out. */
-  readonly missing: readonly number[];
 }
 
 /** The sets of a pool. All methods throw SkyringError, or the reason of an abort. */
@@ -120,12 +110,12 @@ export class Sets {
     options: CallOptions = {},
   ): Promise<string> {
     const bytes = await bytesOf(content);
-    const path = `${pathOf(id)}/files/${index}?count=${size}`;
-    const { value } = await this.#connection.askJson("PUT", path, {
+    const { hash } = await callApi(this.#connection, setApi.putMember, {
       ...options,
+      params: { id, index },
+      query: { count: size },
       body: bodyOf(bytes),
     });
-    const { hash } = readShape(addedShape, value);
     if (hash === `0x${toHex(leafHash(bytes))}`) return hash;
     throw wrongMember(id, { index, base: this.#connection.base });
   }
@@ -135,8 +125,8 @@ export class Sets {
     const json = batch.map(({ index, content, size }) => {
       return { index, content: `0x${toHex(content)}`, setCount: size };
     });
-    const ask = { ...options, json, isRepeatable: true, quietMs: batchQuietMs };
-    await this.#connection.askWhole("POST", pathOf(id), ask);
+    const ask = { ...options, params: { id }, json, isRepeatable: true, quietMs: batchQuietMs };
+    await this.#connection.askWhole(...requestFor(setApi.addMembers, ask));
   }
 
   /** Remembers the root of a set that another program has stored. */
@@ -161,11 +151,11 @@ export class Sets {
       throw new SkyringError("set_unknown", message);
     }
     const headers = { accept: "application/octet-stream" };
-    const path = `${pathOf(id)}/files/${index}`;
     const liars: string[] = [];
     for (;;) {
-      const asked = { ...options, headers, except: liars };
-      const { response: answer, bytes } = await this.#connection.askWhole("GET", path, asked);
+      const asked = { ...options, params: { id, index }, headers, except: liars };
+      const request = requestFor(setApi.getMember, asked);
+      const { response: answer, bytes } = await this.#connection.askWhole(...request);
       const base = this.#connection.baseOf(answer);
       if (isMember(bytes, { index, known, proof: answer.headers.get("skyring-proof") })) {
         return bytes;
@@ -177,18 +167,18 @@ export class Sets {
 
   /** What the node knows of a set. */
   async info(id: string, options: CallOptions = {}): Promise<SetInfo> {
-    return infoOf((await this.#connection.askJson("GET", pathOf(id), options)).value);
+    return infoOf(await callApi(this.#connection, setApi.getSet, { ...options, params: { id } }));
   }
 
   /** All sets whose ids begin with `prefix`. */
   async *list(prefix = "", options: CallOptions = {}): AsyncGenerator<SetInfo> {
-    const pages = pagesOf(this.#connection, "/api/sets", { ...options, query: { prefix } });
-    for await (const { items } of pages) yield* items.map(infoOf);
+    const sets = itemsOf(this.#connection, setApi.listSets, { ...options, query: { prefix } });
+    for await (const set of sets) yield infoOf({ ...set, missing: [] });
   }
 
   /** Deletes a set, and forgets its root. */
   async delete(id: string, options: CallOptions = {}): Promise<void> {
-    await this.#connection.ask("DELETE", pathOf(id), options);
+    await this.#connection.ask(...requestFor(setApi.deleteSet, { ...options, params: { id } }));
     await this.#store.delete(id);
   }
 }
@@ -220,8 +210,7 @@ function wrongMember(
   return new SkyringError("bad_proof", message, { data: { base, index } });
 }
 
-function infoOf(value: unknown): SetInfo {
-  const { id, setCount, root, missing } = readShape(setShape, value);
+function infoOf({ id, setCount, root, missing }: Shaped<typeof setAnswer>): SetInfo {
   return { id, size: setCount, root, missing };
 }
 
@@ -232,8 +221,4 @@ async function bytesOf(content: Content): Promise<Uint8Array> {
 
 function bytesOfHex(text: string): Uint8Array {
   return Uint8Array.from(text.slice(2).match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
-}
-
-function pathOf(id: string): string {
-  return `/api/sets/${encodeURIComponent(id)}`;
 }

@@ -26,12 +26,14 @@ import { Sets } from "./sets.ts";
 
 export { SkyringError } from "../../shared/base/errors.ts";
 export type { DecryptWith, EncryptFor } from "./encryption.ts";
-export type { FileContent, Files, GetOptions, PutOptions } from "./files.ts";
+export type { FileContent, GetOptions } from "./file_reads.ts";
+export type { PutOptions } from "./file_writes.ts";
+export type { Files } from "./files.ts";
 export type { OldCopy } from "./changed_leaves.ts";
 export type { ChangeOptions, ChangePage } from "./changes.ts";
 export type { Copied, CopyOptions } from "./copy.ts";
 export type { Moved, MoveOptions } from "./folder_moves.ts";
-export type { JobProgress } from "./operations.ts";
+export type { JobProgress } from "./jobs.ts";
 export type {
   DeletedFolder,
   DeleteFolderOptions,

@@ -1,8 +1,10 @@
 // Downloads the missing blocks of offline files over HTTP, with the user's session.
 
+import { blockApi } from "../../shared/api/endpoints/block_endpoints.ts";
 import { hasCode, messageOf, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { KiB } from "../../shared/base/limits.ts";
+import { requestFor } from "../client/api_call.ts";
 import { partsOf } from "../tab/file_parts.ts";
 import { matchesCid, type OfflineFile } from "../tab/offline_store.ts";
 import type { SyncPorts } from "./listing.ts";
@@ -53,7 +55,8 @@ async function download(
 ): Promise<void> {
   const blocks = new Map<Cid, number>();
   const fetchBlock = async (cid: Cid): Promise<Uint8Array> => {
-    const { bytes } = await node.askWhole("GET", `/api/blocks/${cid}`, { headers });
+    const request = requestFor(blockApi.getBlock, { params: { cid }, headers });
+    const { bytes } = await node.askWhole(...request);
     if (!await matchesCid(cid, bytes)) {
       throw new SkyringError("bad_block", "The node sent corrupt data");
     }

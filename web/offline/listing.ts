@@ -3,9 +3,11 @@
 // Invariant: a file is removed only on a definite response. A stale one can add and update files,
 // but does not advance the cursor, so its deletions are read again later.
 
+import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { folderOf } from "../../shared/base/name.ts";
+import { pathFor } from "../client/api_call.ts";
 import { type ChangeOptions, type ChangePage, fetchChanges } from "../client/changes.ts";
 import type { Connection } from "../client/connection.ts";
 import { doubtsOf, type KnownFile, readKnownFile } from "../client/file_info.ts";
@@ -99,10 +101,10 @@ async function list(
   node: Connection,
   { mark, changes }: { readonly mark: Mark; readonly changes: Changes },
 ): Promise<boolean> {
-  const request = { headers, query: { prefix: mark.name, copies: "0" } };
+  const path = pathFor(fileApi.listFiles, { query: { prefix: mark.name, copies: "0" } });
   let isComplete = true;
   try {
-    for await (const page of pagesOf(node, "/api/files", request)) {
+    for await (const page of pagesOf(node, path, { headers })) {
       isComplete &&= !doubtsOf(page.headers).stale;
       for (const file of page.items.map(readKnownFile)) changes.set(file.name, file);
       // A file sorts before all other names that begin with its own.

@@ -3,9 +3,11 @@
 // are checked.
 
 import * as v from "valibot";
+import { blockApi } from "../../shared/api/endpoints/block_endpoints.ts";
+import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
+import { tabApi } from "../../shared/api/endpoints/tab_endpoints.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
-import { encodeName } from "../../shared/base/name.ts";
 import { isCid } from "../../shared/blocks/cid.ts";
 import type { Ticket } from "../../shared/peer/admission.ts";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
@@ -13,7 +15,8 @@ import { rareBlocksAnswer, ticketAnswer } from "../../shared/api/tab_answers.ts"
 import { fieldsOf, type Shaped } from "../../shared/api/fields.ts";
 import { fileAnswer } from "../../shared/api/file_answers.ts";
 import { readShape } from "../client/answer_shape.ts";
-import { type Ask, connect } from "../client/connection.ts";
+import { type ApiRequest, requestFor } from "../client/api_call.ts";
+import { connect } from "../client/connection.ts";
 
 const answerMs = 15_000;
 /** The answer comes only when the nodes have copied the file. */
@@ -51,33 +54,44 @@ export function createNodeApi(origin: string, token?: () => string) {
     },
     patienceMs: 0,
   });
-  const read = async <Shape extends v.GenericSchema>(shape: Shape, path: string, asked: Ask) =>
-    readShape(shape, (await node.askJson("GET", path, { quietMs: answerMs, ...asked })).value);
+  const read = async <Shape extends v.GenericSchema>(
+    shape: Shape,
+    [method, path, ask]: ApiRequest,
+  ) => readShape(shape, (await node.askJson(method, path, { quietMs: answerMs, ...ask })).value);
   return {
     async permit(peer: string, signal: AbortSignal): Promise<Permit> {
-      const asked = { json: { peer }, quietMs: answerMs, signal };
-      const { value } = await node.askJson("POST", "/api/tab/ticket", asked);
-      const { ticket, group, nodes } = readShape(ticketShape, value);
+      const request = requestFor(tabApi.createTabTicket, { json: { peer }, signal });
+      const { ticket, group, nodes } = await read(ticketShape, request);
       const decoded = decodeTicket(ticket);
       if (decoded !== undefined) return { ticket: decoded, group, nodes };
       throw new SkyringError("bad_message", "Cannot read the response: it has no valid ticket");
     },
     rare: async ({ limit, seed }: Record<"limit" | "seed", number>, signal: AbortSignal) =>
-      (await read(rareShape, `/api/tab/rare?limit=${limit}&seed=${seed}`, { signal })).items,
+      (await read(rareShape, requestFor(tabApi.listRareBlocks, { query: { limit, seed }, signal })))
+        .items,
     /** Reports how many blocks the tab stores. */
     async tell(json: { peer: string; blocks: number }, signal: AbortSignal): Promise<void> {
-      await node.askWhole("POST", "/api/tab/blocks", { json, quietMs: answerMs, signal });
+      await node.askWhole(
+        ...requestFor(tabApi.reportTabBlocks, { json, quietMs: answerMs, signal }),
+      );
     },
     /** Root and size of a file; undefined when there is none. */
     file: (name: string, signal: AbortSignal) =>
       undefinedIf(
         "not_found",
-        read(infoShape, `${filePath(name)}?view=info&copies=estimate`, { signal }),
+        read(
+          infoShape,
+          requestFor(fileApi.getFile, {
+            params: paramsOf(name),
+            query: { view: "info", copies: "estimate" },
+            signal,
+          }),
+        ),
       ),
     /** A block from anywhere in the pool. The caller must check it. */
     async block(cid: Cid, signal: AbortSignal): Promise<Uint8Array> {
-      const asked = { quietMs: answerMs, signal };
-      return (await node.askWhole("GET", `/api/blocks/${cid}`, asked)).bytes;
+      const asked = { params: { cid }, quietMs: answerMs, signal };
+      return (await node.askWhole(...requestFor(blockApi.getBlock, asked))).bytes;
     },
     /** Stores a name for a root that this tab seeds. Resolves when the nodes have their copies. */
     async store(
@@ -86,9 +100,9 @@ export function createNodeApi(origin: string, token?: () => string) {
       signal: AbortSignal,
     ): Promise<void> {
       const asked = { headers: { "if-none-match": "*" }, quietMs: storeMs, signal };
-      const date = mtime === undefined ? "" : `&mtime=${mtime}`;
+      const target = { params: paramsOf(name), query: { from: cid, mtime: mtime?.toString() } };
       try {
-        await node.askWhole("PUT", `${filePath(name)}?from=${cid}${date}`, asked);
+        await node.askWhole(...requestFor(fileApi.uploadFile, { ...asked, ...target }));
       } catch (error) {
         if (!hasCode(error, "exists", "precondition_failed")) throw error;
         throw new SkyringError("conflict", "a file with this name exists: choose another name");
@@ -97,6 +111,6 @@ export function createNodeApi(origin: string, token?: () => string) {
   };
 }
 
-function filePath(name: string): string {
-  return `/api/files/${encodeName(name.normalize("NFC"))}`;
+function paramsOf(name: string): { readonly name: string } {
+  return { name: name.normalize("NFC") };
 }

@@ -4,11 +4,12 @@
 // only requests that need read permission, and sends no hash, so a user learns nothing about files
 // that they cannot read.
 
+import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
+import { callApi, requestFor } from "../client/api_call.ts";
 import { PoolVersion, readerOf } from "../client/changed_leaves.ts";
 import { blockOf } from "../client/checked_download.ts";
 import type { Connection } from "../client/connection.ts";
 import { doubtsOf, readFileInfo } from "../client/file_info.ts";
-import { encodeName } from "../../shared/base/name.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 
 const namesPerLookup = 500;
@@ -132,8 +133,9 @@ export class StoredFiles {
     });
     if (!isEqual) return { kind: "different", stored };
     // Users delete what is reported as stored, so confirm that the file and all its blocks exist.
-    const path = `/api/files/${encodeName(stored.name)}?view=info`;
-    const { value, headers } = await this.#connection.askJson("GET", path, { signal, stale: true });
+    const target = { params: { name: stored.name }, query: { view: "info" } } as const;
+    const request = requestFor(fileApi.getFile, { ...target, signal, stale: true });
+    const { value, headers } = await this.#connection.askJson(...request);
     const info = readFileInfo(value);
     if (doubtsOf(headers).stale || info.cid !== stored.cid) return { kind: "unknown" };
     return { kind: info.replicas.least > 0 ? "identical" : "damaged", stored };
@@ -156,13 +158,12 @@ export class StoredFiles {
   }
 
   async #lookUp(names: readonly string[]): Promise<ReadonlyMap<string, StoredFile>> {
-    const { value } = await this.#connection.askJson("POST", "/api/files", {
+    const { items } = await callApi(this.#connection, fileApi.findFiles, {
       json: { names },
       // A match is confirmed through a quorum before it counts as stored.
       stale: true,
       isRepeatable: true,
     });
-    const { items } = value as { readonly items: readonly StoredFile[] };
     return new Map(items.map((file) => [file.name, file]));
   }
 }

@@ -2,13 +2,18 @@
 // process, without a socket. A gateway asks any node, so a push can reach another node and a
 // download survives the death of its node.
 
+import { blockApi } from "../../../shared/api/endpoints/block_endpoints.ts";
+import { fileApi } from "../../../shared/api/endpoints/file_endpoints.ts";
+import { healthApi } from "../../../shared/api/endpoints/health_endpoints.ts";
+import { jobApi } from "../../../shared/api/endpoints/job_endpoints.ts";
+import { nodeApi } from "../../../shared/api/endpoints/node_endpoints.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
+import { pathFor } from "../../../web/client/api_call.ts";
 import { parseJsonAs } from "../../platform/work/json.ts";
 import * as v from "valibot";
 import { type ErrorCode, SkyringError } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { gatewayAnswerBytesMax, linePageFiles } from "../../../shared/base/limits.ts";
-import { encodeName } from "../../../shared/base/name.ts";
 import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { inRingOrder } from "../../../shared/cluster/ring/token.ts";
 import { ringAnswer, walkShape } from "../../../shared/api/ring_answers.ts";
@@ -16,7 +21,6 @@ import { nodeAnswer, statusAnswer } from "../../../shared/api/node_answers.ts";
 import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
 import { healReportShape } from "../../../shared/api/job_answers.ts";
 import { fileAnswer } from "../../../shared/api/file_answers.ts";
-import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { piecesOf } from "../../engine/blocks/dag_blocks.ts";
 
 export interface LineServiceOptions {
@@ -99,21 +103,24 @@ export function createLineService(options: LineServiceOptions) {
   ) => v.parse(schema, await jsonOf(await ask(path, init)));
 
   async function* list(signal: AbortSignal): AsyncGenerator<LineFile> {
-    const { slots } = await read(ringSchema, "/api/ring", { signal });
+    const { slots } = await read(ringSchema, pathFor(healthApi.getRing), { signal });
     const firstOwners = slots.flatMap(({ from, to, owners: [first = null] }) =>
       Array<string | null>(to - from + 1).fill(first)
     );
     const loadInner = async (cid: Cid) =>
-      new Uint8Array(await (await ask(`/api/blocks/${cid}`, { signal })).arrayBuffer());
-    for (let query: string | null = ""; query !== null;) {
-      const path: string = `/api/files?limit=${linePageFiles}${query}`;
+      new Uint8Array(
+        await (await ask(pathFor(blockApi.getBlock, { params: { cid } }), { signal }))
+          .arrayBuffer(),
+      );
+    for (let cursor: string | undefined | null = undefined; cursor !== null;) {
+      const path: string = pathFor(fileApi.listFiles, { query: { limit: linePageFiles, cursor } });
       const { items, next } = await read(pageSchema, path, { signal });
       for (const { name, size, cid } of items) {
         const leaf = await firstLeafOf({ cid, size }, loadInner);
         const firstOwner = leaf === undefined ? null : firstOwners[slotOfCid(leaf)] ?? null;
         yield { name, size, firstOwner };
       }
-      query = next && `&cursor=${urlComponent(next)}`;
+      cursor = next;
     }
   }
 
@@ -122,16 +129,17 @@ export function createLineService(options: LineServiceOptions) {
     list,
     view: async (): Promise<LineView> => {
       const [{ id }, { items }] = await Promise.all([
-        read(fieldsOf(statusAnswer, ["id"]), "/api/status"),
-        read(listOf(memberSchema), "/api/nodes?limit=1000"),
+        read(fieldsOf(statusAnswer, ["id"]), pathFor(nodeApi.getStatus)),
+        read(listOf(memberSchema), pathFor(nodeApi.listNodes, { query: { limit: 1_000 } })),
       ]);
       // /api/ring has this order too, but megabytes of slots with it.
       return { self: id, members: inRingOrder(items) };
     },
-    walk: (): Promise<LineWalk> => read(walkSchema, "/api/ring?walk=1"),
+    walk: (): Promise<LineWalk> =>
+      read(walkSchema, pathFor(healthApi.getRing, { query: { walk: true } })),
     /** Heals the network and resolves at the end. */
     heal: async (signal: AbortSignal) => {
-      const answer = await ask("/api/heal", { method: "POST", signal });
+      const answer = await ask(pathFor(jobApi.heal), { method: "POST", signal });
       const report = v.safeParse(reportSchema, await jsonOf(answer));
       if (!report.success) throw new SkyringError("unavailable", "Cannot heal network: no report");
       const lost = report.output.blocksLost;
@@ -152,12 +160,13 @@ export function createLineService(options: LineServiceOptions) {
       return { size: Number(headers.get("content-length")), bytes: body ?? [] };
     },
     remove: (name: string) => ask(fileUrl(name), { method: "DELETE" }),
-    stat: (name: string): Promise<LineStat> => read(fileSchema, `${fileUrl(name)}?view=info`),
+    stat: (name: string): Promise<LineStat> =>
+      read(fileSchema, pathFor(fileApi.getFile, { params: { name }, query: { view: "info" } })),
   };
 }
 
 function fileUrl(name: string): string {
-  return `/api/files/${encodeName(name)}`;
+  return pathFor(fileApi.getFile, { params: { name } });
 }
 
 /** The last line of an answer as JSON, undefined if it is none. Of a long job it is the report. */

@@ -1,11 +1,13 @@
 // The body of an answer whose content has a CID. When the node dies, hangs or sends wrong bytes,
 // another node continues. If none can, the download waits for nodes that may be restarting.
 
+import { blockApi } from "../../../shared/api/endpoints/block_endpoints.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { blockBytesMax, gatewayPollMs, gatewayPollTimeoutMs } from "../../../shared/base/limits.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { pathFor } from "../../../web/client/api_call.ts";
 import { readSmall } from "../../api/http/requests.ts";
 import { hashBlock } from "../../engine/blocks/block_hash.ts";
 import { equalInConstantTime } from "../../platform/net/group_keys.ts";
@@ -127,7 +129,7 @@ export async function loadBlock(
     try {
       const answer = await ask(node, {
         method: "GET",
-        path: `/api/blocks/${cid}`,
+        path: pathFor(blockApi.getBlock, { params: { cid } }),
         headers: { authorization: `Bearer ${nodes.token}` },
         reuses,
         body: { kind: "none" },

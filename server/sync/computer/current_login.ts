@@ -4,7 +4,7 @@
 import { loginApi } from "../../../shared/api/endpoints/login_endpoints.ts";
 import { lineageBeginning } from "../../../shared/base/ids.ts";
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
-import { requestFor } from "../../../web/client/api_call.ts";
+import { callApi } from "../../../web/client/api_call.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { homeFolder } from "../../platform/program/program.ts";
 import { retryMessageOf } from "../../command/cli_failure.ts";
@@ -176,7 +176,7 @@ export async function retryAtStartup<Result>(
 }
 
 async function fetchUserId({ client }: SyncContext): Promise<string> {
-  return String((await ifKnown(client.json(...requestFor(loginApi.getCaller))))?.["id"] ?? "");
+  return (await ifKnown(callApi(client, loginApi.getCaller)))?.id ?? "";
 }
 
 async function fetchAccount(context: SyncContext): Promise<Account> {

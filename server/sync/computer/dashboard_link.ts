@@ -4,7 +4,7 @@
 import { syncApi } from "../../../shared/api/endpoints/sync_endpoints.ts";
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
-import { requestFor } from "../../../web/client/api_call.ts";
+import { callApi } from "../../../web/client/api_call.ts";
 import { retryMessageOf } from "../../command/cli_failure.ts";
 import type { SyncHost, SyncStatus } from "../sync_host.ts";
 import type { CurrentLogin } from "./current_login.ts";
@@ -75,13 +75,13 @@ export class DashboardLink implements AsyncDisposable {
       now,
       read: () => this.#report(),
       post: (json) =>
-        login.client.json(...requestFor(syncApi.reportSync, {
+        callApi(login.client, syncApi.reportSync, {
           json,
           patienceMs: 0,
           quietMs: signal.aborted ? exitReportMsMax : reportMsMax,
           isCleanup: signal.aborted,
           isRepeatable: true,
-        })),
+        }),
     });
     login.onSwitch = () => this.restartPoll();
     login.onCheck = () => controls.reload();

@@ -4,13 +4,11 @@
 import { changeWaitSecondsMax } from "../../../shared/api/change_answers.ts";
 import { loginApi } from "../../../shared/api/endpoints/login_endpoints.ts";
 import { syncApi } from "../../../shared/api/endpoints/sync_endpoints.ts";
-import { allFieldsOf, type Shaped } from "../../../shared/api/fields.ts";
-import { callerAnswer } from "../../../shared/api/people_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
 import { syncUpdateAnswer } from "../../../shared/api/sync_answers.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Caller } from "../../../shared/access/people/rights.ts";
-import { readShape } from "../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../web/client/api_call.ts";
+import { callApi } from "../../../web/client/api_call.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 
 /** The dashboard's instructions, and the pool's time when they were read. */
@@ -35,8 +33,8 @@ const emptyPollMsMin = 1_000;
 
 /** Fetches the identity and permissions of the client's user. */
 export async function fetchCaller(client: SkyringClient, signal: AbortSignal): Promise<Caller> {
-  const answer = await client.json(...requestFor(loginApi.getCaller, { signal }));
-  const { kind = "user", ...caller } = readShape(allFieldsOf(callerAnswer), answer);
+  const answer = await callApi(client, loginApi.getCaller, { signal });
+  const { kind = "user", ...caller } = answer;
   return { ...caller, kind };
 }
 
@@ -66,9 +64,9 @@ export class PoolUpdates {
     };
     const quietMs = wait * 1_000 + responseMs;
     const startedAt = performance.now();
-    const request = requestFor(syncApi.pollSync, { params: { id }, query, signal, quietMs });
-    const answer = await client().json(...request);
-    const { instructions, changed, ...update } = readShape(allFieldsOf(syncUpdateAnswer), answer);
+    const asked = { params: { id }, query, signal, quietMs };
+    const answer = await callApi(client(), syncApi.pollSync, asked);
+    const { instructions, changed, ...update } = answer;
     [this.#tag, this.#cursor, this.#mayWait] = [update.tag, update.cursor, true];
     onChange(changed);
     if (instructions !== undefined) return { ...instructions, now: update.now };
@@ -80,7 +78,7 @@ export class PoolUpdates {
   /** Fetches the dashboard's current instructions without waiting. */
   async fetch(signal: AbortSignal): Promise<Omit<Instructions, "now"> | undefined> {
     const { id, client } = this.#ports;
-    const answer = await client().json(...requestFor(syncApi.pollSync, { params: { id }, signal }));
-    return readShape(allFieldsOf(syncUpdateAnswer), answer).instructions;
+    const answer = await callApi(client(), syncApi.pollSync, { params: { id }, signal });
+    return answer.instructions;
   }
 }

@@ -2,9 +2,11 @@
 // share has its own engine and state, so removing one can never look like deleting its files.
 
 import { join } from "node:path";
+import { fileApi } from "../../../shared/api/endpoints/file_endpoints.ts";
 import { localShareName, shareKey, sharesOf } from "../../../shared/team/computers/shares.ts";
 import { reportLimits } from "../../../shared/team/computers/sync_report.ts";
 import { type Caller, may } from "../../../shared/access/people/rights.ts";
+import { callApi } from "../../../web/client/api_call.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import {
   CliFailure,
@@ -308,9 +310,9 @@ async function findClash(
   { user, container }: ViewState,
 ): Promise<string | undefined> {
   const prefix = `${user.name}/${container}/`;
-  const query = new URLSearchParams({ prefix, limit: "2" });
-  const { items } = await context.client.json("GET", `/api/files?${query}`);
-  if (!Array.isArray(items) || items.every(({ name }) => name === prefix)) return undefined;
+  const query = { prefix, limit: 2 };
+  const { items } = await callApi(context.client, fileApi.listFiles, { query });
+  if (items.every(({ name }) => name === prefix)) return undefined;
   return `${prefix} in the pool is not synced, because the local folder of that name contains ` +
     "your shares; rename either folder";
 }

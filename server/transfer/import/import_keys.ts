@@ -11,7 +11,7 @@ import { counted } from "../../../shared/base/words.ts";
 import { keysOfMinio, minioExportShape } from "../../../shared/files/buckets/minio_keys.ts";
 import { allowsChanges, asGrant } from "../../../shared/access/people/key_grants.ts";
 import { keyRightsText } from "../../../shared/words/key_words.ts";
-import { requestFor } from "../../../web/client/api_call.ts";
+import { callApi } from "../../../web/client/api_call.ts";
 import { decodeText } from "../../platform/disk/text_file.ts";
 import { CliFailure, exitCodes, misuse } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
@@ -37,7 +37,7 @@ export async function importKeys(command: Command<{ root: string }>, path: strin
     }
     const { key, key: { id, buckets = null }, grants, differences } = outcome;
     try {
-      await client.json(...requestFor(accessKeyApi.createAccessKey, { json: key }));
+      await callApi(client, accessKeyApi.createAccessKey, { json: key });
       const rights = allowsChanges(grants) ? key.rights : "read";
       const named = key.grants?.map(({ prefix }) => prefix.split("/")[0] || "*");
       items.push({

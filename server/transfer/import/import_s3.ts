@@ -2,15 +2,11 @@
 // the pool's own S3 API, with a key that lives for this run. No failure of one bucket stops the
 // others, and every run ends with the list of what did not come along.
 
-import { accessKeyAnswer } from "../../../shared/api/access_answers.ts";
-import { bucketListAnswer } from "../../../shared/api/bucket_answers.ts";
 import { accessKeyApi } from "../../../shared/api/endpoints/access_key_endpoints.ts";
 import { bucketApi } from "../../../shared/api/endpoints/bucket_endpoints.ts";
-import { fieldsOf } from "../../../shared/api/fields.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { readShape } from "../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../web/client/api_call.ts";
+import { callApi } from "../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
 import { attempt, type BucketImport, type BucketReport, needing } from "./bucket_import.ts";
@@ -34,14 +30,10 @@ export async function importStore(command: Command<ImportFlags>): Promise<void> 
   const { login, bucket } = sourceOf(command, address);
   const source = new S3Store(login, signal);
   const buckets = bucket === "" ? await allBuckets(source) : [bucket];
-  const { lockMsMax = Infinity } = readShape(
-    fieldsOf(bucketListAnswer, ["lockMsMax"]),
-    await client.json(...requestFor(bucketApi.listBuckets)),
-  );
+  const { lockMsMax = Infinity } = await callApi(client, bucketApi.listBuckets);
   const wish = { rights: "admin", expires: await client.now() + keyMs } as const;
-  const made = await client.json(...requestFor(accessKeyApi.createAccessKey, { json: wish }));
-  const key = readShape(fieldsOf(accessKeyAnswer, ["id", "secret"]), made);
-  const target = new S3Store({ ...key, origin: client.url, region: "us-east-1" }, signal);
+  const { id, secret } = await callApi(client, accessKeyApi.createAccessKey, { json: wish });
+  const target = new S3Store({ id, secret, origin: client.url, region: "us-east-1" }, signal);
   const isDry = flags.has("dry-run");
   const reports: BucketReport[] = [];
   try {
@@ -55,7 +47,7 @@ export async function importStore(command: Command<ImportFlags>): Promise<void> 
     }
   } finally {
     printLosses(command, reports);
-    await client.json(...requestFor(accessKeyApi.revokeAccessKey, { params: { id: key.id } }));
+    await callApi(client, accessKeyApi.revokeAccessKey, { params: { id } });
   }
   const failures = reports.reduce((sum, { failed }) => sum + failed.size, 0);
   if (failures === 0) return;

@@ -3,13 +3,10 @@
 
 import { bucketApi } from "../../../shared/api/endpoints/bucket_endpoints.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { bucketAnswer } from "../../../shared/api/bucket_answers.ts";
-import { fieldsOf } from "../../../shared/api/fields.ts";
 import type { LifecycleRule } from "../../../shared/files/buckets/lifecycle.ts";
 import { lengthOf } from "../../../shared/files/buckets/versioning.ts";
 import { isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
-import { readShape } from "../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../web/client/api_call.ts";
+import { callApi } from "../../../web/client/api_call.ts";
 import { childrenOf, element, parseXml, text, textOf } from "../../api/http/xml.ts";
 import { lifecycleRuleIn } from "../../api/s3/lifecycle.ts";
 import { allUsers } from "../../api/s3/object_acls.ts";
@@ -181,8 +178,8 @@ async function checkQuota(run: BucketImport): Promise<void> {
   const [, bytes] = /"(?:size|quota)": *([1-9]\d*)/.exec(answer) ?? [];
   if (bytes === undefined) return;
   const view = await inPool(run, "location") &&
-    await client.json(...requestFor(bucketApi.getBucket, { params: { bucket } }));
-  if (view && readShape(fieldsOf(bucketAnswer, ["quota"]), view).quota) return;
+    await callApi(client, bucketApi.getBucket, { params: { bucket } });
+  if (view && view.quota) return;
   lose(
     run,
     `quota of ${bucket}`,

@@ -11,7 +11,9 @@ import { onOff, pageParameters, required, withDefault } from "../parameters.ts";
 const newKey = v.strictObject({ key: v.string(), value: v.string() });
 /** JSON may write a byte as six characters. */
 const newKeyBytesMax = httpJsonBytesMax + 6 * valueBytesMax;
-const params = { key: required(text, "The key, which may contain slashes") };
+const params = {
+  key: { ...required(text, "The key, which may contain slashes"), isOneSegment: true as const },
+};
 
 /** The operations, by their IDs. */
 export const kvApi = declareApi("Key-value store", {

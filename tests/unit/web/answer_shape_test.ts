@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { fieldsOf } from "../../../shared/api/fields.ts";
+import { foundFilesAnswer } from "../../../shared/api/file_answers.ts";
 import { keyAnswer } from "../../../shared/api/key_answers.ts";
 import { statusAnswer } from "../../../shared/api/node_answers.ts";
-import { readShape } from "../../../web/client/answer_shape.ts";
+import { checkAnswer, readShape } from "../../../web/client/answer_shape.ts";
 import { status } from "../../http/app_fixture.ts";
 
 Deno.test("fieldsOf() accepts new fields and new values, and needs only its own fields", () => {
@@ -19,4 +20,10 @@ Deno.test("fieldsOf() accepts new fields and new values, and needs only its own 
 
 Deno.test("fieldsOf() rejects a field that the shape lacks", () => {
   assert.throws(() => fieldsOf(keyAnswer, ["bytes"]));
+});
+
+Deno.test("checkAnswer() returns the response itself, with the fields and words of later releases", () => {
+  const later = { items: [], unreadableBlocks: "asleep", more: 1 };
+  assert.equal(checkAnswer(foundFilesAnswer, later), later);
+  assert.throws(() => checkAnswer(foundFilesAnswer, { items: [{}] }), /items.0.name is invalid/);
 });

@@ -3,12 +3,10 @@
 import { spawn } from "node:child_process";
 import { hostname } from "node:os";
 import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
-import { deviceLoginAnswer, deviceStateAnswer } from "../../../../shared/api/login_answers.ts";
 import { isRefusal, isSkyringError, SkyringError } from "../../../../shared/base/errors.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 
@@ -23,16 +21,13 @@ export async function obtainKey(
   const { client, terminal, signal, now, args: { flags } } = command;
   const asking = { quietMs, isRepeatable: true };
   const json = { computer: hostname().slice(0, 64) };
-  const start = requestFor(loginApi.startDeviceLogin, { ...asking, json });
-  const started = await client.json(...start).catch((error) => {
+  const start = callApi(client, loginApi.startDeviceLogin, { ...asking, json });
+  const started = await start.catch((error) => {
     if (!isSkyringError(error) || "base" in error.data) throw error;
     const text = `Cannot connect to ${origin}. ${error.message}`;
     throw new SkyringError(error.code, text, { cause: error, data: error.data });
   });
-  const { deviceCode, userCode, url, shortUrl, expiresInMs } = readShape(
-    deviceLoginAnswer,
-    started,
-  );
+  const { deviceCode, userCode, url, shortUrl, expiresInMs } = started;
   const { href } = new URL(origin + url);
   terminal.complain(
     `Your code is ${printable(userCode)}\nEnter it on this page:\n\n  ${href}\n\n`,
@@ -41,15 +36,16 @@ export async function obtainKey(
   if (!flags.has("no-browser")) openBrowser(href);
   for (const deadline = now() + expiresInMs; now() < deadline;) {
     await waitFor(pollMs, signal);
-    const answer = await client.json(
-      ...requestFor(loginApi.pollDeviceLogin, { ...asking, json: { deviceCode } }),
-    ).catch((error) => {
+    const answer = await callApi(client, loginApi.pollDeviceLogin, {
+      ...asking,
+      json: { deviceCode },
+    }).catch((error) => {
       // A node may be restarting.
       const isTemporary = isRefusal(error) && error.retriable;
-      if (isTemporary && now() < deadline) return { state: "pending" };
+      if (isTemporary && now() < deadline) return { state: "pending", secret: undefined };
       throw error;
     });
-    const { state, secret } = readShape(deviceStateAnswer, answer);
+    const { state, secret } = answer;
     if (secret !== undefined) return secret;
     if (state === "expired") break;
     if (state === "denied") {

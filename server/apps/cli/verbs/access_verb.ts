@@ -2,20 +2,16 @@
 
 import { asGrant, checkedGrants } from "../../../../shared/access/people/key_grants.ts";
 import { resolve } from "node:path";
-import * as v from "valibot";
 import { accessKeyApi } from "../../../../shared/api/endpoints/access_key_endpoints.ts";
 import { durationAdvice, parseDuration } from "../../../../shared/base/units.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
 import { linesToPaste, placeToShow } from "../../../../shared/words/access_lines.ts";
 import {
   grantsOfAccessChoice,
   keyRightsText,
   pausedText,
 } from "../../../../shared/words/key_words.ts";
-import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, listApi } from "../../../../web/client/api_call.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
-import { accessKeyAnswer, accessKeyListAnswer } from "../../../../shared/api/access_answers.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { isNever, timeAfter } from "../../../../shared/base/times.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "../../../command/cli_failure.ts";
@@ -23,22 +19,6 @@ import { type Command, operandsMax, type Verb } from "../../../command/command.t
 import { importKeys } from "../../../transfer/import/import_keys.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
-
-const keyList = v.array(
-  fieldsOf(accessKeyListAnswer.entries.items.item, [
-    "id",
-    "bucket",
-    "rights",
-    "admin",
-    "expires",
-    "label",
-    "grants",
-    "pausedIn",
-    "usedAt",
-    "madeBy",
-    "madeWith",
-  ]),
-);
 
 const accessFlags = {
   "--read": "allows list and read",
@@ -81,7 +61,7 @@ async function access(command: Command<AccessFlags>): Promise<void> {
   const { client, terminal, args: { flags, operands } } = command;
   const revoked = flags.get("revoke");
   if (revoked !== undefined) {
-    await client.json(...requestFor(accessKeyApi.revokeAccessKey, { params: { id: revoked } }));
+    await callApi(client, accessKeyApi.revokeAccessKey, { params: { id: revoked } });
     return terminal.report(`revoked ${revoked}`, { revoked });
   }
   const exported = flags.get("import");
@@ -102,12 +82,9 @@ async function access(command: Command<AccessFlags>): Promise<void> {
   } as const;
   const expires = await expiryOf(command, flags.get("expires"));
   const json = { ...reach, ...chosenKey(command), label: flags.get("label"), expires };
-  const made = await client.json(...requestFor(accessKeyApi.createAccessKey, { json }));
+  const made = await callApi(client, accessKeyApi.createAccessKey, { json });
   remarkOnExpiry(terminal, { asked: expires, got: made.expires });
-  const key = {
-    endpoint: client.url,
-    ...readShape(fieldsOf(accessKeyAnswer, ["id", "secret"]), made),
-  };
+  const key = { endpoint: client.url, id: made.id, secret: made.secret };
   if (flags.has("id")) {
     return terminal.report(`stored the key ${key.id}`, { ...key, secret: undefined });
   }
@@ -137,7 +114,7 @@ function chosenKey(
 }
 
 async function list({ client, terminal }: Command): Promise<void> {
-  const keys = readShape(keyList, await client.items(pathFor(accessKeyApi.listAccessKeys)));
+  const keys = await listApi(client, accessKeyApi.listAccessKeys);
   const rows = keys.map(({ id, bucket, rights, admin, expires, grants, ...more }) => [
     id,
     admin ? "admin" : grants ? "limited" : rights,

@@ -1,10 +1,7 @@
 // `address`: shows or sets the address at which people reach the pool.
 
-import { addressAnswer } from "../../../../shared/api/address_answers.ts";
 import { settingApi } from "../../../../shared/api/endpoints/setting_endpoints.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { adviceRows } from "./health_verb.ts";
@@ -28,10 +25,9 @@ export const addressVerb: Verb<typeof addressFlags> = {
 async function address({ args, client, terminal }: Command<AddressFlags>): Promise<void> {
   const [given, unsets] = [args.operands[0], args.flags.has("unset")];
   if (given !== undefined && unsets) throw misuse("Cannot use --unset with an address");
-  const response = given === undefined && !unsets
-    ? client.json(...requestFor(settingApi.getAddress))
-    : client.json(...requestFor(settingApi.setAddress, { json: { address: given ?? null } }));
-  const status = readShape(allFieldsOf(addressAnswer), await response);
+  const status = given === undefined && !unsets
+    ? await callApi(client, settingApi.getAddress)
+    : await callApi(client, settingApi.setAddress, { json: { address: given ?? null } });
   const { customUrl, lanUrl, answering, standby, advice } = status;
   const rows = [
     ["address", customUrl ?? lanUrl ?? "none; links use the address of a node or gateway"],

@@ -1,16 +1,11 @@
 // `audit`: who changed users, rights, keys and nodes.
 
-import * as v from "valibot";
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { auditListAnswer } from "../../../../shared/api/people_answers.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, listApi } from "../../../../web/client/api_call.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const entryList = v.array(allFieldsOf(auditListAnswer.entries.items.item));
 const shownMax = 50;
 
 const auditFlags = { "--all": `shows all entries, not only the newest ${shownMax}` };
@@ -28,9 +23,9 @@ export const auditVerb: Verb<typeof auditFlags> = {
 
 async function audit({ client, terminal, args }: Command<AuditFlags>): Promise<void> {
   const page = args.flags.has("all")
-    ? { items: await client.items(pathFor(userApi.listAuditEntries)), next: null }
-    : await client.json(...requestFor(userApi.listAuditEntries, { query: { limit: shownMax } }));
-  const items = readShape(entryList, page.items);
+    ? { items: await listApi(client, userApi.listAuditEntries), next: null }
+    : await callApi(client, userApi.listAuditEntries, { query: { limit: shownMax } });
+  const { items } = page;
   if (items.length === 0) return terminal.report("the audit log is empty", { items });
   const rows = items.map((
     { at, by, action, subject, detail },

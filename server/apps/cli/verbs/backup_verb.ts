@@ -3,7 +3,7 @@
 import { backupApi } from "../../../../shared/api/endpoints/backup_endpoints.ts";
 import { backupIdOf } from "../../../../shared/backup/backup_report.ts";
 import { parseKeepRule } from "../../../../shared/backup/keep_rule.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import type { ExitCode } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -96,7 +96,7 @@ async function forgetBackup(command: Command): Promise<void> {
   if (cacheRoot !== undefined && !isReported) {
     await removeCacheFolder(cacheFolderOf(cacheRoot, placeOf(given, userFolder).name));
   }
-  await client.json(...requestFor(backupApi.forgetBackup, { params: { id: backupIdOf(target) } }));
+  await callApi(client, backupApi.forgetBackup, { params: { id: backupIdOf(target) } });
   terminal.report(`the pool no longer monitors the backup to ${target}; its data is kept`, {
     target,
   });

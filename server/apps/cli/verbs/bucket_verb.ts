@@ -1,16 +1,13 @@
 // `bucket`: lists buckets, and shows and changes the settings of one.
 
 import { resolve } from "node:path";
-import * as v from "valibot";
-import { bucketAnswer, bucketListAnswer } from "../../../../shared/api/bucket_answers.ts";
 import { bucketApi } from "../../../../shared/api/endpoints/bucket_endpoints.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { settingOptions } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { publicWords } from "../../../../shared/files/buckets/public_access.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
 import { quotaNotice } from "../../../../shared/words/bucket_losses.ts";
 import { settingRows, settingsLine } from "../../../../shared/words/bucket_words.ts";
-import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, listApi } from "../../../../web/client/api_call.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import {
   formerAccessOf,
@@ -66,7 +63,7 @@ async function bucket(command: Command<BucketFlags>): Promise<void> {
   if (flags.has("delete")) {
     if (isChange) throw misuse("Cannot use --delete together with flags that change settings");
     const before = await lastingAttachments(command, `${name.replace(/\/$/, "")}/`);
-    await client.json(...requestFor(bucketApi.deleteBucket, { params }));
+    await callApi(client, bucketApi.deleteBucket, { params });
     const after = await lastingAttachments(command, `${name.replace(/\/$/, "")}/`);
     for (const one of before) {
       terminal.remark(`${after.includes(one) ? "still attached" : "removed"}: ${one}`);
@@ -76,13 +73,12 @@ async function bucket(command: Command<BucketFlags>): Promise<void> {
   const endpoint = flags.has("create") ? bucketApi.putBucket : bucketApi.changeBucket;
   const send = ({ force, ...call }: Consent) => {
     const query = { ...formerAccessOf(command), force };
-    return client.json(...requestFor(endpoint, { ...call, params, query, json: change }))
+    return callApi(client, endpoint, { ...call, params, query, json: change })
       .catch((error) => Promise.reject(withFormerAccessFlag(error)));
   };
-  const answer = isChange
+  const view = isChange
     ? await withConsent(command, send, change)
-    : await client.json(...requestFor(bucketApi.getBucket, { params }));
-  const view = readShape(bucketAnswer, answer);
+    : await callApi(client, bucketApi.getBucket, { params });
   terminal.table(
     [["bucket", view.name], ["size", formatSize(view.used)], ...settingRows(view)],
     view,
@@ -93,10 +89,7 @@ async function bucket(command: Command<BucketFlags>): Promise<void> {
 }
 
 async function list({ client, terminal }: Command): Promise<void> {
-  const items = readShape(
-    v.array(bucketListAnswer.entries.items.item),
-    await client.items(pathFor(bucketApi.listBuckets)),
-  );
+  const items = await listApi(client, bucketApi.listBuckets);
   terminal.table(items.map((one) => [one.name, publicWords[one.public], settingsLine(one)]), {
     items,
   });

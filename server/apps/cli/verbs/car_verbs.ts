@@ -2,6 +2,7 @@
 
 import { basename, resolve } from "node:path";
 import { blockApi } from "../../../../shared/api/endpoints/block_endpoints.ts";
+import { ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
 import { lastSegment } from "../../../../shared/base/name.ts";
 import type { InnerBlock } from "../../../../shared/blocks/dag_builder.ts";
@@ -61,7 +62,8 @@ async function carOf(command: Command<StaleFlags>, asked: string) {
   const { client, signal } = command;
   const file = asked.endsWith("/") ? undefined : await fileOrFolder(client, asked);
   if (file !== undefined) {
-    const answer = await client.request("GET", `/ipfs/${file.cid}?format=car`, { signal });
+    const car = { params: { path: file.cid }, query: { format: "car" }, signal };
+    const answer = await client.request(...requestFor(ipfsApi.getIpfsPath, car));
     return { name: file.name, cid: file.cid, bytes: answer.body ?? new ReadableStream() };
   }
   const name = checkedName(asked.replace(/\/+$/, ""));
@@ -145,7 +147,9 @@ async function folderCar(
   { folder, files }: { readonly folder: string; readonly files: readonly KnownFile[] },
 ): Promise<{ readonly cid: Cid; readonly bytes: Pieces }> {
   const ask = (cid: Cid, format: "car" | "raw") =>
-    client.request("GET", `/ipfs/${cid}?format=${format}`, { signal });
+    client.request(
+      ...requestFor(ipfsApi.getIpfsPath, { params: { path: cid }, query: { format }, signal }),
+    );
   const root: Tree = new Map();
   await forEachConcurrent(files, changesAtOnce, async (file) => {
     const path = file.name.slice(folder.length).split("/").filter(Boolean);

@@ -1,16 +1,12 @@
 // `certificate`: shows and replaces the certificates of --https, and the pool CA.
 
 import { orderMsMax } from "../../../../shared/access/https/renewal.ts";
-import {
-  certificateActionShape,
-  certificatesAnswer,
-} from "../../../../shared/api/certificate_answers.ts";
+import { certificateActionShape } from "../../../../shared/api/certificate_answers.ts";
 import { securityApi } from "../../../../shared/api/endpoints/security_endpoints.ts";
-import { allFieldsOf, type Shaped } from "../../../../shared/api/fields.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { isoTime } from "../../../../shared/base/times.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
@@ -81,8 +77,7 @@ async function certificate(command: Command<CertificateFlags>): Promise<void> {
 }
 
 async function send({ client }: Command, action?: Shaped<typeof certificateActionShape>["action"]) {
-  const request = action === undefined
-    ? client.json(...requestFor(securityApi.listCertificates))
-    : client.json(...requestFor(securityApi.changeCertificates, { json: { action } }));
-  return readShape(allFieldsOf(certificatesAnswer), await request);
+  return action === undefined
+    ? await callApi(client, securityApi.listCertificates)
+    : await callApi(client, securityApi.changeCertificates, { json: { action } });
 }

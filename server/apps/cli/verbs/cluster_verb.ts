@@ -2,13 +2,12 @@
 
 import * as v from "valibot";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
+import { assert } from "../../../../shared/base/assert.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { processShape } from "../../../../shared/api/cluster_answers.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
-import { planShape } from "../../../../shared/api/job_answers.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { requireConsent } from "../../../command/question.ts";
@@ -54,8 +53,6 @@ async function cluster(command: Command<ClusterFlags>): Promise<void> {
   terminal.give({ name, state: "removed" });
 }
 
-const planSchema = v.object({ plan: fieldsOf(planShape, ["lost", "codeNeed"]) });
-
 /** Asks before stopping a node that has the last copy of a block. @throws {CliFailure} */
 async function requireCopiesElsewhere(command: Command<ClusterFlags>, name: string): Promise<void> {
   if (command.args.flags.has("force")) return;
@@ -74,12 +71,11 @@ async function requireCopiesElsewhere(command: Command<ClusterFlags>, name: stri
 
 /** What the pool would miss without a node, in words; undefined: nothing. */
 async function missedWithout({ client }: Command, name: string): Promise<string | undefined> {
-  const request = requestFor(nodeApi.leaveNode, {
-    params: { id: name },
-    query: { "dry-run": true },
-  });
+  const asked = { params: { id: name }, query: { "dry-run": true } };
   try {
-    const { plan: { lost, codeNeed } } = readShape(planSchema, await client.json(...request));
+    const answer = await callApi(client, nodeApi.leaveNode, asked);
+    assert("plan" in answer, "a dry run must return its plan");
+    const { lost, codeNeed } = answer.plan;
     if (lost === 0) return undefined;
     if (codeNeed !== undefined) {
       return "too few shards would be left, so files would become unreadable";

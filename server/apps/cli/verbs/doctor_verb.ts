@@ -4,16 +4,12 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import * as v from "valibot";
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { messageOf } from "../../../../shared/base/errors.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { nodeAnswer } from "../../../../shared/api/node_answers.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
-import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { listApi, requestFor } from "../../../../web/client/api_call.ts";
 import { examinePool } from "../../../engine/upkeep/health/findings.ts";
 import { foldersElsewhere, foldersIn } from "../../../platform/disk/folder_lock.ts";
 import { exposesSecrets, privacyAdvice } from "../../../platform/disk/secret_file.ts";
@@ -34,18 +30,6 @@ interface Examined {
 
 const clockMsMax = 2_000;
 const startMsMax = 5_000;
-
-const member = fieldsOf(nodeAnswer, [
-  "id",
-  "name",
-  "state",
-  "version",
-  "http",
-  "addresses",
-  "via",
-  "roundTripMs",
-]);
-const peer = v.object({ id: v.string(), address: v.string() });
 
 const doctorFlags = {
   "--check-index": "compares the node's file index with its catalog, and repairs it",
@@ -93,8 +77,8 @@ async function aboutNode(command: Command<DoctorFlags>): Promise<Examined> {
   const found = `${client.url} responds`;
   const isPassing = (code: string) => ["starting", "handover", "counting"].includes(code);
   const report = await awaitHealth(command, { isPassing, withinMs: startMsMax });
-  const items = readShape(v.array(member), await client.items(pathFor(nodeApi.listNodes)));
-  const peers = readShape(v.array(peer), await client.items(pathFor(nodeApi.listPeers)));
+  const items = await listApi(client, nodeApi.listNodes);
+  const peers = await listApi(client, nodeApi.listPeers);
   const findings: readonly Finding[] = [
     { what: "node", state: "good", found },
     clock,

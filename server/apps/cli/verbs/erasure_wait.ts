@@ -5,11 +5,11 @@ import { jobApi } from "../../../../shared/api/endpoints/job_endpoints.ts";
 import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { erasureJobId } from "../../../../shared/upkeep/admin/job.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { startProgress } from "../../../command/progress.ts";
-import { awaitJob, endOf } from "./job_verbs.ts";
+import { endOf, showJob } from "./job_verbs.ts";
 
 /** Deleting terabytes from a hard disk takes minutes, but a node that crashed never reports. */
 const waitMsMax = 30 * 60_000;
@@ -22,10 +22,10 @@ export async function followErasure(
   { leaveId, servedBy }: { readonly leaveId: string; readonly servedBy: unknown },
 ): Promise<void> {
   const { terminal } = command;
-  const { job, answer } = await awaitJob(command, leaveId);
-  terminal.give(answer);
+  const job = await showJob(command, leaveId);
+  terminal.give(job);
   endOf(command, job);
-  if (answer["node"] === servedBy) {
+  if (job.node === servedBy) {
     const text = `${job.name} has left the pool, but cannot confirm the erasure, because it ` +
       `received this command and is stopping. ${advice}`;
     throw new CliFailure(exitCodes.failed, text);
@@ -35,7 +35,7 @@ export async function followErasure(
     const text = `${job.name} has left the pool, but has not confirmed the erasure. ${advice}`;
     throw new CliFailure(exitCodes.failed, text);
   }
-  endOf(command, (await awaitJob(command, id)).job);
+  endOf(command, await showJob(command, id));
 }
 
 async function waitForReport(
@@ -49,7 +49,7 @@ async function waitForReport(
       if (
         await undefinedIf(
           isSkyringError,
-          client.json(...requestFor(jobApi.getJob, { params: { id } })),
+          callApi(client, jobApi.getJob, { params: { id } }),
         )
       ) return true;
       await waitFor(pollMs, signal);

@@ -15,7 +15,7 @@ import { folderRows, ifKnown, withConfirmation } from "../../../command/folder_r
 import { copyFolder, folderExistsText } from "./folder_copy.ts";
 import { holeWords, newHoles, pastFolderHint, pastFolderOf } from "../../../command/past_folder.ts";
 import { warnOfStayed, withJobProgress } from "../../../command/job_progress.ts";
-import type { JobProgress } from "../../../../web/client/operations.ts";
+import type { JobProgress } from "../../../../web/client/jobs.ts";
 import {
   checkedName,
   checkedNewName,

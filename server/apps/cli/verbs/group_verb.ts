@@ -1,17 +1,13 @@
 // `group`: groups of users, and the folders that they share.
 
-import * as v from "valibot";
 import { sharingApi } from "../../../../shared/api/endpoints/sharing_endpoints.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { groupAnswer, type GroupRow } from "../../../../shared/api/people_answers.ts";
+import type { GroupRow } from "../../../../shared/api/people_answers.ts";
 import { grantsText } from "../../../../shared/words/people_words.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, listApi, requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";
 
-const groupShape = allFieldsOf(groupAnswer);
 const head = ["group", "members", "folders"];
 
 const orders: Orders = {
@@ -53,7 +49,7 @@ export const groupVerb: Verb = {
 };
 
 async function groupsOf({ client }: Command): Promise<GroupRow[]> {
-  return readShape(v.array(groupShape), await client.items(pathFor(sharingApi.listGroups)));
+  return await listApi(client, sharingApi.listGroups);
 }
 
 async function list(command: Command): Promise<void> {
@@ -84,10 +80,8 @@ async function change(
     throw new CliFailure(exitCodes.notFound, `Cannot find group ${name}`);
   }
 
-  const answer = await command.client.json(
-    ...requestFor(sharingApi.changeGroup, { params: { name }, json }),
-  );
-  command.terminal.table([head, rowOf(readShape(groupShape, answer))], answer);
+  const answer = await callApi(command.client, sharingApi.changeGroup, { params: { name }, json });
+  command.terminal.table([head, rowOf(answer)], answer);
 }
 
 function rowOf({ name, members, grants, follows, isUnreadable }: GroupRow): string[] {

@@ -2,19 +2,15 @@
 
 import * as v from "valibot";
 import { jobApi } from "../../../../shared/api/endpoints/job_endpoints.ts";
-import { fieldsOf, type Shaped } from "../../../../shared/api/fields.ts";
-import {
-  healProgressShape,
-  healReportShape,
-  startedJobAnswer,
-} from "../../../../shared/api/job_answers.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
+import { healProgressShape, healReportShape } from "../../../../shared/api/job_answers.ts";
 import { formatDuration } from "../../../../shared/base/units.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, requestFor } from "../../../../web/client/api_call.ts";
+import type { Job } from "../../../../web/client/jobs.ts";
 import { CliFailure, type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { awaitHealth, exitCodeOf, healthRows, readHealth } from "./health_verb.ts";
-import { awaitJob } from "./job_verbs.ts";
+import { showJob } from "./job_verbs.ts";
 import { startProgress } from "../../../command/progress.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -55,24 +51,24 @@ async function heal(command: Command<HealFlags>): Promise<ExitCode> {
   const health = await awaitHealth(command, { isPassing, withinMs: countMsMax });
   const { blocksShort } = health;
   command.terminal.table([
-    ...read === undefined ? unreadRows(report) : [["full check", read.job.note]],
+    ...read === undefined ? unreadRows(report) : [["full check", read.note]],
     ["nodes checked", `${report.nodesChecked}, ${report.nodesDead} offline`],
     // The job has replaced what it found, so nothing is left to restore after it.
     ...read === undefined ? [["blocks restored", String(report.blocksRestored)]] : [],
     ...lostRows(report),
     ["blocks with too few copies", String(blocksShort ?? "not known yet")],
     ...healthRows(health),
-  ], { ...report, blocksShort, health, ...(read === undefined ? {} : { job: read.answer }) });
-  const hasFailed = report.blocksLost > 0 || (read !== undefined && read.job.state !== "done");
+  ], { ...report, blocksShort, health, ...(read === undefined ? {} : { job: read }) });
+  const hasFailed = report.blocksLost > 0 || (read !== undefined && read.state !== "done");
   // Scripts heal between the steps of an upgrade.
   const problems = health.problems.filter(({ code }) => code !== "version_differs");
   return hasFailed ? exitCodes.failed : exitCodeOf({ ...health, problems });
 }
 
-async function readAll(command: Command): ReturnType<typeof awaitJob> {
-  const answer = await command.client.json(...requestFor(jobApi.verifyBlocks));
-  const ended = await awaitJob(command, readShape(fieldsOf(startedJobAnswer, ["id"]), answer).id);
-  if (ended.job.state !== "cancelled") return ended;
+async function readAll(command: Command): Promise<Job> {
+  const { id } = await callApi(command.client, jobApi.verifyBlocks);
+  const ended = await showJob(command, id);
+  if (ended.state !== "cancelled") return ended;
   throw new CliFailure(exitCodes.failed, "Cannot read all blocks: the job was cancelled");
 }
 

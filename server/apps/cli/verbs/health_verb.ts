@@ -3,13 +3,12 @@
 
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { healthAnswer } from "../../../../shared/api/health_answers.ts";
-import { allFieldsOf, type Shaped } from "../../../../shared/api/fields.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { formWords } from "../../../../shared/upkeep/policies/form.ts";
 import { isFault } from "../../../../shared/upkeep/health/problem.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { describeScrubPeriods } from "../../../../shared/upkeep/health/schedule_problems.ts";
@@ -58,8 +57,7 @@ async function health(command: Command<HealthFlags>): Promise<ExitCode> {
 
 async function accept({ client }: Command, isOn: boolean): Promise<Health> {
   const endpoint = isOn ? healthApi.dismissWarnings : healthApi.showWarnings;
-  const answer = await client.json(...requestFor(endpoint));
-  return readShape(allFieldsOf(healthAnswer), answer);
+  return await callApi(client, endpoint);
 }
 
 /** The verdict and each problem with its advice, as rows of two columns. */
@@ -85,10 +83,7 @@ export function exitCodeOf({ problems }: Health): ExitCode {
 
 /** The health of the pool. @throws {SkyringError} as the client */
 export async function readHealth({ client }: Pick<Command, "client">): Promise<Health> {
-  return readShape(
-    allFieldsOf(healthAnswer),
-    await client.json(...requestFor(healthApi.getHealth)),
-  );
+  return await callApi(client, healthApi.getHealth);
 }
 
 /** The health once it is no longer `isPassing`, or after `withinMs`. @throws as readHealth() */

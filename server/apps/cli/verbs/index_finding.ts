@@ -1,12 +1,9 @@
 // The part of `doctor` that reports, checks or rebuilds a node's file index.
 
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { fileIndexAnswer } from "../../../../shared/api/node_answers.ts";
 import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import type { Command } from "../../../command/command.ts";
 
 const what = "file index";
@@ -20,14 +17,12 @@ const pollMs = 250;
 export async function aboutIndex(
   { client, args: { flags } }: Command<{ "check-index": true; "rebuild-index": true }>,
 ): Promise<Finding[]> {
-  const ask = async (request = requestFor(healthApi.getFileIndex)) =>
-    readShape(allFieldsOf(fileIndexAnswer), await client.json(...request));
   const [action] = flags.among(["rebuild-index", "check-index"]);
   const start = action === "check-index" ? healthApi.checkFileIndex : healthApi.rebuildFileIndex;
-  let status = await (action ? ask(requestFor(start)) : ask());
+  let status = await callApi(client, action ? start : healthApi.getFileIndex);
   while (action && (status.state === "building" || status.state === "checking")) {
     await waitFor(pollMs);
-    status = await ask();
+    status = await callApi(client, healthApi.getFileIndex);
   }
   const { state, problem } = status;
   if (state === "failed") {

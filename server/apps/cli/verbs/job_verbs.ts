@@ -1,42 +1,22 @@
 // `jobs`, `collect`, `lookup`: long work with its result, and short questions.
 
-import * as v from "valibot";
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { jobApi } from "../../../../shared/api/endpoints/job_endpoints.ts";
 import { isFileJob } from "../../../../shared/upkeep/admin/pool_job.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
-import { waitFor } from "../../../../shared/peer/wait.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { lookupAnswer } from "../../../../shared/api/ring_answers.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
-import { jobAnswer, startedJobAnswer } from "../../../../shared/api/job_answers.ts";
-import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, listApi } from "../../../../web/client/api_call.ts";
+import { awaitJob, type Job } from "../../../../web/client/jobs.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import { type Command, type Verb } from "../../../command/command.ts";
+import type { Command, Verb } from "../../../command/command.ts";
 import { startProgress } from "../../../command/progress.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const jobSchema = fieldsOf(jobAnswer, [
-  "id",
-  "kind",
-  "what",
-  "name",
-  "state",
-  "note",
-  "blocks",
-  "bytes",
-  "timeLeftMs",
-  "error",
-]);
-
-type Job = v.InferOutput<typeof jobSchema>;
-
 const pollMs = 300;
-/** How many questions may fail before the job counts as lost. */
-const missesMax = 20;
+/** How long requests may fail before the job counts as lost. */
+const silenceMs = 10_000;
 /** Jobs with several steps, each with its own progress. Their note names the current one. */
 const kindsWithSteps: ReadonlySet<string> = new Set(["leave", "capacity"]);
 const notEnough: ReadonlySet<string> = new Set(["conflict", "full", "no_quorum", "read_only"]);
@@ -61,14 +41,14 @@ async function jobs(command: Command<JobsFlags>): Promise<void> {
   const [id] = args.operands;
   if (id !== undefined) {
     const endpoint = args.flags.has("cancel") ? jobApi.cancelJob : jobApi.getJob;
-    const answer = await client.json(...requestFor(endpoint, { params: { id } }));
-    return terminal.table(rowsOf([readShape(jobSchema, answer)]), answer);
+    const answer = await callApi(client, endpoint, { params: { id } });
+    return terminal.table(rowsOf([answer]), answer);
   }
   if (args.flags.has("cancel")) {
     throw misuse("Cannot cancel: usage is jobs --cancel ID");
   }
-  const items = await client.items(pathFor(jobApi.listJobs, { query: { ended: true } }));
-  terminal.table(rowsOf(readShape(v.array(jobSchema), items)), { items, next: null });
+  const items = await listApi(client, jobApi.listJobs, { query: { ended: true } });
+  terminal.table(rowsOf(items), { items, next: null });
 }
 
 const collectFlags = { "--force": "also deletes the blocks of files whose metadata was lost" };
@@ -86,60 +66,44 @@ export const collectVerb: Verb<typeof collectFlags> = {
 
 async function collect(command: Command<CollectFlags>): Promise<void> {
   const query = { force: command.args.flags.has("force") };
-  const answer = await command.client.json(...requestFor(jobApi.collect, { query }));
-  return await followJob(command, readShape(fieldsOf(startedJobAnswer, ["id"]), answer).id);
+  const answer = await callApi(command.client, jobApi.collect, { query });
+  return await followJob(command, answer.id);
 }
 
 /** Shows a job until its end. @returns 0 when it succeeded @throws {CliFailure} */
 export async function followJob(command: Command, id: string): Promise<void> {
-  const { job, answer } = await awaitJob(command, id);
-  command.terminal.give(answer);
+  const job = await showJob(command, id);
+  command.terminal.give(job);
   endOf(command, job);
 }
 
-/** Shows a job until its end, good or bad. `answer` is the job as the node sent it. */
-export async function awaitJob(
-  command: Command,
-  id: string,
-): Promise<{ readonly job: Job; readonly answer: Record<string, unknown> }> {
+/** Shows a job until its end, good or bad. */
+export async function showJob(command: Command, id: string): Promise<Job> {
   const { client, terminal, now, signal } = command;
   let progress = startProgress({ label: "waiting", total: undefined, terminal, now });
   let shown = 0;
   let total = 0;
-  let misses = 0;
-  try {
-    for (;;) {
-      let job: Job;
-      let answer: Record<string, unknown>;
-      try {
-        answer = await client.json(...requestFor(jobApi.getJob, { params: { id } }));
-        job = readShape(jobSchema, answer);
-        misses = 0;
-      } catch (error) {
-        if (signal.aborted || ++misses > missesMax) throw error;
-        await waitFor(pollMs, signal);
-        continue;
-      }
-      if (job.state !== "waiting" && job.state !== "running") return { job, answer };
-      const hasSteps = kindsWithSteps.has(job.kind);
-      // The steps after a pass over the blocks still report its figures, and must not show them.
-      const isBetweenPasses = hasSteps && job.bytes.done >= job.bytes.total;
-      const bytes = isBetweenPasses ? { done: 0, total: 0 } : job.bytes;
-      const isNewStep = hasSteps && (bytes.done < shown || bytes.total < 0.98 * total);
-      // A job of several nodes learns its size from one after the other.
-      if (isNewStep || bytes.total > 1.02 * total) {
-        progress.end();
-        total = bytes.total;
-        shown = bytes.done;
-        progress = startProgress({ label: job.what, total: total || undefined, terminal, now });
-        progress.skip(shown);
-      }
-      if (total > 0) progress.add(Math.max(0, bytes.done - shown));
-      const step = hasSteps || job.state === "waiting" ? job.note : job.what;
-      progress.label(printable(total === 0 ? noteOf(job) : step));
-      shown = Math.max(shown, bytes.done);
-      await waitFor(pollMs, signal);
+  const onState = (job: Job): void => {
+    const hasSteps = kindsWithSteps.has(job.kind);
+    // The steps after a pass over the blocks still report its figures, and must not show them.
+    const isBetweenPasses = hasSteps && job.bytes.done >= job.bytes.total;
+    const bytes = isBetweenPasses ? { done: 0, total: 0 } : job.bytes;
+    const isNewStep = hasSteps && (bytes.done < shown || bytes.total < 0.98 * total);
+    // A job of several nodes learns its size from one after the other.
+    if (isNewStep || bytes.total > 1.02 * total) {
+      progress.end();
+      total = bytes.total;
+      shown = bytes.done;
+      progress = startProgress({ label: job.what, total: total || undefined, terminal, now });
+      progress.skip(shown);
     }
+    if (total > 0) progress.add(Math.max(0, bytes.done - shown));
+    const step = hasSteps || job.state === "waiting" ? job.note : job.what;
+    progress.label(printable(total === 0 ? noteOf(job) : step));
+    shown = Math.max(shown, bytes.done);
+  };
+  try {
+    return await awaitJob(client, id, { onState, waitMs: pollMs, silenceMs, signal });
   } finally {
     progress.end();
   }
@@ -154,9 +118,8 @@ export async function showJobDuring<Result>(
   let job: Job | undefined;
   try {
     while (await within(request, pollMs) === undefined) {
-      const items = await client.items(pathFor(jobApi.listJobs)).catch(() => []);
-      job = readShape(v.array(jobSchema), items)
-        .findLast((one) => one.kind === kind && one.state === "running") ?? job;
+      const items = await listApi(client, jobApi.listJobs).catch(() => []);
+      job = items.findLast((one) => one.kind === kind && one.state === "running") ?? job;
       if (job !== undefined) progress.label(printable(`${job.what}: ${noteOf(job)}`));
     }
     return await request;
@@ -182,8 +145,6 @@ export function endOf({ terminal }: Command, job: Job): void {
   throw new CliFailure(code, printable(detail));
 }
 
-const placeSchema = fieldsOf(lookupAnswer, ["kind", "path", "slot", "owners", "content"]);
-
 /** The verb `lookup`. */
 export const lookupVerb: Verb = {
   group: "Pool",
@@ -198,8 +159,8 @@ export const lookupVerb: Verb = {
 async function lookup(command: Command): Promise<void> {
   const { client, terminal, args } = command;
   const query = { key: args.operands[0] ?? "" };
-  const answer = await client.json(...requestFor(healthApi.lookUpKey, { query }));
-  const { slot, owners, content, kind, path } = readShape(placeSchema, answer);
+  const answer = await callApi(client, healthApi.lookUpKey, { query });
+  const { slot, owners, content, kind, path } = answer;
   const names = await nodeNames(command);
   const shown = (ids: readonly string[]) => ids.map((id) => names.get(id) ?? id).join(" ");
   const rows = [["slot", String(slot)], ["owners", shown(owners)]];

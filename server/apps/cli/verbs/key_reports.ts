@@ -1,19 +1,15 @@
 // Tells what ends together with a user or a key, since nobody named those in their command.
 
-import * as v from "valibot";
 import { accessKeyApi } from "../../../../shared/api/endpoints/access_key_endpoints.ts";
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
-import { madeByFields } from "../../../../shared/api/people_answers.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { pathFor } from "../../../../web/client/api_call.ts";
+import { type ItemOf, listApi } from "../../../../web/client/api_call.ts";
 import type { Command } from "../../../command/command.ts";
 import { timeText } from "../../../command/terminal.ts";
 
-const madeKeys = v.array(
-  v.object({ id: v.string(), label: v.optional(v.string()), ...madeByFields }),
-);
-const users = v.array(v.object({ name: v.string() }));
+type MadeKey = Pick<ItemOf<typeof userApi.listUserKeys>, "id" | "madeBy" | "madeWith"> & {
+  readonly label?: string | undefined;
+};
 
 interface DependentKey {
   readonly id: string;
@@ -25,28 +21,28 @@ interface DependentKey {
 
 /** The user who has a key; undefined if nobody has it, or the caller is not an admin. */
 export async function keyOwner({ client }: Command, id: string): Promise<string | undefined> {
-  const all = await undefinedIf("forbidden", client.items(pathFor(userApi.listUsers)));
-  for (const { name } of readShape(users, all ?? [])) {
-    const keys = await client.items(pathFor(userApi.listUserKeys, { params: { name } }));
-    if (readShape(madeKeys, keys).some((key) => key.id === id)) return name;
+  const all = await undefinedIf("forbidden", listApi(client, userApi.listUsers));
+  for (const { name } of all ?? []) {
+    const keys = await listApi(client, userApi.listUserKeys, { params: { name } });
+    if (keys.some((key) => key.id === id)) return name;
   }
   return undefined;
 }
 
 /** The keys that depend on a maker. A member learns only of their own. */
 async function dependentKeys({ client }: Command, user: string): Promise<DependentKey[]> {
-  const all = await undefinedIf("forbidden", client.items(pathFor(userApi.listUsers)));
-  const owners = all === undefined ? [user] : readShape(users, all).map(({ name }) => name);
+  const all = await undefinedIf("forbidden", listApi(client, userApi.listUsers));
+  const owners = all === undefined ? [user] : all.map(({ name }) => name);
   const found: DependentKey[] = [];
-  const note = async (path: string, owner?: string) => {
-    for (const { id, label, madeBy, madeWith } of readShape(madeKeys, await client.items(path))) {
+  const note = (keys: readonly MadeKey[], owner?: string) => {
+    for (const { id, label, madeBy, madeWith } of keys) {
       const line = `${owner ? `${owner}'s` : "access"} key ${id}${label ? ` "${label}"` : ""}`;
       if (madeBy !== undefined) found.push({ id, line, owner, madeBy, madeWith });
     }
   };
-  if (all !== undefined) await note(pathFor(accessKeyApi.listAccessKeys));
+  if (all !== undefined) note(await listApi(client, accessKeyApi.listAccessKeys));
   for (const name of owners) {
-    await note(pathFor(userApi.listUserKeys, { params: { name } }), name);
+    note(await listApi(client, userApi.listUserKeys, { params: { name } }), name);
   }
   return found;
 }

@@ -14,7 +14,7 @@ import {
   sizeAdvice,
 } from "../../../../shared/base/units.ts";
 import { crowdFileBytesMin } from "../../../../shared/base/crowd_limits.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, requestFor } from "../../../../web/client/api_call.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
@@ -22,9 +22,6 @@ import { type Command, operandsMax, sharedLinkIn, type Verb } from "../../../com
 import { newPassword } from "../base/new_password.ts";
 import { checkedName, orFolder } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
-import { folderAnswer } from "../../../../shared/api/folder_answers.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
 import { ifKnown } from "../../../command/folder_reports.ts";
 import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
 import { flagNames, type FlagsOf } from "../../../command/verb_flags.ts";
@@ -100,8 +97,8 @@ async function share(command: Command<ShareFlags>): Promise<void> {
   const json = { names, ...live, password, crowd, expires: await client.now() + ms };
   // A node of 0.10.0 reports the CID only under the route's other name, which takes no options.
   const isPlain = live === undefined && password === undefined && !crowd;
-  const request = requestFor(isPlain ? linkApi.createShare : linkApi.createLink, { json });
-  const answer = await client.json(...request).catch(async (error) => {
+  const endpoint = isPlain ? linkApi.createShare : linkApi.createLink;
+  const answer = await callApi(client, endpoint, { json }).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
   const link = sharedLinkIn(answer, command);
@@ -136,8 +133,8 @@ async function giveRight(
     return terminal.report(line, json);
   }
   const query = { name: json.folder, ...user ? { user } : { group: group ?? "" } };
-  const view = await ifKnown(client.json(...requestFor(folderApi.getFolder, { query })));
-  const { accessOf = [] } = readShape(fieldsOf(folderAnswer, ["accessOf"]), view ?? {});
+  const view = await ifKnown(callApi(client, folderApi.getFolder, { query }));
+  const { accessOf = [] } = view ?? {};
   const what = accessOf.length === 0 ? "access to" : "the permission on";
   terminal.report(`revoked ${what} ${json.folder} for ${holder}`, {
     ...json,

@@ -4,12 +4,9 @@
 import { existsSync } from "node:fs";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { probeNode } from "../../../../web/client/node_probe.ts";
 import { type FollowState, SkyringClient } from "../../../../web/client/skyring_client.ts";
-import { statusAnswer } from "../../../../shared/api/node_answers.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { isLoopback } from "../../../platform/net/loopback.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
@@ -30,7 +27,6 @@ import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const addressesMax = 32;
 const answerMsMax = 10_000;
-const statusShape = fieldsOf(statusAnswer, ["roster"]);
 
 const loginFlags = {
   "--token-stdin": "reads tokens from standard input, one per line, without prompting",
@@ -146,8 +142,8 @@ async function tryTokens(
   const follow = { onChange: (learned: FollowState) => void (state = learned) };
   const client = new SkyringClient(url, { token, signal, patienceMs: 0, follow });
   try {
-    const status = await client.json(...requestFor(nodeApi.getStatus, { quietMs: answerMsMax }));
-    const pool = lineageBeginning(readShape(statusShape, status).roster.lineage);
+    const status = await callApi(client, nodeApi.getStatus, { quietMs: answerMsMax });
+    const pool = lineageBeginning(status.roster.lineage);
     return { url, token, state, pool };
   } catch (error) {
     signal.throwIfAborted();

@@ -2,63 +2,24 @@
 // its background loops.
 
 import { resolve } from "node:path";
-import * as v from "valibot";
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
+import { walkShape } from "../../../../shared/api/ring_answers.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
 import { counted, listed, sinceText } from "../../../../shared/base/words.ts";
 import { stateWord } from "../../../../shared/cluster/membership/state_word.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { ringAnswer, walkShape } from "../../../../shared/api/ring_answers.ts";
-import {
-  inviteAnswer,
-  nodeAnswer,
-  statusAnswer,
-  workerListAnswer,
-} from "../../../../shared/api/node_answers.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { addressesToInvite, encodeInvite } from "../../../../shared/peer/invite.ts";
 import { secondMachineAdvice } from "../../../../shared/upkeep/health/stale_advice.ts";
-import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { checkAnswer } from "../../../../web/client/answer_shape.ts";
+import { callApi, listApi, requestFor } from "../../../../web/client/api_call.ts";
 import { holderOf } from "../../../platform/disk/folder_lock.ts";
 import { readSecret } from "../../../platform/disk/secret_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, linkIn, type Verb } from "../../../command/command.ts";
 import { healthRows, readHealth } from "./health_verb.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
-
-const nodeSchema = fieldsOf(nodeAnswer, [
-  "id",
-  "name",
-  "zone",
-  "state",
-  "phase",
-  "http",
-  "capacity",
-  "used",
-  "share",
-  "roundTripMs",
-  "via",
-  "version",
-  "refused",
-]);
-
-const statusSchema = v.object({
-  ...nodeSchema.entries,
-  ...fieldsOf(statusAnswer, [
-    "group",
-    "addresses",
-    "startedAt",
-    "writable",
-    "blocks",
-    "roster",
-    "jobs",
-  ]).entries,
-});
-
-const ringSchema = fieldsOf(ringAnswer, ["nodes"]);
 
 /** The verb `status`. */
 export const statusVerb: Verb = {
@@ -71,8 +32,7 @@ export const statusVerb: Verb = {
 
 async function status(command: Command): Promise<void> {
   const { client, terminal } = command;
-  const answer = await client.json(...requestFor(nodeApi.getStatus));
-  const node = readShape(statusSchema, answer);
+  const node = await callApi(client, nodeApi.getStatus);
   const health = await readHealth(command);
   const { features } = node.roster;
   const rows = [
@@ -92,7 +52,7 @@ async function status(command: Command): Promise<void> {
     ...(node.jobs ?? []).map(({ what, note }) => ["job", `${what}: ${note}`]),
     ...healthRows(health),
   ];
-  terminal.table(rows, { ...answer, health });
+  terminal.table(rows, { ...node, health });
 }
 
 /** The verb `nodes`. */
@@ -106,7 +66,7 @@ export const nodesVerb: Verb = {
 
 async function nodes(command: Command): Promise<void> {
   const { client, terminal } = command;
-  const items = await client.items(pathFor(nodeApi.listNodes));
+  const members = await listApi(client, nodeApi.listNodes);
   const rows = [[
     "name",
     "state",
@@ -119,7 +79,6 @@ async function nodes(command: Command): Promise<void> {
     "id suffix",
     "version",
   ]];
-  const members = items.map((item) => readShape(nodeSchema, item));
   // The manual promises `alive` to scripts.
   const wordFor = (state: typeof members[number]["state"]) =>
     state === "alive" && !terminal.outputIsTerminal ? state : stateWord(state);
@@ -143,14 +102,14 @@ async function nodes(command: Command): Promise<void> {
   for (const { id, name } of expelled) {
     rows.push([name, "removed", "-", "-", "-", "-", "-", "-", idEnding(id), "-"]);
   }
-  terminal.table(rows, { items, next: null, expelled });
+  terminal.table(rows, { items: members, next: null, expelled });
 }
 
 /** Walks from node to node. Fails where the ring is broken. */
 async function walk({ client, terminal }: Command<RingFlags>): Promise<ExitCode | void> {
   const answer = await client.json(...requestFor(healthApi.getRing, { query: { walk: true } }));
-  const { steps, broken } = readShape(walkShape, answer);
-  const rows = readShape(v.array(nodeSchema), await client.items(pathFor(nodeApi.listNodes)));
+  const { steps, broken } = checkAnswer(walkShape, answer);
+  const rows = await listApi(client, nodeApi.listNodes);
   const nameOf = (id: string) => rows.find((row) => row.id === id)?.name ?? idEnding(id);
   const lines = steps.map(({ node, ms }, index) => [
     nameOf(node),
@@ -189,8 +148,8 @@ export const ringVerb: Verb<typeof ringFlags> = {
 async function ring(command: Command<RingFlags>): Promise<ExitCode | void> {
   const { client, terminal } = command;
   if (command.args.flags.has("walk")) return await walk(command);
-  const answer = await client.json(...requestFor(healthApi.getRing));
-  const { nodes: members } = readShape(ringSchema, answer);
+  const answer = await callApi(client, healthApi.getRing);
+  const { nodes: members } = answer;
   const nameOf = new Map(members.map(({ id, name }) => [id, name]));
   const rows = [["position", "name", "tokens", "successor"]];
   const order = [...members].sort((a, b) => (a.position < b.position ? -1 : 1));
@@ -212,7 +171,7 @@ export const dashboardVerb: Verb = {
 
 /** Runs `dashboard`: prints an address that logs a browser in once. @throws {CliFailure} */
 async function dashboard({ client, terminal }: Command): Promise<void> {
-  const answer = await client.json(...requestFor(pageApi.createLoginUrl));
+  const answer = await callApi(client, pageApi.createLoginUrl);
   const url = linkIn(answer, client);
   terminal.say(url);
   terminal.give({ url });
@@ -239,9 +198,9 @@ async function invite(command: Command<InviteFlags>): Promise<void> {
   const { client, terminal } = command;
   const folder = command.args.flags.get("folder");
   const answer = folder === undefined
-    ? await client.json(...requestFor(nodeApi.createInvite))
+    ? await callApi(client, nodeApi.createInvite)
     : { invite: await inviteFrom(resolve(command.userFolder, folder)) };
-  const token = readShape(inviteAnswer, answer).invite;
+  const token = answer.invite;
   terminal.say(token);
   terminal.give(answer);
   if (!terminal.quiet && !terminal.json) {
@@ -285,8 +244,8 @@ export const workersVerb: Verb = {
 async function workers({ args, client, terminal }: Command): Promise<void> {
   const [action, name] = args.operands;
   if (action === undefined) {
-    const answer = await client.json(...requestFor(nodeApi.listWorkers));
-    const { items } = readShape(fieldsOf(workerListAnswer, ["items"]), answer);
+    const answer = await callApi(client, nodeApi.listWorkers);
+    const { items } = answer;
     const rows = [["name", "state", "progress", "last error", "up to date"]];
     for (const { name, state, progress, lastError, completedAt } of items) {
       const age = completedAt === undefined ? "-" : `${sinceText(Date.now() - completedAt)} ago`;
@@ -294,10 +253,7 @@ async function workers({ args, client, terminal }: Command): Promise<void> {
     }
     terminal.table(rows, answer);
     if (terminal.json) return;
-    const node = readShape(
-      fieldsOf(statusAnswer, ["name"]),
-      await client.json(...requestFor(nodeApi.getStatus)),
-    );
+    const node = await callApi(client, nodeApi.getStatus);
     return terminal.remark(`These workers run on ${node.name}. Choose another node with --node.`);
   }
   if (action !== "pause" && action !== "resume" || name === undefined) {

@@ -14,33 +14,24 @@ import {
   parseSize,
   sizeAdvice,
 } from "../../../../shared/base/units.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { allFieldsOf, fieldsOf } from "../../../../shared/api/fields.ts";
-import { forgottenAnswer, planShape } from "../../../../shared/api/job_answers.ts";
+import { allFieldsOf } from "../../../../shared/api/fields.ts";
+import { planShape } from "../../../../shared/api/job_answers.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { agreeing, nounFor } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
-import { type ApiRequest, pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { type ApiRequest, callApi, listApi, requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { followErasure } from "./erasure_wait.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
 import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
-import { adviceList, problemAnswer } from "../../../../shared/api/health_answers.ts";
 import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
-import { nodeAnswer } from "../../../../shared/api/node_answers.ts";
 import { downtimeShape } from "../../../../shared/upkeep/admin/drill.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const planSchema = allFieldsOf(planShape);
 
 type Plan = v.InferOutput<typeof planSchema>;
-
-const forgottenSchema = fieldsOf(forgottenAnswer, ["done", "forced", "mayBeLost"]);
-
-const problemList = v.array(fieldsOf(problemAnswer, ["code", "message", "action"]));
-
-const zoneList = v.array(fieldsOf(nodeAnswer, ["zone"]));
 
 const dryRunFlags = { "--dry-run": "shows the plan and changes nothing" };
 
@@ -72,7 +63,7 @@ async function leave(command: Command<LeaveFlags>): Promise<void> {
   if (!command.args.flags.has("erase")) {
     return order(command, requestFor(nodeApi.leaveNode, targetOf(command)));
   }
-  const { id: servedBy } = await command.client.json(...requestFor(nodeApi.getStatus));
+  const { id: servedBy } = await callApi(command.client, nodeApi.getStatus);
   const follow = (leaveId: string): Promise<void> => followErasure(command, { leaveId, servedBy });
   return order(command, requestFor(nodeApi.eraseNode, targetOf(command)), follow);
 }
@@ -152,13 +143,13 @@ async function resize(command: Command<HandOverFlags>): Promise<void> {
 
 /** The pool's warning that its capacities put too many copies on one machine, if any. */
 async function placementWarning({ client }: Command): Promise<string | undefined> {
-  const members = readShape(zoneList, await client.items(pathFor(nodeApi.listNodes)));
+  const members = await listApi(client, nodeApi.listNodes);
   // If all nodes are in one zone, no capacity would separate the copies.
   if (new Set(members.map(({ zone }) => zone)).size < 2) return undefined;
-  const health = await client.json(...requestFor(healthApi.getHealth));
+  const health = await callApi(client, healthApi.getHealth);
   const warning = [
-    ...readShape(adviceList, health["advice"] ?? []),
-    ...readShape(problemList, health["problems"]),
+    ...health.advice ?? [],
+    ...health.problems,
   ].find(({ code }) => code === colocatedCode || code === "single_zone");
   return warning && `${warning.message} ${warning.action}`;
 }
@@ -182,7 +173,7 @@ export const forgetVerb: Verb<typeof forgetFlags> = {
 
 async function forget(command: Command<ForgetFlags>): Promise<void> {
   const { client, terminal } = command;
-  const request = client.json(...requestFor(nodeApi.forgetNode, targetOf(command)));
+  const request = callApi(client, nodeApi.forgetNode, targetOf(command));
   const answer = await showJobDuring(command, { kind: "forget", request }).catch((error) => {
     const { message, problem } = failureOf(error);
     const isLost = typeof problem?.["blocksLost"] === "number";
@@ -192,7 +183,7 @@ async function forget(command: Command<ForgetFlags>): Promise<void> {
       : "; use --force to continue without this check";
     throw new CliFailure(exitCodes.notEnough, `${message}${advice}`, { problem });
   });
-  const { done, forced, mayBeLost: lost } = readShape(forgottenSchema, answer);
+  const { done, forced, mayBeLost: lost } = answer;
   const node = command.args.operands[0] ?? "";
   const needsForce = forced || !lost.complete || lost.blocksLost + lost.filesUnknown > 0;
   if (done) terminal.say(`${node} is forgotten${forced ? " by force" : ""}`);

@@ -3,12 +3,9 @@
 
 import { policyApi } from "../../../../shared/api/endpoints/policy_endpoints.ts";
 import { replicasMax } from "../../../../shared/base/limits.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
-import { policyListAnswer } from "../../../../shared/api/policy_answers.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import type { PolicyInfo, PolicyOptions } from "../../../../web/client/policies.ts";
 import {
   gainWords,
@@ -19,12 +16,11 @@ import {
 import { exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { formIn } from "../../../command/file_form.ts";
-import { awaitJob, endOf } from "./job_verbs.ts";
 import { requireConsent } from "../../../command/question.ts";
+import { endOf, showJob } from "./job_verbs.ts";
 import { tableLines } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const listShape = fieldsOf(policyListAnswer, ["items", "usual", "suggestion"]);
 /** How often the command asks whether another node has taken the job over. */
 const takeOverMs = 3_000;
 
@@ -78,8 +74,8 @@ function policy(command: Command<PolicyFlags>): Promise<void> {
 
 /** Lists all policies, or those above and below a folder. */
 async function show({ client, terminal }: Command<PolicyFlags>, text = "/"): Promise<void> {
-  const answer = await client.json(...requestFor(policyApi.listPolicies));
-  const { items: all, usual, suggestion } = readShape(listShape, answer);
+  const answer = await callApi(client, policyApi.listPolicies);
+  const { items: all, usual, suggestion } = answer;
   const folder = text === "/" ? "" : text.normalize("NFC").replace(/\/?$/, "/");
   const holding = all.findLast((one) => folder.startsWith(one.folder) && !one.isUnset);
   const items = all.filter((one) => one === holding || one.folder.startsWith(folder));
@@ -142,15 +138,15 @@ async function follow(
 ): Promise<void> {
   const over = new AbortController();
   const waiting = { ...command, signal: AbortSignal.any([command.signal, over.signal]) };
-  const works = [awaitJob(waiting, id), successorOf(waiting, { folder, id })] as const;
+  const works = [showJob(waiting, id), successorOf(waiting, { folder, id })] as const;
   const end = await Promise.race(works).finally(async () => {
     over.abort();
     await Promise.allSettled(works);
   });
   if (typeof end === "string") return await follow(command, { folder, id: end });
   if (end === null) return command.terminal.report("the conversion is complete", { state: "done" });
-  command.terminal.give(end.answer);
-  endOf(command, end.job);
+  command.terminal.give(end);
+  endOf(command, end);
 }
 
 /** @returns the job that has taken the place of this one; null if another has done the work */
@@ -162,7 +158,7 @@ async function successorOf(
   for (let wasDone = false;;) {
     await waitFor(takeOverMs, signal);
     signal.throwIfAborted();
-    // awaitJob() says so when the pool stays silent.
+    // showJob() says so when the pool stays silent.
     const items = await client.policies.list({ signal }).catch(() => undefined);
     if (items === undefined) continue;
     const now = items.find((one) => one.folder === folder);

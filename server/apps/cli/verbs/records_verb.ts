@@ -1,10 +1,8 @@
 // `records`: lists the internal records that a node cannot read, and resets them.
 
 import { backupApi } from "../../../../shared/api/endpoints/backup_endpoints.ts";
-import { unreadableAnswer, unreadableListAnswer } from "../../../../shared/api/record_answers.ts";
 import { printable } from "../../../../shared/base/visible.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 
@@ -25,16 +23,12 @@ async function records(command: Command): Promise<void> {
   if (action !== "reset" || id === undefined) {
     throw misuse(`Cannot run records: usage is ${recordsVerb.usage}`);
   }
-  const answer = await client.json(
-    ...requestFor(backupApi.resetUnreadableRecord, { params: { id } }),
-  );
-  const row = readShape(unreadableAnswer, answer);
+  const row = await callApi(client, backupApi.resetUnreadableRecord, { params: { id } });
   terminal.report(`reset the record of ${printable(row.subject)}\n${row.effect}`, row);
 }
 
 async function list({ client, terminal }: Command): Promise<void> {
-  const answer = await client.json(...requestFor(backupApi.listUnreadableRecords));
-  const { items } = readShape(unreadableListAnswer, answer);
+  const { items } = await callApi(client, backupApi.listUnreadableRecords);
   const texts = items.map(({ id, subject, fields, effect, obstacle }) =>
     [
       printable(`${subject}: cannot read ${fields.join(", ") || "any field"}`),

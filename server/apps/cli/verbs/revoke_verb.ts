@@ -1,14 +1,12 @@
 // `revoke`: shuts lost machines out of the pool, and manages what remains to be replaced.
 
 import { securityApi } from "../../../../shared/api/endpoints/security_endpoints.ts";
-import {
-  type CredentialRow,
-  revocationAnswer,
-  type RevocationDecision,
-  type RevocationPlan,
-  revocationPlanAnswer,
-  type RevocationStatus,
-  type RevokeRequest,
+import type {
+  CredentialRow,
+  RevocationDecision,
+  RevocationPlan,
+  RevocationStatus,
+  RevokeRequest,
 } from "../../../../shared/api/revocation_answers.ts";
 import { hasCode, isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import {
@@ -17,8 +15,7 @@ import {
   describeUnconfirmed,
 } from "../../../../shared/words/revocation_words.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, requestFor } from "../../../../web/client/api_call.ts";
 import { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -144,8 +141,7 @@ async function send(
     keepAccess: flags.has("keep-access"),
     ...step,
   };
-  const answer = await client.json(...requestFor(securityApi.revokeMachines, { json, quietMs }));
-  return readShape(revocationPlanAnswer, answer);
+  return await callApi(client, securityApi.revokeMachines, { json, quietMs });
 }
 
 /**
@@ -184,7 +180,7 @@ function showPlan(terminal: Terminal, plan: RevocationPlan): void {
 }
 
 async function readStatus(client: SkyringClient): Promise<RevocationStatus> {
-  return readShape(revocationAnswer, await client.json(...requestFor(securityApi.getRevocation)));
+  return await callApi(client, securityApi.getRevocation);
 }
 
 async function showStatus({ client, terminal }: Command): Promise<void> {

@@ -1,16 +1,14 @@
 // `settings`: shows and changes the settings that apply to all nodes.
 
 import { settingApi } from "../../../../shared/api/endpoints/setting_endpoints.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { type PoolSetting, settingsAnswer } from "../../../../shared/api/setting_answers.ts";
+import type { PoolSetting } from "../../../../shared/api/setting_answers.ts";
 import {
   describeSource,
   minutesWarning,
   spellSettingText,
   trashLimitWords,
 } from "../../../../shared/words/setting_words.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, type ResultOf } from "../../../../web/client/api_call.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 import { type Consent, withConsent } from "../../../command/question.ts";
@@ -21,8 +19,7 @@ import type { FlagsOf } from "../../../command/verb_flags.ts";
 const orders: Orders<SettingsFlags> = {
   list: {
     takes: "",
-    run: async (command) =>
-      show(command, await command.client.json(...requestFor(settingApi.listSettings))),
+    run: async (command) => show(command, await callApi(command.client, settingApi.listSettings)),
   },
   set: { takes: "SETTING VALUE", flags: ["force"], run: change },
   unset: { takes: "SETTING", flags: ["force"], run: change },
@@ -48,14 +45,14 @@ async function change(
 ): Promise<void> {
   const asked = { params: { name: flag }, json: { value: value ?? null } };
   const send = ({ force }: Consent) =>
-    command.client.json(...requestFor(settingApi.changeSetting, { ...asked, query: { force } }));
+    callApi(command.client, settingApi.changeSetting, { ...asked, query: { force } });
   const warning = minutesWarning(flag, value ?? "");
   if (warning !== undefined) command.terminal.warn(warning);
   show(command, await withConsent(command, send));
 }
 
-function show({ terminal }: Command, answer: Readonly<Record<string, unknown>>): void {
-  const { items } = readShape(allFieldsOf(settingsAnswer), answer);
+function show({ terminal }: Command, answer: ResultOf<typeof settingApi.listSettings>): void {
+  const { items } = answer;
   terminal.table(items.map((one) => [one.name, describeValue(one), describeSource(one)]), answer);
   const retention = items.find(({ name }) => name === "keep-versions")?.value ?? "";
   if ((parseDuration(retention) ?? 0) > tombstoneAgeMs) terminal.remark(`${trashLimitWords}.`);

@@ -3,12 +3,9 @@
 import { resolve } from "node:path";
 import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { userListAnswer } from "../../../../shared/api/people_answers.ts";
-import { ssoAnswer, type SsoSetting } from "../../../../shared/api/sso_answers.ts";
+import type { SsoSetting } from "../../../../shared/api/sso_answers.ts";
 import { counted } from "../../../../shared/base/words.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, requestFor, type ResultOf } from "../../../../web/client/api_call.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -37,8 +34,7 @@ type SsoFlags = FlagsOf<typeof ssoFlags>;
 const orders: Orders<SsoFlags> = {
   list: {
     takes: "",
-    run: async (command) =>
-      print(command, await command.client.json(...requestFor(loginApi.getSso))),
+    run: async (command) => print(command, await callApi(command.client, loginApi.getSso)),
   },
   set: { takes: "ISSUER", flags: flagNames(ssoFlags), run: set },
   remove: {
@@ -111,14 +107,14 @@ async function set(command: Command<SsoFlags>, [issuer]: readonly string[]): Pro
     passwords: passwords === undefined ? undefined : passwords === "on",
     keyDays: flags.get("key-days"),
   };
-  const answer = await client.json(...requestFor(loginApi.configureSso, { json }));
+  const answer = await callApi(client, loginApi.configureSso, { json });
   print(command, answer);
   // The name of a group from LDAP has commas of its own: cn=it,dc=example.
   for (const name of [...groups("allow-group") ?? [], ...groups("admin-group") ?? []]) {
     if (!/^[^=]*,/.test(name)) continue;
     terminal.warn(`${name} is treated as a single group name. For several groups, repeat the flag`);
   }
-  const { setting } = readShape(allFieldsOf(ssoAnswer), answer);
+  const { setting } = answer;
   if (setting !== null) await warnOfUnlinked(command, setting);
   if (flags.has("url")) {
     terminal.remark(
@@ -133,10 +129,7 @@ async function warnOfUnlinked(
   { client, terminal }: Command,
   { passwords }: SsoSetting,
 ): Promise<void> {
-  const { items } = readShape(
-    allFieldsOf(userListAnswer),
-    await client.json(...requestFor(userApi.listUsers)),
-  );
+  const { items } = await callApi(client, userApi.listUsers);
   const names = items.filter(({ sso }) => sso === undefined).map(({ name }) => name);
   if (names.length === 0) return;
   const result = passwords
@@ -145,8 +138,8 @@ async function warnOfUnlinked(
   terminal.warn(`not linked to the provider: ${names.join(", ")}. ${result}; see \`sso link\``);
 }
 
-function print({ terminal }: Command, answer: unknown): void {
-  const { setting, redirect } = readShape(allFieldsOf(ssoAnswer), answer);
+function print({ terminal }: Command, answer: ResultOf<typeof loginApi.getSso>): void {
+  const { setting, redirect } = answer;
   if (setting === null) return terminal.report("no single sign-on", answer);
   const { allowGroups, adminGroups, keyDays } = setting;
   terminal.table([

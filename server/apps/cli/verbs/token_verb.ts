@@ -1,13 +1,10 @@
 // `token`: gives all nodes of the pool a new admin token.
 
-import { tokenChangeAnswer } from "../../../../shared/api/access_answers.ts";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { securityApi } from "../../../../shared/api/endpoints/security_endpoints.ts";
-import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { hasCode, messageOf } from "../../../../shared/base/errors.ts";
 import { listed } from "../../../../shared/base/words.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { type FollowOptions, SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
@@ -42,8 +39,7 @@ async function changeToken(command: Command<TokenFlags>): Promise<void> {
     throw misuse("Cannot change the token: give --new for a random one, or --stdin for your own");
   }
   const token = flags.has("new") ? randomSecret() : checkedToken(await readInputText());
-  const answer = await client.json(...requestFor(securityApi.changeToken, { json: { token } }));
-  const { unconfirmed } = readShape(fieldsOf(tokenChangeAnswer, ["unconfirmed"]), answer);
+  const { unconfirmed } = await callApi(client, securityApi.changeToken, { json: { token } });
   // A generated token is printed even with --quiet, since the user has no other copy.
   if (flags.has("new") || !terminal.quiet) terminal.say(token);
   terminal.give({ token, unconfirmed });
@@ -87,11 +83,11 @@ async function tellOthers(
   const kept = urls.filter((url) => !skipped.includes(url)).map(async (url) => {
     const call = { signal, patienceMs: 0, follow };
     try {
-      await new SkyringClient(url, { ...call, tokens })
-        .json(...requestFor(securityApi.changeToken, { json: { token } })).catch((error) => {
-          if (!hasCode(error, "unauthorized")) throw error;
-          return new SkyringClient(url, { ...call, token }).json(...requestFor(nodeApi.getStatus));
-        });
+      const withOldToken = new SkyringClient(url, { ...call, tokens });
+      await callApi(withOldToken, securityApi.changeToken, { json: { token } }).catch((error) => {
+        if (!hasCode(error, "unauthorized")) throw error;
+        return callApi(new SkyringClient(url, { ...call, token }), nodeApi.getStatus);
+      });
     } catch (error) {
       if (hasCode(error, "forbidden")) return [url];
       terminal.warn(`${url} was not updated: ${messageOf(error)}`);

@@ -1,19 +1,11 @@
 // `key`: the access keys of a user. One key serves S3, WebDAV, the API and `login`.
 
-import * as v from "valibot";
 import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
-import { allFieldsOf, fieldsOf } from "../../../../shared/api/fields.ts";
-import {
-  callerAnswer,
-  userKeyAnswer,
-  userKeyListAnswer,
-} from "../../../../shared/api/people_answers.ts";
 import { durationAdvice, parseDuration } from "../../../../shared/base/units.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
 import { linesToPaste, placeToShow } from "../../../../shared/words/access_lines.ts";
 import { keyRightsText, limitsOfChoice, pausedText } from "../../../../shared/words/key_words.ts";
-import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, listApi, requestFor } from "../../../../web/client/api_call.ts";
 import { keyOwner, namingEndedKeys, remarkOnExpiry } from "./key_reports.ts";
 import { grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
 import { isNever, timeAfter } from "../../../../shared/base/times.ts";
@@ -22,8 +14,6 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
-
-const keyList = v.array(allFieldsOf(userKeyListAnswer.entries.items.item));
 
 const orders: Orders<UserKeyFlags> = {
   list: { takes: "", run: list },
@@ -61,10 +51,7 @@ export const userKeyVerb: Verb<typeof userKeyFlags> = {
 async function ownerOf(command: Command<UserKeyFlags>, id?: string): Promise<string> {
   const { client, args } = command;
   const name = args.flags.get("user") ?? (id ? await keyOwner(command, id) : undefined) ??
-    readShape(
-      fieldsOf(callerAnswer, ["name"]),
-      await client.json(...requestFor(loginApi.getCaller)),
-    ).name;
+    (await callApi(client, loginApi.getCaller)).name;
   if (name === undefined && id !== undefined) {
     const text = `Cannot find key ${id}: no user has it; for an access key, use access --revoke`;
     throw new CliFailure(exitCodes.notFound, text);
@@ -78,10 +65,7 @@ async function ownerOf(command: Command<UserKeyFlags>, id?: string): Promise<str
 async function list(command: Command<UserKeyFlags>): Promise<void> {
   const { client, terminal } = command;
   const name = await ownerOf(command);
-  const items = readShape(
-    keyList,
-    await client.items(pathFor(userApi.listUserKeys, { params: { name } })),
-  );
+  const items = await listApi(client, userApi.listUserKeys, { params: { name } });
   if (items.length === 0) return terminal.report("no keys", { items });
   const rows = items.map((key) => [
     key.id,
@@ -113,16 +97,10 @@ async function create(
   const places = folder === undefined ? [] : [folder];
   const limits = limitsOfChoice({ level, places, allowed: flags.get("allow")?.join("\n") ?? "" });
   const json = { label, ...limits, expires: ms && timeAfter(await client.now(), ms) };
-  const answer = await client.json(
-    ...requestFor(userApi.createUserKey, { params: { name }, json }),
-  );
-  const made = readShape(
-    fieldsOf(userKeyAnswer, ["id", "secret", "access", "folder", "grants"]),
-    answer,
-  );
-  remarkOnExpiry(terminal, { asked: json.expires, got: answer.expires });
+  const made = await callApi(client, userApi.createUserKey, { params: { name }, json });
+  remarkOnExpiry(terminal, { asked: json.expires, got: made.expires });
   const key = { endpoint: client.url, id: made.id, secret: made.secret };
-  terminal.table(Object.entries(key), { ...answer, ...key });
+  terminal.table(Object.entries(key), { ...made, ...key });
   const lines = linesToPaste({ ...key, bucket: placeToShow(grantsOfUserKey(made)) ?? name });
   const uses = "The secret is also the token for login and the API, and the password for WebDAV.";
   for (const line of ["", uses, "", ...lines]) terminal.say(line);

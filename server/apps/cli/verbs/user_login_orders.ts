@@ -3,12 +3,6 @@
 import { renderUnicodeCompact } from "uqr";
 import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import {
-  factorSetupAnswer,
-  loginPolicyAnswer,
-  recoveryCodesAnswer,
-} from "../../../../shared/api/login_answers.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import {
@@ -16,8 +10,7 @@ import {
   secondFactorRules,
 } from "../../../../shared/access/people/login_policy.ts";
 import { loginPolicyText } from "../../../../shared/words/people_words.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, requestFor, type ResultOf } from "../../../../web/client/api_call.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import { type Command, sharedLinkIn } from "../../../command/command.ts";
 import { newPassword } from "../base/new_password.ts";
@@ -40,11 +33,11 @@ export const loginOrders: Orders<UserFlags> = {
 async function invite(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const [revokeSessions, revokeKeys] = [flags.has("revoke-sessions"), flags.has("revoke-keys")];
-  const { hasPassword } = await client.json(...requestFor(userApi.getUser, { params: { name } }));
+  const { hasPassword } = await callApi(client, userApi.getUser, { params: { name } });
   const json = { revokeSessions, revokeKeys };
   const answer = revokeSessions || revokeKeys
-    ? await client.json(...requestFor(userApi.resetPassword, { params: { name }, json }))
-    : await client.json(...requestFor(userApi.inviteUser, { params: { name } }));
+    ? await callApi(client, userApi.resetPassword, { params: { name }, json })
+    : await callApi(client, userApi.inviteUser, { params: { name } });
   const link = sharedLinkIn(answer, command);
   terminal.say(link);
   terminal.give({ ...answer, link });
@@ -59,9 +52,10 @@ async function invite(command: Command<UserFlags>, [name = ""]: readonly string[
 }
 
 async function setSuspended(command: Command, name: string, suspended: boolean): Promise<void> {
-  const user = await command.client.json(
-    ...requestFor(userApi.changeUser, { params: { name }, json: { suspended } }),
-  );
+  const user = await callApi(command.client, userApi.changeUser, {
+    params: { name },
+    json: { suspended },
+  });
   const others = user["role"] === "admin" ? ", including keys that they created for others" : "";
   const line = suspended
     ? `suspended ${name}; their login, links and keys no longer work${others}`
@@ -110,18 +104,23 @@ async function changeOwnFactor(command: Command, [word = ""]: readonly string[])
     );
     return terminal.report("turned off your second factor", { isEnabled: false });
   }
-  const endpoint = word === "on" ? loginApi.beginSecondFactor : loginApi.renewRecoveryCodes;
-  const first = await withCode((code) =>
-    client.json(...requestFor(endpoint, { json: { password, code } }))
-  );
-  const answer = word === "on" ? await setUpApp(command, first) : first;
-  const { recoveryCodes } = readShape(allFieldsOf(recoveryCodesAnswer), answer);
+  const asked = (code: string | undefined) => ({ json: { password, code } });
+  const answer = word === "on"
+    ? await setUpApp(
+      command,
+      await withCode((code) => callApi(client, loginApi.beginSecondFactor, asked(code))),
+    )
+    : await withCode((code) => callApi(client, loginApi.renewRecoveryCodes, asked(code)));
+  const { recoveryCodes } = answer;
   terminal.report("your second factor is on. Save these recovery codes; each works once:", answer);
   for (const code of recoveryCodes) terminal.say(code);
 }
 
-async function setUpApp({ client, terminal }: Command, setup: unknown): Promise<unknown> {
-  const { challenge, secret, uri = "" } = readShape(allFieldsOf(factorSetupAnswer), setup);
+async function setUpApp(
+  { client, terminal }: Command,
+  setup: ResultOf<typeof loginApi.beginSecondFactor>,
+): Promise<ResultOf<typeof loginApi.enableSecondFactor>> {
+  const { challenge, secret, uri = "" } = setup;
   // Draw the QR code with half-block characters, so that it fits in 80 columns. Force white on
   // black, since a light terminal theme would invert it.
   const picture = renderUnicodeCompact(uri, { border: 2 }).replace(/.+/g, "\x1b[97;40m$&\x1b[0m");
@@ -131,9 +130,7 @@ async function setUpApp({ client, terminal }: Command, setup: unknown): Promise<
   for (;;) {
     const code = askHidden("Code from the new app: ");
     try {
-      return await client.json(
-        ...requestFor(loginApi.enableSecondFactor, { json: { challenge, code } }),
-      );
+      return await callApi(client, loginApi.enableSecondFactor, { json: { challenge, code } });
     } catch (error) {
       if (code === "" || !hasReason(error, "wrong_code")) throw error;
       terminal.warn("the code is wrong; try again");
@@ -151,9 +148,9 @@ async function showOrSetPolicy(
   }
   const json = { secondFactor, idleMinutes: idle === undefined ? undefined : parseIdle(idle) };
   const answer = (secondFactor ?? idle) === undefined
-    ? await client.json(...requestFor(loginApi.getLoginPolicy))
-    : await client.json(...requestFor(loginApi.changeLoginPolicy, { json }));
-  terminal.report(loginPolicyText(readShape(allFieldsOf(loginPolicyAnswer), answer)), answer);
+    ? await callApi(client, loginApi.getLoginPolicy)
+    : await callApi(client, loginApi.changeLoginPolicy, { json });
+  terminal.report(loginPolicyText(answer), answer);
 }
 
 function parseIdle(text: string): number | null {

@@ -1,10 +1,8 @@
 // `user`: creates, shows, changes and removes users, and changes one's own password.
 
-import * as v from "valibot";
 import { sharingApi } from "../../../../shared/api/endpoints/sharing_endpoints.ts";
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { userAnswer, type UserRemoval } from "../../../../shared/api/people_answers.ts";
+import type { UserRemoval } from "../../../../shared/api/people_answers.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { readQuota } from "../../../../shared/files/buckets/quota_values.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
@@ -17,8 +15,7 @@ import {
   usedText,
 } from "../../../../shared/words/people_words.ts";
 import { quotaNotice } from "../../../../shared/words/bucket_losses.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { pathFor, requestFor } from "../../../../web/client/api_call.ts";
+import { callApi, listApi, requestFor, type ResultOf } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, sharedLinkIn, type Verb } from "../../../command/command.ts";
 import {
@@ -33,7 +30,6 @@ import { grantOf, type Orders, runOrder } from "./orders.ts";
 import { loginOrders } from "./user_login_orders.ts";
 import { type UserFlags, userFlags } from "./user_flags.ts";
 
-const userShape = allFieldsOf(userAnswer);
 const passwords = ["password", "password-file"] as const;
 
 const orders: Orders<UserFlags> = {
@@ -82,7 +78,7 @@ export const userVerb: Verb<typeof userFlags> = {
 };
 
 async function list({ client, terminal }: Command): Promise<void> {
-  const items = readShape(v.array(userShape), await client.items(pathFor(userApi.listUsers)));
+  const items = await listApi(client, userApi.listUsers);
   if (items.length === 0) return terminal.report("no users", { items });
   const rows = items.map((
     user,
@@ -105,7 +101,7 @@ async function add(command: Command<UserFlags>, [name = ""]: readonly string[]):
     ...quota,
   } as const;
   const send = ({ force, ...call }: Consent) =>
-    client.json(...requestFor(userApi.createUser, { ...call, query: { force }, json }));
+    callApi(client, userApi.createUser, { ...call, query: { force }, json });
   // Only a folder that the user takes over can have data.
   const user = await withConsent(command, send, json.takesFolder ? quota : {}).catch((error) => {
     if (error?.data?.folder === undefined) throw withFormerAccessFlag(error);
@@ -115,7 +111,7 @@ async function add(command: Command<UserFlags>, [name = ""]: readonly string[]):
   if (password !== undefined) return terminal.report(created, user);
   const invited = await undefinedIf(
     "conflict",
-    client.json(...requestFor(userApi.inviteUser, { params: { name } })),
+    callApi(client, userApi.inviteUser, { params: { name } }),
   );
   if (invited === undefined) {
     return terminal.report(
@@ -129,7 +125,7 @@ async function add(command: Command<UserFlags>, [name = ""]: readonly string[]):
 }
 
 async function show(command: Command, [name = ""]: readonly string[]): Promise<void> {
-  print(command, await command.client.json(...requestFor(userApi.getUser, { params: { name } })));
+  print(command, await callApi(command.client, userApi.getUser, { params: { name } }));
 }
 
 async function set(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
@@ -155,9 +151,7 @@ async function set(command: Command<UserFlags>, [name = ""]: readonly string[]):
     );
   }
   const send = ({ force, ...call }: Consent) =>
-    client.json(
-      ...requestFor(userApi.changeUser, { ...call, params: { name }, query: { force }, json }),
-    );
+    callApi(client, userApi.changeUser, { ...call, params: { name }, query: { force }, json });
   const change = async () => print(command, await withConsent(command, send, json));
   await (role === "member"
     ? namingEndedKeys(command, { user: name, isDemotion: true, end: change })
@@ -168,9 +162,7 @@ async function set(command: Command<UserFlags>, [name = ""]: readonly string[]):
 async function grant(command: Command, [name = "", ...right]: readonly string[]): Promise<void> {
   print(
     command,
-    await command.client.json(
-      ...requestFor(userApi.changeUser, { params: { name }, json: grantOf(right) }),
-    ),
+    await callApi(command.client, userApi.changeUser, { params: { name }, json: grantOf(right) }),
   );
 }
 
@@ -201,10 +193,7 @@ async function fateOfFolder(
   ];
   if (keeps && trashes) throw misuse("Cannot use --keep-folder together with --trash-folder");
   if (keeps || trashes) return keeps ? "keep" : "trash";
-  const { used } = readShape(
-    userShape,
-    await client.json(...requestFor(userApi.getUser, { params: { name } })),
-  );
+  const { used } = await callApi(client, userApi.getUser, { params: { name } });
   const question = `${name}/ contains ${formatSize(used)}. Keep it, or move it to the trash? `;
   const answer = (await terminal.ask(`${question}[keep/trash] `, signal))?.trim().toLowerCase();
   if (answer === "keep" || answer === "trash") return answer;
@@ -232,8 +221,7 @@ function quotaOf({ args: { flags } }: Command<UserFlags>): { quota?: number | nu
   return { quota: quota.value };
 }
 
-function print({ terminal }: Command, answer: unknown): void {
-  const user = readShape(userShape, answer);
+function print({ terminal }: Command, user: ResultOf<typeof userApi.getUser>): void {
   terminal.table([
     ["name", user.displayName ? `${user.name} (${user.displayName})` : user.name],
     ["role", user.role + (user.maySeed ? ", may seed" : "")],
@@ -248,5 +236,5 @@ function print({ terminal }: Command, answer: unknown): void {
     ["used", usedText(user)],
     ["folders", grantsText(user.grants)],
     ["groups", user.groups.join(", ") || "none"],
-  ], answer);
+  ], user);
 }

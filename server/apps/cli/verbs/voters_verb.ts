@@ -2,19 +2,14 @@
 // writes go on. A change shows its plan, and waits until the new voters have read their names.
 
 import { settingApi } from "../../../../shared/api/endpoints/setting_endpoints.ts";
-import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { votersAnswer, votersPlanAnswer } from "../../../../shared/api/policy_answers.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { votersRemarks, writingRows } from "../../../../shared/words/policy_words.ts";
-import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requestFor } from "../../../../web/client/api_call.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { tableLines } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const stateShape = allFieldsOf(votersAnswer);
-const planShape = allFieldsOf(votersPlanAnswer);
 const pollMs = 300;
 
 const votersFlags = {
@@ -49,17 +44,16 @@ async function voters(command: Command<VotersFlags>): Promise<void> {
 }
 
 async function stateOf({ client }: Command) {
-  return readShape(stateShape, await client.json(...requestFor(settingApi.getVoters)));
+  return await callApi(client, settingApi.getVoters);
 }
 
 async function change(command: Command<VotersFlags>, count: 3 | 5): Promise<void> {
   const { client, terminal, signal, args: { flags } } = command;
   const isDry = flags.has("dry-run");
-  const request = requestFor(settingApi.setVoters, {
+  const { plan } = await callApi(client, settingApi.setVoters, {
     query: { "dry-run": isDry },
     json: { count },
   });
-  const { plan } = readShape(planShape, await client.json(...request));
   if (isDry || !terminal.quiet) {
     const heads = isDry ? ["", "now", "afterwards"] : ["", "before", "now"];
     const rows = [heads, ...writingRows([plan.before, plan.after])];

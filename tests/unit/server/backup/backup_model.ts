@@ -10,8 +10,11 @@ import {
   type StoredObject,
 } from "../../../../server/backup/packs/object_store.ts";
 import { jsonOfRecord } from "../../../../server/engine/upkeep/rescue/saved_record.ts";
+import { healthAnswer } from "../../../../shared/api/health_answers.ts";
+import { statusAnswer } from "../../../../shared/api/node_answers.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
 import { createDagBuilder } from "../../../../shared/blocks/dag_builder.ts";
+import { exampleOf } from "../../../answer_example.ts";
 import { recordBody } from "../../../record_bytes.ts";
 
 export type ModelFile = ReturnType<typeof modelFile>;
@@ -89,9 +92,9 @@ export class ModelPool {
       case "POST /api/backup/keys":
         return Response.json({ keys: { access: [], links: "" }, hasSecret: false });
       case "GET /api/status":
-        return Response.json({ roster: { lineage: "model" } });
+        return Response.json(exampleOf(statusAnswer, { roster: { lineage: "model" } }));
       case "GET /api/health":
-        return Response.json({ problems: [] });
+        return Response.json(exampleOf(healthAnswer));
       default:
         return Response.json({ items: [], unreadable: [] });
     }

@@ -9,7 +9,9 @@ import { PackBackup } from "../../../../server/backup/packs/pack_backup.ts";
 import { prunePacks } from "../../../../server/backup/packs/pack_prune.ts";
 import { PackRun } from "../../../../server/backup/packs/pack_run.ts";
 import type { Command } from "../../../../server/command/command.ts";
+import { healthAnswer } from "../../../../shared/api/health_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { exampleOf } from "../../../answer_example.ts";
 import { inFolder } from "../../../temp_folder.ts";
 import { MemoryStore } from "./backup_model.ts";
 
@@ -35,7 +37,7 @@ async function prune(
   }
   const command = {
     args: { flags: new Map() },
-    client: { json: () => Promise.resolve({ problems }) },
+    client: { json: () => Promise.resolve(exampleOf(healthAnswer, { problems })) },
     output: { say() {}, warn: assert.fail },
     signal: new AbortController().signal,
   } as unknown as Command;

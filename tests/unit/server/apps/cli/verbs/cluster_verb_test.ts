@@ -1,10 +1,12 @@
 // `cluster remove` asks before files become unreadable, also when nobody can tell.
 
 import assert from "node:assert/strict";
+import { planShape } from "../../../../../../shared/api/job_answers.ts";
+import { exampleOf } from "../../../../../answer_example.ts";
 import { withVerbs } from "../verb_bench.ts";
 
 Deno.test("cluster remove asks when others may lack the node's blocks", async () => {
-  let plan = () => Response.json({ plan: { lost: 2, below: 2 } });
+  let plan = () => Response.json({ plan: exampleOf(planShape, { lost: 2, below: 2 }) });
   let state = "running";
   const removed: string[] = [];
   await withVerbs(async ({ run, answers }) => {
@@ -21,7 +23,7 @@ Deno.test("cluster remove asks when others may lack the node's blocks", async ()
     state = "stopped";
     await remove();
     state = "running";
-    plan = () => Response.json({ plan: { lost: 0, below: 9 } });
+    plan = () => Response.json({ plan: exampleOf(planShape, { lost: 0, below: 9 }) });
     await remove();
     assert.equal(removed.length, 3);
   }, ({ method, url }) => {

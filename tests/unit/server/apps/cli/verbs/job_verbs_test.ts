@@ -1,10 +1,10 @@
 // What the terminal shows while it follows a job.
 
 import assert from "node:assert/strict";
-import { awaitJob } from "../../../../../../server/apps/cli/verbs/job_verbs.ts";
+import { showJob } from "../../../../../../server/apps/cli/verbs/job_verbs.ts";
 import { job } from "../../../../../http/fake_actions.ts";
 
-Deno.test("awaitJob() shows the progress and remaining time of each step of a leave", async () => {
+Deno.test("showJob() shows the progress and remaining time of each step of a leave", async () => {
   const at = (note, done) => ({ ...job, note, timeLeftMs: null, bytes: { done, total: 20e12 } });
   const polls = [
     at("planning", 19e12),
@@ -15,7 +15,7 @@ Deno.test("awaitJob() shows the progress and remaining time of each step of a le
     { ...job, state: "done" },
   ];
   const lines = [];
-  await awaitJob({
+  await showJob({
     client: { json: () => polls.shift() },
     terminal: { columns: 80, complain: (line) => lines.push(line) },
     now: () => -10_000 * polls.length,

@@ -1,11 +1,15 @@
 import assert from "node:assert/strict";
+import { statusAnswer } from "../../../../../../shared/api/node_answers.ts";
+import { exampleOf } from "../../../../../answer_example.ts";
 import { checkout } from "../../../../../e2e/node_child.ts";
 import { inFolder } from "../../../../../temp_folder.ts";
 
 /** A server that refuses the requests for which `refuses` is true, and takes all others. */
 function serve(refuses: (request: Request) => boolean) {
   return Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
-    if (!refuses(request)) return Response.json({ ok: true, unconfirmed: [] });
+    if (!refuses(request)) {
+      return Response.json({ ...exampleOf(statusAnswer), ok: true, unconfirmed: [] });
+    }
     const problem = { code: "unauthorized", detail: "wrong token" };
     const headers = { "content-type": "application/problem+json" };
     return Response.json(problem, { status: 401, headers });

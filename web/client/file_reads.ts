@@ -1,0 +1,187 @@
+// Opens a file for reading: whole or a range, checked against its CID, and decrypted if asked.
+
+import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
+import { only } from "../../shared/base/bytes.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { streamOf } from "../../shared/peer/byte_stream.ts";
+import { pathFor } from "./api_call.ts";
+import type { CallOptions, Connection } from "./connection.ts";
+import { changedDownload, type OldCopy } from "./changed_leaves.ts";
+import { checkedDownload, verifiedSize } from "./checked_download.ts";
+import { downloadedBytes, type DownloadPace, type Part } from "./download.ts";
+import type { DecryptWith } from "./encryption.ts";
+import { type Doubts, doubtsOf } from "./file_info.ts";
+import { bytesIn, type Progress } from "./sent_body.ts";
+
+/** A header for some hundred recipients fits. Small files come whole with it. */
+const beginningBytes = 64 * 1024;
+
+/** Which bytes of a file to get: [start, end), by default all. */
+export interface GetOptions extends CallOptions {
+  readonly start?: number | undefined;
+  readonly end?: number | undefined;
+  /** If the file has another version now, the whole file comes, from byte 0. */
+  readonly cid?: string | undefined;
+  /** The id of a version that the file's bucket keeps. Default: the present one. */
+  readonly versionId?: string | undefined;
+  /** Gets the file as it was at this time, in ms since the epoch. */
+  readonly at?: number | undefined;
+  readonly onProgress?: Progress | undefined;
+  /**
+   * Checks all bytes against the CID. Default: true. For a small range, whole blocks of up to 1 MiB
+   * are loaded, so a program that reads many ranges may turn this off.
+   */
+  readonly verify?: boolean | undefined;
+  /** Decrypts the content here. Ranges and sizes are then those of the plain content. */
+  readonly decrypt?: DecryptWith | undefined;
+  /**
+   * An earlier copy of the file. Blocks that it has at the same offset are not downloaded. All
+   * bytes are then checked. It does nothing with `decrypt`.
+   */
+  readonly old?: OldCopy | undefined;
+  /** Requests the content in ranges, each when this permits it. Not with `decrypt`. */
+  readonly pace?: DownloadPace | undefined;
+}
+
+/** An opened file. Read its `body`, or all of it with one of the methods, but only once. */
+export interface FileContent extends Doubts, Part {
+  readonly cid: string;
+  readonly body: ReadableStream<Uint8Array>;
+  bytes(): Promise<Uint8Array>;
+  text(): Promise<string>;
+}
+
+/** Opens the file that nodes know by `name`, and resolves before its content has come. */
+export async function openFile(
+  connection: Connection,
+  name: string,
+  options: GetOptions = {},
+): Promise<FileContent> {
+  const {
+    start = 0,
+    end,
+    cid,
+    onProgress,
+    verify = true,
+    decrypt,
+    versionId,
+    at,
+    old,
+    pace,
+    ...call
+  } = options;
+  if (decrypt !== undefined) {
+    return await openDecrypted(connection, name, {
+      ...options,
+      decrypt,
+      old: undefined,
+      pace: undefined,
+    });
+  }
+  // A proxy that compresses would change the length.
+  const headers: Record<string, string> = { "accept-encoding": "identity" };
+  const usesRanges = old !== undefined || pace !== undefined;
+  if (!usesRanges && (start > 0 || end !== undefined)) {
+    headers["range"] = `bytes=${start}-${end === undefined ? "" : end - 1}`;
+  }
+  if (cid !== undefined) headers["if-range"] = `"${cid}"`;
+  const params = { name };
+  const chosen = versionId === undefined ? { at } : { "version-id": versionId };
+  const path = pathFor(fileApi.getFile, { params, query: chosen });
+  const method = usesRanges ? "HEAD" : "GET";
+  const answer = await connection.ask(method, path, { ...call, headers });
+  const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
+  // A proxy may drop the length of a HEAD response, or set it to 0. Any other length is verified
+  // with the first block.
+  const offered = usesRanges && !Number(answer.headers.get("content-length"))
+    ? partIn(await verifiedSize(connection, found, call), {})
+    : partOf(answer);
+  const part = usesRanges && (cid ?? found) === found
+    ? partIn(offered.size, { start, end })
+    : offered;
+  const versionPath = (versionId ?? at) === undefined
+    ? pathFor(fileApi.getFile, { params, query: { version: found } })
+    : path;
+  const download = { ...call, cid: found, part, onProgress, versionPath, pace };
+  const first = usesRanges ? undefined : answer;
+  const bytes = old
+    ? changedDownload(connection, { ...download, old })
+    : (verify ? checkedDownload : downloadedBytes)(connection, first, download);
+  return contentOf(streamOf(bytes), { ...part, cid: found, ...doubtsOf(answer.headers) });
+}
+
+async function openDecrypted(
+  connection: Connection,
+  name: string,
+  { decrypt, start, end, cid, onProgress, ...call }: GetOptions & {
+    readonly decrypt: DecryptWith;
+  },
+): Promise<FileContent> {
+  const { headerLength, openSealed } = await import("./encryption.ts");
+  // The encryption also shows whether somebody has changed the bytes.
+  const file = await openFile(connection, name, { ...call, end: beginningBytes, verify: false });
+  const head = await file.bytes();
+  const header = headerLength(head);
+  if (header === undefined) {
+    throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file's header is incomplete");
+  }
+  const sealed = await openSealed(head, { header, size: file.size, keys: decrypt });
+  const { size } = sealed;
+  const isOther = cid !== undefined && cid !== file.cid;
+  const part = partIn(size, isOther ? {} : { start, end });
+  const chunks = sealed.chunksOf(part);
+  const source = chunks.end <= head.length
+    ? only(head.subarray(chunks.start, chunks.end))
+    : downloadedBytes(connection, undefined, {
+      ...call,
+      cid: file.cid,
+      part: { ...chunks, size: file.size },
+      onProgress: undefined,
+    });
+  const total = part.end - part.start;
+  const plain = counted(sealed.decrypt(source, part), (done) => onProgress?.({ done, total }));
+  const { stale, copiesUnknown } = file;
+  return contentOf(streamOf(plain), { ...part, cid: file.cid, stale, copiesUnknown });
+}
+
+/** The requested bytes of a file. @throws {SkyringError} range_unsatisfiable */
+function partIn(size: number, { start = 0, end = size }: Pick<GetOptions, "start" | "end">): Part {
+  if (start === 0 || start < Math.min(end, size)) return { start, end: Math.min(end, size), size };
+  const text = `Cannot read that range: the file has ${size} bytes`;
+  throw new SkyringError("range_unsatisfiable", text, { data: { size } });
+}
+
+async function* counted(
+  pieces: AsyncGenerator<Uint8Array>,
+  onDone: (done: number) => void,
+): AsyncGenerator<Uint8Array> {
+  let done = 0;
+  for await (const piece of pieces) {
+    done += piece.length;
+    onDone(done);
+    yield piece;
+  }
+}
+
+/** Which bytes an answer has, from its headers. @throws {SkyringError} bad_message */
+function partOf({ status, headers }: Response): Part {
+  if (status !== 206) {
+    const length = headers.get("content-length");
+    const size = Number(length);
+    if (length !== null && Number.isSafeInteger(size)) return { start: 0, end: size, size };
+  }
+  const [, first, last, all] = /^bytes (\d+)-(\d+)\/(\d+)$/.exec(headers.get("content-range") ?? "")
+    ?.map(Number) ?? [];
+  if (first === undefined || last === undefined || all === undefined) {
+    throw new SkyringError("bad_message", "Cannot read the response: it has no Content-Length");
+  }
+  return { start: first, end: last + 1, size: all };
+}
+
+function contentOf(
+  body: ReadableStream<Uint8Array>,
+  facts: Omit<FileContent, "body" | "bytes" | "text">,
+): FileContent {
+  const bytes = () => bytesIn(body);
+  return { ...facts, body, bytes, text: async () => new TextDecoder().decode(await bytes()) };
+}
