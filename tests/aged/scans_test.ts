@@ -95,7 +95,7 @@ class Pass {
     const { app, endpoint, keyOf } = this.#team;
     const [browser, program] = [await logIn(endpoint, user), await keyOf(user)];
     for (const { method, path } of app.routes) {
-      if (method !== "GET" || path.startsWith("/static/")) continue;
+      if (method !== "GET" || /^\/static\/|(login|worker)\.js$/.test(path)) continue;
       if (user === "anna" && !app.access.get(`GET ${path}`)?.match(/member|public/)) continue;
       const filled = path.replace(/\*|:\w+(\{.*\})?/g, (part) => pathValues[part] ?? "none");
       await this.#saveAsColleague();

@@ -9,7 +9,7 @@ import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { looksOf, mediaSample, pictureOf } from "../http/pictures.ts";
 import { teamAt } from "../http/team.ts";
-import { shoot } from "./chromium.ts";
+import { awaitVisits, shoot } from "./chromium.ts";
 import { password, startChromium } from "./offline_pool.ts";
 import { WebKit } from "./webkit.ts";
 
@@ -41,7 +41,7 @@ export function testCameraRoll(roll: Roll): void {
 /** Uses an insecure origin, where the browser has no SHA-256 of its own. */
 async function openChromium(home: string): Promise<Phone> {
   const context = await startChromium(join(home, "profile"), 390);
-  const page = await context.newPage();
+  const page = awaitVisits(await context.newPage());
   return {
     host: "plain.test",
     goto: async (url) => void await page.goto(url),

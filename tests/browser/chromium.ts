@@ -2,7 +2,13 @@
 // every error they print, and the shots that people look at.
 
 import { fileURLToPath } from "node:url";
-import { type Browser, type BrowserContext, chromium, type Page } from "../packages/playwright.ts";
+import {
+  type Browser,
+  type BrowserContext,
+  chromium,
+  type Locator,
+  type Page,
+} from "../packages/playwright.ts";
 import { programPath } from "../gate/needs.ts";
 import { untilMsMax } from "../e2e/until.ts";
 import { testSession } from "../http/token_fetch.ts";
@@ -29,6 +35,8 @@ export const launchFlags: readonly string[] = [
   `--disable-features=${[...offByDriver, ...hiddenPages]}`,
 ];
 const shotsFolder = fileURLToPath(new URL("../../shots/", import.meta.url));
+
+let isAwaitingVisits = false;
 
 /** A page with all errors it printed or threw. */
 export interface Watched {
@@ -73,7 +81,7 @@ export async function withPage(
   });
   context.setDefaultTimeout(untilMsMax);
   await logIn(context);
-  const page = await context.newPage();
+  const page = awaitVisits(await context.newPage());
   const errors: string[] = [];
   page.on("console", (message) => {
     if (["error", "warning"].includes(message.type())) errors.push(message.text());
@@ -84,6 +92,25 @@ export async function withPage(
   } finally {
     await context.close();
   }
+}
+
+/**
+ * A click waits for a page that the browser loads. This makes the clicks of all pages wait for one
+ * that the dashboard's script loads too, since the driver cannot know of those.
+ * @returns its argument
+ */
+export function awaitVisits(anyPage: Page): Page {
+  if (isAwaitingVisits) return anyPage;
+  isAwaitingVisits = true;
+  const locators = Object.getPrototypeOf(anyPage.locator("html"));
+  for (const name of ["click", "press", "tap"]) {
+    const act = locators[name];
+    locators[name] = async function (this: Locator, ...args: unknown[]) {
+      await act.apply(this, args);
+      await this.page().locator("html[aria-busy]").waitFor({ state: "detached" });
+    };
+  }
+  return anyPage;
 }
 
 /** Gives a browser the session of every node on this machine. */

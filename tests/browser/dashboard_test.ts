@@ -23,6 +23,7 @@ import { cutOff, hide, menuWraps, overflow, show } from "./in_page.ts";
 import { proveMember } from "./set_journey.ts";
 import { faults, follow, put, seen } from "./journey.ts";
 import { film, pdf, seek, soundBytes, wave } from "./media_journeys.ts";
+import { assertFlat, drafts, heldAfterPages, navigation } from "./navigation_journeys.ts";
 import { leave, orders, stopAndForget } from "./order_journeys.ts";
 
 /** Long enough to show where a page does not keep to its width. */
@@ -92,6 +93,10 @@ Deno.test({
           "words find names, and folders lead to files": search,
           "Ctrl-K keeps up with fast typing, a busy page and a slow node": hurriedSearch,
           "a set shows what it lacks, and then a proof that the browser checks": proveMember,
+          "Back, focus, titles and the viewer work within one document": navigation,
+          "typed text is kept until it is saved, discarded or logged out": drafts,
+          "pages leave no memory behind": async (browser, base) =>
+            assertFlat(await heldAfterPages(browser, { base, warmUp: 5, count: 20 })),
           "the page goes on by polls when the stream of events is cut": cut,
           "a hidden page closes its stream, and opens it again": hidden,
           "a tenth page of one browser loads while nine are open": tenPages,

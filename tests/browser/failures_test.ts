@@ -82,8 +82,6 @@ async function operateControls() {
       // An earlier message would pass for this control's, whose own would then hide the next.
       document.getElementById("failure")?.remove();
       for (const one of document.querySelectorAll("[data-heal-says]")) one.textContent = "";
-      // While a tab seeds or uploads, a script sends the plain forms too.
-      document.documentElement.setAttribute("data-seeding", "");
       globalThis.fetch = () => Promise.resolve(respond());
       isNative = false;
       if (control.matches("details")) control.open = true;
@@ -188,7 +186,6 @@ Deno.test({
           }
           await page.goto(`${url}/ui/files/menu?name=team/a.txt&folder=team/`);
           await page.getByRole("button", { name: /^Move/ }).click();
-          await page.waitForURL("**/ui/files/move");
           await operate();
           assert.deepEqual(silent, []);
 

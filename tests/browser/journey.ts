@@ -22,7 +22,13 @@ export async function put(
 /** Clicks what leads to another page. A click alone ends before that page is whole. */
 export async function follow(link: Locator): Promise<void> {
   await link.click();
-  await link.page().waitForLoadState("domcontentloaded");
+  await arrived(link.page());
+}
+
+/** Waits until no page is being loaded, by the browser or by the dashboard's script. */
+export async function arrived(page: Page): Promise<void> {
+  await page.locator("html:not([aria-busy])").waitFor();
+  await page.waitForLoadState("domcontentloaded");
 }
 
 /**
@@ -41,13 +47,13 @@ export async function seen(
     last = await place.count() > 0 ? await place.innerText() : "nothing";
     return pattern.test(last) ? last : undefined;
   }, { detail: () => last });
-  await page.waitForLoadState("domcontentloaded");
+  await arrived(page);
   return words;
 }
 
 /** What axe finds wrong, in a line each. A small page passes few of its rules. */
 export async function faults(page: Page, passesMin = 15): Promise<string[]> {
-  await page.waitForLoadState("domcontentloaded");
+  await arrived(page);
   await page.evaluate(neverGrey);
   if (await page.evaluate("typeof axe") === "undefined") await page.evaluate(axe.source);
   const found = await page.evaluate(axeFaults) as { passes: number; faults: string[] };

@@ -120,8 +120,12 @@ async function showTiles(page: Page): Promise<void> {
 }
 
 async function checkBound(page: Page, cid: string): Promise<void> {
+  const source = `${import.meta.dirname}/../../web/dashboard/photos/kept_frames.ts`;
+  const built = await new Deno.Command(Deno.execPath(), { args: ["bundle", "-q", source] })
+    .output();
   await page.evaluate(`(async () => {
-    const keep = (cid, src) => skyringKeptFrame(cid, () => Promise.resolve(src));
+    ${new TextDecoder().decode(built.stdout).replace(/^export \{[^}]*\};/m, "")}
+    const keep = (cid, src) => keptFrame(cid, () => Promise.resolve(src));
     await keep("oldest", "x");
     await keep("too large", "x".repeat(100_001));
     await new Promise((resolve) => {

@@ -8,7 +8,7 @@ import { encodeName } from "../../shared/base/name.ts";
 import { untilMsMax } from "../e2e/until.ts";
 import { teamAt } from "../http/team.ts";
 import { fetchWithToken } from "../http/token_fetch.ts";
-import { chromiumPath, launchFlags } from "./chromium.ts";
+import { awaitVisits, chromiumPath, launchFlags } from "./chromium.ts";
 import { follow } from "./journey.ts";
 
 export const password = "a long password";
@@ -58,7 +58,7 @@ export async function startChromium(
 }
 
 export async function logInAs(page: Page, url: string, name = "anna"): Promise<void> {
-  await page.goto(`${url}/login`);
+  await awaitVisits(page).goto(`${url}/login`);
   await page.fill("[name=name]", name);
   await page.fill("[name=password]", password);
   await follow(page.locator("form:has([name=password]) button"));

@@ -1,11 +1,11 @@
-// The script that keeps the header and the title up to date, on a page with nothing else.
+// Keeping the header and the title up to date, on a page with nothing else.
 
+import { inlineScript } from "../../server/api/app/tab_bundle.ts";
 import { PoolState, PoolStatePart } from "../../web/pages/base/pool_state.tsx";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { withBrowser, withPage } from "./chromium.ts";
 
-const script = Deno.readTextFileSync(new URL("../../web/static/pool_state.js", import.meta.url));
 const stateOf = (word: string) =>
   ({ tone: "wanted", sign: "fetching", word, isNews: true }) as const;
 
@@ -17,7 +17,8 @@ Deno.test({
         const view = { node: { id: "a", name: "a" }, state: stateOf("Repairing") };
         const header = PoolState({ view, title: "Network access" });
         // As after a swap, the title lacks the header's state.
-        const body = `<title>Network access · Skyring</title>${header}<script>${script}</script>`;
+        const body = `<title>Network access · Skyring</title>${header}` +
+          `<script>${inlineScript("dashboard.js")}</script>`;
         let poll = { status: 200, body: String(PoolStatePart({ state: stateOf("Healed") })) };
         await page.route("**/*", (route) =>
           route.fulfill({

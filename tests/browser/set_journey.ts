@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { Browser } from "../packages/playwright.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { withPage } from "./chromium.ts";
-import { seen } from "./journey.ts";
+import { follow, seen } from "./journey.ts";
 
 /** Leaves a complete set `trip` and a filling one, `scans`, for the pages that are looked at. */
 export async function proveMember(browser: Browser, base: string): Promise<void> {
@@ -27,7 +27,7 @@ export async function proveMember(browser: Browser, base: string): Promise<void>
     await seen(page, "the root", "#live", /trip is complete: 5 members/);
     await page.reload();
     await page.getByRole("spinbutton", { name: "Member" }).fill("4");
-    await page.getByRole("button", { name: "Show" }).click();
+    await follow(page.getByRole("button", { name: "Show" }));
     await seen(page, "the check", "#checked", /Checked in this browser: the member belongs/);
     assert.equal(await page.locator(".proof .proof-given").count(), 1);
     // A member that the node swapped does not pass.

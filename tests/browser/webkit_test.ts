@@ -44,6 +44,19 @@ Deno.test(
           (await node.json("/api/files/a.bin?view=info")).size === 20e6);
       });
 
+      await t.step("Back stays in the document, and a draft outlasts a reload", async () => {
+        await browser.goto(`${node.url}/ui/edit?name=a.txt&new=1`);
+        await browser.type("textarea", "typed");
+        await browser.run("globalThis.isSame = true");
+        await browser.click(".brand");
+        await browser.shows(/Next steps/i);
+        await browser.run("history.back()");
+        await browser.shows(/input was restored/);
+        assert.equal(await browser.run("return isSame"), true);
+        await browser.goto(`${node.url}/ui/edit?name=a.txt&new=1`);
+        assert.equal(await browser.run(`return document.querySelector("textarea").value`), "typed");
+      });
+
       await t.step("a link offers the file, and it arrives complete", async () => {
         await browser.goto(await createLink(node, { names: ["a.bin"] }));
         // WebDriver cannot operate the save dialog. Instead of clicking the download button, fetch

@@ -37,12 +37,12 @@ Deno.test(`nodes that start together with ${cache} build each script once`, asyn
   const stopped = nodes.pop();
   await stopped?.[Symbol.asyncDispose]();
   assert.equal((await stopped?.ended)?.code, 0, "a node stops while its build is waiting");
-  const script = getPage(first, "/static/files.js");
+  const script = getPage(first, "/static/dashboard.js");
   await lock.unlock();
-  const sender = (await script).text;
+  const { status: scriptStatus, text: code } = await script;
+  assert.equal(scriptStatus, 200);
   for (const node of nodes) await assertHasScripts(node);
-  assert.equal(sender, (await getPage(first, "/static/files.js")).text);
-  assert.doesNotMatch(sender, /skyringSendFile = \(\{ file, wholePath/, "the plain sender");
+  assert.equal(code, (await getPage(first, "/static/dashboard.js")).text);
 
   const client = builtPathOf(checkout, "cli");
   await until("the client's build", () => existsSync(client), { withinMs: 400_000 });
@@ -156,13 +156,16 @@ async function assertHasScripts(node: TaskNode): Promise<void> {
   const page = await firstDashboard(node);
   assert.doesNotMatch(page, missingNotice);
   assert.match(page, /data-offline-script="\/static\/offline\.js\?v=/);
-  for (const path of ["/ui/tab", "/static/tab.js", "/ui/offline/worker.js"]) {
+  for (const path of ["/ui/tab", "/static/tab.js", "/ui/login.js", "/ui/offline/worker.js"]) {
     assert.equal((await getPage(node, path)).status, 200, path);
   }
 }
 
 async function assertLacksScripts(node: TaskNode, reason: RegExp): Promise<void> {
   assert.match(await firstDashboard(node), missingNotice);
+  const files = (await getPage(node, "/ui/files")).text.replace(/<noscript>[^]*?<\/noscript>/g, "");
+  assert.match(files, /enctype="multipart\/form-data"/, "the form that uploads without scripts");
+  assert.doesNotMatch(files, /dashboard\.js/);
   assert.equal((await getPage(node, "/static/tab.js")).status, 404);
   await until("the reason", () => /Cannot build the browser scripts/.test(node.output()));
   assert.match(node.output(), reason);

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Browser, Page } from "../packages/playwright.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
-import { shoot, withBrowser } from "../browser/chromium.ts";
+import { awaitVisits, shoot, withBrowser } from "../browser/chromium.ts";
 import { needing } from "../gate/needs.ts";
 import { type Ask, asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
@@ -145,7 +145,7 @@ async function annaInBrowser(browser: Browser, { admin, entrances }: Team): Prom
   const [, node = "", , gateway = ""] = entrances.map((url) =>
     url.replace("127.0.0.1", "pool.test")
   );
-  const page = await browser.newPage();
+  const page = awaitVisits(await browser.newPage());
   page.setDefaultTimeout(60_000);
   await page.goto(node + (await admin("POST /api/users/anna/invitation")).json.url);
   for (const field of await page.locator("input[type=password]").all()) await field.fill(password);

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import Provider from "../packages/oidc_provider.ts";
-import { shoot, withBrowser } from "../browser/chromium.ts";
+import { awaitVisits, shoot, withBrowser } from "../browser/chromium.ts";
 import { needing } from "../gate/needs.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { freePort } from "./free_port.ts";
@@ -84,7 +84,7 @@ Deno.test({
               context.setDefaultTimeout(untilMsMax);
               // The provider's pages would load a font from the internet.
               await context.route(/^https:/, (route) => route.abort());
-              return await context.newPage();
+              return awaitVisits(await context.newPage());
             };
             await setUp(await open(1_280), { url, issuer });
             const anna = await open(390);

@@ -29,12 +29,15 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   // Bundled for edge runtimes.
   "web/edge/edge.ts",
   // Bundled for browsers.
+  "web/dashboard/dashboard.ts",
+  "web/dashboard/login.ts",
+  "web/dashboard/link.ts",
+  "web/dashboard/link_upload.ts",
   "web/tab/page.ts",
   "web/tab/worker.ts",
   "web/tab/cipher.ts",
   "web/tab/decrypt.ts",
   "web/tab/check.ts",
-  "web/tab/send.ts",
   "web/crowd/crowd.ts",
   "web/offline/offline.ts",
   "web/offline/service_worker.ts",

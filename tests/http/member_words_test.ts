@@ -10,7 +10,7 @@ import { type Ask, asking } from "./team.ts";
 const jargon = /\b(CID|baf[ky]|(SKY|KEY)[A-Z\d]{8}|rw?-\w+-\w|(session|job):\w|actions:prefix)\S*/g;
 /** Members' routes that send no page of their own, and the manual. */
 const notPages =
-  /^\/ui\/(help|part\/|preview\/|events|account\/sso|files\/location|offline\/worker)/;
+  /^\/ui\/(help|part\/|preview\/|events|account\/sso|files\/location|offline\/worker|login\.js)/;
 
 /** What a visitor can read without opening "Details", including tooltips and fields. */
 function shownText(html: string): string {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { blankLink, linkRecords } from "../../server/engine/access/links/link_records.ts";
 import { removeExpiredLinks } from "../../server/engine/access/links/new_links.ts";
-import { timesScript } from "../../server/api/app/static_files.ts";
+import { inlineScript } from "../../server/api/app/tab_bundle.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { sharedFilesMax } from "../../shared/base/limits.ts";
 import { createFixture, now } from "./app_fixture.ts";
@@ -53,8 +53,10 @@ Deno.test("people who open a share link get a page, and its picture gets the byt
   const page = await fixture.askAsStranger(url, visit);
   const html = await page.text();
   assert.match(html, /<h1>lake\.png<\/h1>/);
-  assert.deepEqual(html.match(/<script[^]*?<\/script>/g), [`<script>${timesScript}</script>`]);
-  assert.ok(!html.includes("/ui/"), "strangers would have to log in there");
+  const scripts = [...html.matchAll(/<script>([^]*?)<\/script>/g)].map(([, code]) => code);
+  assert.deepEqual(scripts, [inlineScript("link.js")].filter(Boolean));
+  const markup = html.replace(/<script>[^]*?<\/script>/g, "");
+  assert.ok(!markup.includes("/ui/"), "strangers would have to log in there");
   const session = testSession();
   const cookie = `${session.name}=${session.value}`;
   const known = await fixture.askAsStranger(url, { headers: { ...visit.headers, cookie } });

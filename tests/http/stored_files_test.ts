@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { connect } from "../../web/client/connection.ts";
-import { StoredFiles } from "../../web/tab/stored_files.ts";
+import { StoredFiles } from "../../web/dashboard/uploads/stored_files.ts";
 import { withTeam } from "./team.ts";
 
 const { signal } = new AbortController();

@@ -12,8 +12,8 @@ import { checkout, type NodeChild } from "../e2e/node_child.ts";
 import { until } from "../e2e/until.ts";
 import { ask } from "./requests.ts";
 
-/** Real files: the manual, and the dashboard's pictures, scripts and styles. */
-const samples = ["web/static", "docs"].flatMap((folder) =>
+/** Real files: the manual, and the dashboard's pictures and scripts. */
+const samples = ["web/static", "web/dashboard", "docs"].flatMap((folder) =>
   readdirSync(join(checkout, folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name))

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import type { Browser, Page } from "../packages/playwright.ts";
-import { shoot, type View, withBrowser } from "../browser/chromium.ts";
+import { awaitVisits, shoot, type View, withBrowser } from "../browser/chromium.ts";
 import { cutOff, overflow } from "../browser/in_page.ts";
 import { faults, seen } from "../browser/journey.ts";
 import { NodePool } from "../e2e/node_pool.ts";
@@ -45,11 +45,13 @@ Deno.test({
 async function newPage({ browser, findings }: Team, view: View = {}): Promise<Page> {
   const context = await browser.newContext({ javaScriptEnabled: view.javaScript ?? true });
   context.setDefaultTimeout(untilMsMax);
-  const page = await context.newPage();
+  const page = awaitVisits(await context.newPage());
   await page.setViewportSize({ width: view.width ?? 1_280, height: 800 });
   page.on("pageerror", (error) => findings.push(`${page.url()}: ${error.message}`));
   page.on("response", (answer) => {
-    const isPart = answer.request().resourceType() !== "document" && !/favicon/.test(answer.url());
+    const isPage = answer.request().headers()["accept"]?.startsWith("text/html") &&
+      !answer.request().headers()["hx-request"];
+    const isPart = !isPage && !/favicon/.test(answer.url());
     if (isPart && answer.status() === 403) findings.push(`${answer.url()} is refused`);
   });
   return page;

@@ -1,4 +1,4 @@
-// The script for offline files. web/static/offline_loader.js loads it into dashboard pages, where
+// The script for offline files. web/dashboard/offline_loader.ts loads it into pages, where
 // the list is a dialog. In the service worker's page, the list is the whole content.
 
 import { httpFilesCookie } from "../../shared/access/people/session_rules.ts";
@@ -15,7 +15,7 @@ import { joinTabs } from "./tabs.ts";
 
 /** Tells the loader that this browser keeps files. */
 const flagKey = "skyring-offline";
-/** The selection that web/static/https_switch.js has brought from the HTTP origin. */
+/** The selection that web/dashboard/https_switch.ts has brought from the HTTP origin. */
 const movedKey = "skyring-offline-moved";
 const yearSeconds = 365 * 86_400;
 /** Progress is reported for every block, but the list is read at most this often. */
@@ -31,6 +31,7 @@ panel.innerHTML = panelMarkup(
     : `<a class="btn" href="/?wait">Open the dashboard</a>`,
 );
 const [filter, player] = [find<HTMLInputElement>("input"), find<HTMLVideoElement>("video")];
+let lastSession: Session | undefined;
 let shown = { markup: "", at: 0 };
 
 const takeOver = joinTabs(store, {
@@ -51,6 +52,8 @@ if (localStorage.getItem(flagKey) !== null) void install();
 document.addEventListener("skyring-unreachable", (event) => {
   if (event instanceof CustomEvent) openInsteadOf(event.detail).catch(showError);
 });
+// A new page has replaced the warning.
+document.addEventListener("skyring-page", () => showSessionEnd(lastSession?.leftMs ?? Infinity));
 const handedOver = localStorage.getItem(movedKey);
 if (handedOver === null) void takeOver();
 else takeOver(() => adoptSelection(new URLSearchParams(handedOver))).catch(showError);
@@ -99,7 +102,8 @@ async function openInsteadOf({ searchParams }: URL): Promise<void> {
   if (state !== undefined) open("", isMarked(name, state.marks) ? name : "");
 }
 
-function showSession({ leftMs, idleMinutes }: Session): void {
+function showSession(session: Session): void {
+  const { leftMs, idleMinutes } = lastSession = session;
   showSessionEnd(leftMs);
   const textContent = describeIdleTimeout(idleMinutes);
   Object.assign(find("[data-idle]"), { textContent, hidden: textContent === "" });
@@ -108,7 +112,9 @@ function showSession({ leftMs, idleMinutes }: Session): void {
 async function updateHints(): Promise<void> {
   const state = await store.state();
   labelKeptRows(state?.marks ?? []);
-  if (state === undefined || state.isLoggedOut) showSessionEnd(Infinity);
+  if (state !== undefined && !state.isLoggedOut) return;
+  lastSession = undefined;
+  showSessionEnd(Infinity);
 }
 
 /** Keeps what this user kept over HTTP. The list opens, so that the user sees the new download. */

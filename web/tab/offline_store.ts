@@ -16,7 +16,7 @@ import { databaseValues, type KeyValues } from "./key_values.ts";
 
 /** The name of the database, and of the channel on which its changes are announced. */
 export const offlineName = "skyring-offline";
-// web/static/offline_logout.js deletes all keys that sort before the state's.
+// web/dashboard/login.ts deletes all keys that sort before the state's.
 const [stateKey, filePrefix, blockPrefix] = ["state", "file ", "block "];
 
 /** A file that the user chose to keep, or a folder with its trailing slash. */

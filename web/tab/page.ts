@@ -1,5 +1,5 @@
 // The script of the tab's page. It shows the states of the worker and sends it orders, both through
-// web/static/seed.js, which keeps the worker running on all pages.
+// web/dashboard/seeding.ts, which keeps the worker running on all pages.
 
 import { formatSize } from "../../shared/base/units.ts";
 import { counted, sizeOf } from "../pages/base/words.ts";
@@ -27,7 +27,7 @@ if (place !== null) open();
 
 function open(): void {
   let latest: TabState | undefined;
-  // The document stays when the visitor goes to another page (visit.js).
+  // The document stays when the visitor goes to another page (visit.ts).
   const left = new AbortController();
   const { signal } = left;
   document.addEventListener("skyring-leave", () => left.abort(), { signal });
@@ -49,7 +49,7 @@ function open(): void {
       order({ t: "keep", name: wanted.normalize("NFC") });
     } else input("tab-name").value = wanted;
     // The address is cleared, so that a reload does not keep the file again.
-    history.replaceState(null, "", location.pathname);
+    history.replaceState(history.state, "", location.pathname);
   }
 }
 

@@ -12,13 +12,12 @@ import { LoginPage, type LoginRefusal } from "../../../web/pages/access/login.ts
 import { UnsavedPage } from "../../../web/pages/files/edit.tsx";
 import type { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
-import { adminTokens, isSecure, placeOf } from "../http/auth.ts";
+import { adminTokens, type HttpConfig, isSecure, placeOf } from "../http/auth.ts";
 import type { PoolCodes } from "../http/login_codes.ts";
 import { parseBody, readSmall } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, textResponse } from "../http/responses.ts";
 import { allowHttpsProbe } from "./page_answer.ts";
 import type { App } from "./routes.ts";
-import type { HttpConfig } from "../http/auth.ts";
 import {
   deviceIn,
   endOfSessions,
@@ -30,7 +29,7 @@ import {
   userSessionsIn,
 } from "../http/session.ts";
 import { serve } from "./serve.ts";
-import { loginScriptHash, styleHash } from "./static_files.ts";
+import { styleHash } from "./static_files.ts";
 import type { Login, LoginWish, Sessions, Visitors } from "../../engine/access/people/accounts.ts";
 import { statusOf } from "../http/problems.ts";
 import { addressOf, visitedOrigin } from "./gateway_word.ts";
@@ -155,7 +154,7 @@ export async function loginPage(
   return allowHttpsProbe(page, trust);
 }
 
-/** A page of the login, which contains its style and any script. */
+/** A page of the login, which contains its style. */
 export function lonePage(html: unknown, status: number): Response {
   return textResponse(String(html), {
     type: "text/html; charset=utf-8",
@@ -163,7 +162,7 @@ export function lonePage(html: unknown, status: number): Response {
     headers: {
       "content-security-policy": `default-src 'none'; style-src '${styleHash}'; ` +
         "form-action 'self'; base-uri 'none'; frame-ancestors 'none'; object-src 'none'; " +
-        `script-src '${loginScriptHash}'; connect-src 'self'; img-src data:`,
+        "script-src 'self'; connect-src 'self'; img-src data:",
       "x-frame-options": "DENY",
       // The form needs its Origin header, which `no-referrer` would turn into `null`.
       "referrer-policy": "same-origin",

@@ -14,35 +14,28 @@ import { isCheckout, programFolder } from "../../platform/program/program.ts";
 
 /** The name of the file in a package. */
 export const packagedBundleName = "tab_bundle.json";
-/**
- * The scripts of page and worker, the cipher that the worker loads later, decryption, the check of
- * proofs, uploads, the page of a crowd link, offline files with their service worker, and the edge
- * node.
- */
-export const bundleNames = [
-  "page.js",
-  "worker.js",
-  "cipher.js",
-  "decrypt.js",
-  "check.js",
-  "send.js",
-  "crowd.js",
-  "offline.js",
-  "service_worker.js",
-  "edge.js",
-] as const;
-export type BundleName = typeof bundleNames[number];
-
-const folders: Readonly<Partial<Record<BundleName, string>>> = {
+/** The folder in `web/` of each script's source. */
+const folders = {
+  "dashboard.js": "dashboard",
+  "login.js": "dashboard",
+  "link.js": "dashboard",
+  "link_upload.js": "dashboard",
+  "page.js": "tab",
+  "worker.js": "tab",
+  "cipher.js": "tab",
+  "decrypt.js": "tab",
+  "check.js": "tab",
   "crowd.js": "crowd",
-  "edge.js": "edge",
   "offline.js": "offline",
   "service_worker.js": "offline",
-};
+  "edge.js": "edge",
+} as const;
+export type BundleName = keyof typeof folders;
+export const bundleNames = Object.keys(folders) as readonly BundleName[];
 
 /** The source of a script, from the root of the checkout. */
 export function bundleEntryOf(name: BundleName): string {
-  return `web/${folders[name] ?? "tab"}/${name.replace(/\.js$/, ".ts")}`;
+  return `web/${folders[name]}/${name.replace(/\.js$/, ".ts")}`;
 }
 
 export const decryptPath = "/static/decrypt.js";
@@ -149,28 +142,7 @@ export function canSeed(): boolean {
   return readTabBundle() !== undefined;
 }
 
-/**
- * Without the bundle, pages send each file in a single request. They neither skip identical files
- * nor follow a folder rename.
- */
-export const plainSender = `
-globalThis.skyringSendFile = ({ file, wholePath, query, headers, signal }) =>
-  fetch(wholePath + "?" + new URLSearchParams(query),
-    { method: "PUT", body: file, headers, signal })
-    .then(async (got) => ({ status: got.status, json: await got.json().catch(() => undefined) }))
-    .catch(() => ({ status: 0 }));
-globalThis.skyringStoredFiles = {
-  compare: async () => ({ kind: "absent" }),
-  claimNumbered: async (name) => name.replace(/([.][^./]+)?$/, " (" + Date.now() + ")$1"),
-};
-globalThis.SkyringUploadFolder = class {
-  constructor(folder) { this.name = folder && folder.replace(/[/]?$/, "/"); }
-  async nameOf(path) { return this.name + path; }
-  async upload(path, send) { return { ...await send(this.name + path), name: this.name + path }; }
-};`;
-
-/** The globals of web/tab/send.ts as a script, which pages include in their own. @throws never */
-export function senderScript(): string {
-  const bundled = readTabBundle()?.get("send.js")?.plain;
-  return bundled === undefined ? plainSender : new TextDecoder().decode(bundled);
+/** A script for a page that contains it; empty if it has not been built. @throws never */
+export function inlineScript(name: BundleName): string {
+  return new TextDecoder().decode(readTabBundle()?.get(name)?.plain);
 }

@@ -9,7 +9,7 @@
 // Invariants: every refusal is 400, 401 or 403; secrets are compared in constant time and never
 // logged. A path is judged as it came: an escape can only hide that no token is needed.
 
-import { isFolderPage } from "../../../shared/access/people/session_rules.ts";
+import { isFolderPage, loginScriptPath } from "../../../shared/access/people/session_rules.ts";
 import type { DirectVisit } from "../../platform/net/lan_interfaces.ts";
 import { Buffer } from "node:buffer";
 import { ssoCallbackPath, ssoPath } from "../../../shared/access/people/sso.ts";
@@ -275,7 +275,7 @@ function isOpen(question: AccessQuestion, config: HttpConfig): boolean {
   if (path.startsWith("/s/parts/") && ["PATCH", "DELETE"].includes(method)) return true;
   if (path.startsWith("/s/")) return ["GET", "HEAD", "OPTIONS", "PUT", "POST"].includes(method);
   if (path === ssoPath || path === ssoCallbackPath) return method === "GET";
-  if (path === "/ui/offline/worker.js") return !changes(method);
+  if (path === "/ui/offline/worker.js" || path === loginScriptPath) return !changes(method);
   if (/^\/api\/device-logins(\/poll)?$/.test(path)) return method === "POST";
   if (path === "/api/address/echo") return !changes(method);
   if (path === "/login" || path === "/logout") return true;

@@ -34,7 +34,6 @@ import { sendBlockList } from "../rest/files/block_list.ts";
 import { sendFile } from "../rest/files/file_pull.ts";
 import { isThumbnailView, thumbnailResponse } from "../rest/files/thumbnail.ts";
 import { type LinkVisit, usesPlainHttp, visitorPage } from "./link_visit.ts";
-import { viewerScript } from "../app/static_files.ts";
 import { canSeed } from "../app/tab_bundle.ts";
 
 /** Rows on each page of a large folder. */
@@ -163,14 +162,14 @@ function listPage(
     ...view,
     // The next page continues this one, whatever it holds.
     next: view.next && `${view.next}&look=${isGrid ? "grid" : "list"}`,
-    viewer: isGrid ? viewerScript : null,
+    isGrid,
     links: links.toSorted((one, other) =>
       isFile(one) - isFile(other) || compareNames(one.name, other.name)
     ),
     expiresAt: link.expiresAt,
     download: `${new URL(request.url).pathname}?download=1`,
   });
-  return visitorPage(html, { request, ...(isGrid && { script: viewerScript }) });
+  return visitorPage(html, { request });
 }
 
 /** The way from the link's folder to what the visitor sees. */

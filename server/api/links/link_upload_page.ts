@@ -1,6 +1,5 @@
 // An upload link over HTTP: its page, one file by PUT, and the form of a browser without script.
 
-import page from "../../../web/static/link_upload.js" with { type: "text" };
 import { visitApi } from "../../../shared/api/endpoints/visit_endpoints.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkUploadPage } from "../../../web/pages/access/link_upload.tsx";
@@ -15,7 +14,7 @@ import { contentLength } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
-import { senderScript } from "../app/tab_bundle.ts";
+import { inlineScript } from "../app/tab_bundle.ts";
 
 /** Answers any request for an upload link. @throws {SkyringError} as LinkUploads.store() */
 export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Promise<Response> {
@@ -65,7 +64,7 @@ async function uploadPage(
     stored,
     refusal: error === undefined ? null : `${error.message}.`,
   };
-  const script = `${senderScript()}\n${page}`;
+  const script = inlineScript("link_upload.js");
   const html = LinkUploadPage({ script, view });
   return visitorPage(html, { script, status: error === undefined ? 200 : statusOf(error.code) });
 }

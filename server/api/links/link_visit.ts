@@ -6,7 +6,8 @@ import type { LinkPorts } from "../../engine/access/links/link_records.ts";
 import type { OpenLink } from "../../engine/access/links/open_link.ts";
 import { bytesResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
-import { httpsSwitchScript, styleHash, timesScript } from "../app/static_files.ts";
+import { styleHash } from "../app/static_files.ts";
+import { inlineScript } from "../app/tab_bundle.ts";
 import { allowHttpsProbe, compressed } from "../app/page_answer.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
@@ -43,19 +44,25 @@ export function visitorPage(
     readonly request?: Request;
   } = {},
 ): Response {
-  const hasTimes = String(html).includes(" UTC");
-  const hashes = [script ?? [], hasTimes ? timesScript : []].flat()
-    .map((text) => `'sha256-${createHash("sha256").update(text).digest("base64")}'`);
+  const text = String(html);
+  // Times, the grid of pictures and the move to HTTPS need the script of links.
+  const isActive = / UTC| id="photos"| data-https=/.test(text);
+  const common = isActive ? inlineScript("link.js") : "";
+  const hashes = [script, common].filter((code) => code)
+    .map((code = "") => `'sha256-${createHash("sha256").update(code).digest("base64")}'`);
   if (usesWasm) hashes.push("'wasm-unsafe-eval'");
-  const end = hasTimes ? `<script>${timesScript}</script></body>` : "</body>";
-  const bytes = new TextEncoder().encode(String(html).replace("</body>", () => end));
+  const bytes = new TextEncoder().encode(
+    common
+      ? text.replace("</body>", () => `<script>${common}</script></body>`)
+      : text.replace("<body>", '<body class="lacks-scripts">'),
+  );
   const answer = {
     status,
     headers: {
       "content-type": "text/html; charset=utf-8",
       "content-security-policy": `default-src 'none'; style-src '${styleHash}'; ` +
         (hashes.length > 0 ? `script-src ${hashes.join(" ")}; ` : "") +
-        (script ? "connect-src 'self'; " : "") +
+        (hashes.length > 0 ? "connect-src 'self'; " : "") +
         "img-src 'self' data:; media-src 'self'; base-uri 'none'; form-action 'self'; " +
         "frame-ancestors 'none'; object-src 'none'",
       "x-frame-options": "DENY",
@@ -71,8 +78,5 @@ export function passwordPage(
   html: unknown,
   { status, trust }: { readonly status: number; readonly trust: TrustView | undefined },
 ): Response {
-  const script = httpsSwitchScript;
-  if (trust === undefined) return visitorPage(html, { status });
-  const withScript = String(html).replace("</body>", () => `<script>${script}</script></body>`);
-  return allowHttpsProbe(visitorPage(withScript, { status, script }), trust);
+  return allowHttpsProbe(visitorPage(html, { status }), trust);
 }

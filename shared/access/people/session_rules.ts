@@ -3,6 +3,12 @@
 /** Marks a request that no user action caused, so that it does not extend an idle session. */
 export const backgroundHeader = "skyring-background";
 
+/** Marks a form that a script sends. Its redirect gets status 204, which a script can read. */
+export const visitHeader = "skyring-visit";
+
+/** The script of the login form, which anyone may load. A path outside /ui/ could be an object. */
+export const loginScriptPath = "/ui/login.js";
+
 /** The response header of /api/me with the milliseconds until the browser's session expires. */
 export const sessionLeftHeader = "skyring-session-left";
 

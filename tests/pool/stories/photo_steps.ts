@@ -2,11 +2,21 @@
 // whose dates must survive. Source: docs/dashboard.md, "Files"; docs/s3.md, "Modification times"
 
 import { connect } from "../../../web/client/connection.ts";
-import { StoredFiles } from "../../../web/tab/stored_files.ts";
+import { StoredFiles } from "../../../web/dashboard/uploads/stored_files.ts";
 import { type Content, type Credential, may, type Model } from "./model.ts";
 import { putFile } from "./model_files.ts";
-import { allOf, byQuota, filePath, newContent, pickActor, pickFile, pickFolder } from "./step.ts";
-import { reachesByS3, type Step, Violation } from "./step.ts";
+import {
+  allOf,
+  byQuota,
+  filePath,
+  newContent,
+  pickActor,
+  pickFile,
+  pickFolder,
+  reachesByS3,
+  type Step,
+  Violation,
+} from "./step.ts";
 import { textOf, type Visitor } from "./visitor.ts";
 
 const firstDate = Date.UTC(2004, 6, 8, 12, 0, 0, 123);

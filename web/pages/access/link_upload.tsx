@@ -1,5 +1,5 @@
 // The page of an upload link. It shows nothing of the folder but its name. With script, files go
-// as soon as they are chosen or dropped (web/static/link_upload.js).
+// as soon as they are chosen or dropped (web/dashboard/link_upload.ts).
 
 import { raw } from "hono/html";
 import { formatSize } from "../../../shared/base/units.ts";

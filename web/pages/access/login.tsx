@@ -1,9 +1,7 @@
 // The page that asks who is there. A stranger learns nothing about the pool from it. It contains
-// the style sheet, because no other address answers without a token.
+// the style sheet, because /static does not answer without a token.
 
-import { raw } from "hono/html";
-import httpsSwitch from "../../static/https_switch.js" with { type: "text" };
-import offlineLogout from "../../static/offline_logout.js" with { type: "text" };
+import { loginScriptPath } from "../../../shared/access/people/session_rules.ts";
 import { ssoPath } from "../../../shared/access/people/sso.ts";
 import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
@@ -27,7 +25,7 @@ export function LoginPage(
     readonly next: string;
   },
 ) {
-  const script = <script data-login>{raw(offlineLogout + httpsSwitch)}</script>;
+  const script = <script src={loginScriptPath} defer></script>;
   if (onward !== null) {
     return (
       <LoneBox title="Open this page" heading="Open this page?">

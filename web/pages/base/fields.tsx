@@ -122,7 +122,7 @@ export function SelectField({ label, value, options = [], children, ...select }:
 
 /**
  * A form field whose text can be pasted or loaded from a file. Loading needs the script
- * file_field.js. Its form lists it in `uploads`.
+ * controls.ts. Its form lists it in `uploads`.
  */
 export function PasteOrUpload(
   { label, name, value, fileLabel, ...area }: FieldProps & { readonly fileLabel: string },

@@ -1,4 +1,4 @@
-// Ctrl-K on any page: finds pages, actions, nodes and files by words. web/static/find.js opens the
+// Ctrl-K on any page: finds pages, actions, nodes and files. web/dashboard/find.ts opens the
 // box, and the arrow keys move through the results. The field has no type "search", because Escape
 // would only empty it, and leave the box open.
 

@@ -29,6 +29,8 @@ export interface FrameView extends Omit<PoolStateView, "user">, Visitor {
   readonly waitingComputers?: readonly { readonly id: string; readonly name: string }[] | undefined;
   /** Identifies this browser's login to the script that keeps video frames. */
   readonly loginMark?: string;
+  /** Says whose drafts the browser may restore. A later user of the same name has another. */
+  readonly userId?: string;
   /** Whether the node runs from a checkout whose browser scripts could not be built. */
   readonly lacksScripts?: boolean;
   /** The address of this page; a form returns to it. */
@@ -81,7 +83,7 @@ const htmxConfig = JSON.stringify({
   // A poll must not close the details that the visitor has opened. The first entry is the default.
   morphIgnore: ["data-htmx-powered", "open"],
   defaultTimeout: 15_000,
-  // failures.js shows the reason of an error instead.
+  // failures.ts shows the reason of an error instead.
   noSwap: [204, 304, "4xx", "5xx"],
 });
 
@@ -106,6 +108,8 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           ))}
         </head>
         <body
+          class={view.lacksScripts ? "lacks-scripts" : undefined}
+          data-user={view.userId}
           data-login-mark={view.loginMark}
           data-offline-script={view.assets.offline}
           data-https={view.https ? view.https.url + view.here.slice(1) : ""}
@@ -119,6 +123,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           {withFormNotice(children, view)}
           <Foot view={view} />
           <FindBox />
+          <p id="page-title" class="sr" aria-live="assertive" hx-preserve></p>
           <p id="plain-download" aria-live="polite" data-text={plainDownloadAdvice}></p>
           <section
             id="uploads"
@@ -200,7 +205,7 @@ function Top({ view, page, title }: Pick<FrameProps, "view" | "page" | "title">)
   );
 }
 
-/** seed.js keeps its text up to date. Members see it only while their tab seeds. */
+/** seeding.ts keeps its text up to date. Members see it only while their tab seeds. */
 function TabLink({ view, page }: Pick<FrameProps, "view" | "page">) {
   const isMember = view.user?.isMember === true;
   return (

@@ -58,11 +58,11 @@ export function ConfirmChange(
 
 /**
  * The result of a form that is answered without a redirect. It takes the focus, so that "Undo" is
- * one Tab away. visit.js puts `address` into the address bar, so that a reload repeats nothing.
+ * one Tab away. visit.ts puts `address` into the address bar, so that a reload repeats nothing.
  */
 export function FormResult({ address, row, children }: {
   readonly address: string;
-  /** The name of the row at which the arrow keys continue (list.js). */
+  /** The name of the row at which the arrow keys continue (selection.ts). */
   readonly row?: string | undefined;
   readonly children?: Child;
 }) {

@@ -1,5 +1,5 @@
 // The state of the pool on every page of an admin: in the header, the title and the favicon.
-// web/static/pool_state.js keeps all three up to date.
+// web/dashboard/pool_state.ts keeps all three up to date.
 
 import { favicon } from "../../charts/favicon.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";

@@ -23,8 +23,8 @@ export function MissingScriptsNotice({ isMember }: { readonly isMember: boolean 
         <Glyph sign="suspect" tone="wanted" />
         <p>
           <b>The browser scripts could not be built.</b>{" "}
-          Seeding, decryption and offline files are unavailable, and uploads cannot resume.{" "}
-          {isMember ? "Tell your admin." : (
+          Pages and forms work, but seeding, decryption, offline files and the picture viewer are
+          unavailable, and uploads cannot resume. {isMember ? "Tell your admin." : (
             <>
               The node's output gives the reason. The build needs write access to the checkout, and
               a network connection the first time. To retry, restart the node with{" "}

@@ -1,11 +1,11 @@
-// The place to drop files. web/static/upload.js does the uploads, and finds it by its attributes.
+// The place to drop files. web/dashboard/uploads/ does the uploads, and finds it by its attributes.
 // Without script, a plain form takes its place.
 
 import type { Child } from "hono/jsx";
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted } from "../base/words.ts";
 
-/** Opens the file dialog. live.js enables it once the scripts have loaded. */
+/** Opens the file dialog. controls.ts enables it once the scripts have loaded. */
 export function UploadButton({ children }: { readonly children?: Child }) {
   return (
     <button class="btn btn-main needs-script" type="button" data-pick="files" disabled>
@@ -15,7 +15,7 @@ export function UploadButton({ children }: { readonly children?: Child }) {
 }
 
 /** The place. `children` are further orders beside its buttons. */
-export function Drop({ folder, nodes, room, writable, children }: {
+export function Drop({ folder, nodes, room, writable, lacksScripts, children }: {
   /** The folder into which files go, with its slash, or "". */
   readonly folder: string;
   /** undefined for a visitor who is told nothing of copies. */
@@ -23,11 +23,23 @@ export function Drop({ folder, nodes, room, writable, children }: {
   /** Free bytes for new files, after their copies. */
   readonly room: number;
   readonly writable: boolean;
+  readonly lacksScripts?: boolean | undefined;
   readonly children?: Child;
 }) {
   const copies = nodes === undefined
     ? ""
     : `, with ${counted(Math.min(3, Math.max(1, nodes)), "copy")} of each file`;
+  const plainForm = (
+    <form
+      class="acts"
+      method="post"
+      action={`/ui/files/upload?${new URLSearchParams({ folder })}`}
+      enctype="multipart/form-data"
+    >
+      <input type="file" name="file" aria-label="Files to upload" multiple required />
+      <button class="btn btn-main" type="submit">Upload</button>
+    </form>
+  );
   return (
     <section class="drop" aria-label="Add files" data-drop={folder}>
       <div class="acts">
@@ -42,17 +54,7 @@ export function Drop({ folder, nodes, room, writable, children }: {
           ? `Or drop files anywhere on this page. ${formatSize(room)} is free${copies}.`
           : "Uploads are unavailable because too few nodes are responding."}
       </span>
-      <noscript>
-        <form
-          class="acts"
-          method="post"
-          action={`/ui/files/upload?${new URLSearchParams({ folder })}`}
-          enctype="multipart/form-data"
-        >
-          <input type="file" name="file" aria-label="Files to upload" multiple required />
-          <button class="btn btn-main" type="submit">Upload</button>
-        </form>
-      </noscript>
+      {lacksScripts ? plainForm : <noscript>{plainForm}</noscript>}
     </section>
   );
 }

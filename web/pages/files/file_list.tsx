@@ -1,5 +1,5 @@
 // The files of a page, as a table with their copies or as a grid of pictures. Folders come first.
-// Rows can be selected; web/static/list.js adds keys, and the forms work without it.
+// Rows can be selected; web/dashboard/files/selection.ts adds keys, and the forms work without it.
 
 import type { Child } from "hono/jsx";
 import { pips } from "../../charts/pips.ts";
@@ -266,7 +266,7 @@ function Shared({ name, view }: { readonly name: string; readonly view: FilesVie
   );
 }
 
-/** It leads to the row's actions. web/static/row_menu.js shows them as a menu. */
+/** It leads to the row's actions. web/dashboard/files/row_menu.ts shows them as a menu. */
 function MenuLink({ name, view }: { readonly name: string; readonly view: FilesView }) {
   const href = `/ui/files/menu?${new URLSearchParams({ name, folder: folderOf(view.prefix) })}`;
   return <a class="row-more" href={href} aria-label={`Actions for ${baseOf(name)}`}>⋯</a>;

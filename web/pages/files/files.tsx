@@ -70,7 +70,12 @@ export function FilesPage(
       <FolderHead view={view} frame={frame} />
       <div class="file-tools">
         {view.may.write && (
-          <Drop {...view} folder={folder} nodes={home === undefined ? view.nodes : undefined}>
+          <Drop
+            {...view}
+            lacksScripts={frame.lacksScripts}
+            folder={folder}
+            nodes={home === undefined ? view.nodes : undefined}
+          >
             <details class="menu">
               <summary class="btn">New…</summary>
               <div class="row-menu">

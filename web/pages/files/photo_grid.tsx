@@ -1,5 +1,5 @@
 // Files and folders as tiles, pictures with their thumbnails. The dashboard and the pages of links
-// share it. web/static/photos.js adds the viewer, and loads the next page while one scrolls.
+// share it. web/dashboard/photos/ adds the viewer, and loads the next page while one scrolls.
 
 import type { Child } from "hono/jsx";
 import { mayHaveThumbnail } from "../../../shared/files/thumbnails/thumbnail_rules.ts";

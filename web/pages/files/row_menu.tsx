@@ -1,5 +1,5 @@
 // The actions for one row of the list. Without script this is a page. With script,
-// web/static/row_menu.js shows its list as a menu, and its form in place of the row's name.
+// web/dashboard/files/row_menu.ts shows its list as a menu, and its form in place of the name.
 
 import { folderOf } from "../../../shared/base/name.ts";
 import { Page, pageOfName, type PageProps } from "../base/frame.tsx";

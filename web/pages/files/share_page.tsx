@@ -104,15 +104,14 @@ export function SharedListPage({ title, links, expiresAt, download, ...place }: 
   readonly next: string | null;
   /** Whether there is no other page. */
   readonly isWhole: boolean;
-  /** The script of the grid of pictures; null for a table. */
-  readonly viewer: string | null;
+  readonly isGrid: boolean;
 }) {
-  const { viewer } = place;
+  const { isGrid } = place;
   const hasPictures = links.some(({ name }) => isPictureOrVideo(name));
   const sum = place.isWhole ? `${sumOf(links, title)}. ` : "";
   return (
     <LonePage title={title} isHidden>
-      <main class={`main on-page ${viewer === null ? "shared" : ""}`}>
+      <main class={`main on-page ${isGrid ? "" : "shared"}`}>
         <Head
           above={<Way above={place.above} />}
           title={title}
@@ -124,19 +123,18 @@ export function SharedListPage({ title, links, expiresAt, download, ...place }: 
         {hasPictures && (
           <nav class="list-tools" aria-label="View">
             <span class="choice">
-              <a href="?look=list" aria-current={viewer === null ? "true" : undefined}>List</a>
-              <a href="?look=grid" aria-current={viewer === null ? undefined : "true"}>Grid</a>
+              <a href="?look=list" aria-current={isGrid ? undefined : "true"}>List</a>
+              <a href="?look=grid" aria-current={isGrid ? "true" : undefined}>Grid</a>
             </span>
           </nav>
         )}
-        {links.length > 0 && (viewer === null ? <Rows links={links} /> : <Tiles links={links} />)}
+        {links.length > 0 && (isGrid ? <Tiles links={links} /> : <Rows links={links} />)}
         {place.next !== null && (
           <div class="tools block-s" data-pages>
             <a class="btn" rel="next" href={place.next}>Next page</a>
           </div>
         )}
       </main>
-      {viewer !== null && <script>{raw(viewer)}</script>}
     </LonePage>
   );
 }

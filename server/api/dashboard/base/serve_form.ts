@@ -2,6 +2,7 @@
 // refusal renders that page again, through the page's own route, with the user's input.
 
 import type * as v from "valibot";
+import { visitHeader } from "../../../../shared/access/people/session_rules.ts";
 import type { RouteAccess } from "../../../../shared/api/endpoint.ts";
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
@@ -132,7 +133,7 @@ export function serveForm<const Spec extends FormSpec>(
       const act = () => runHandler(served, { ...post, values });
       if (!spec.onlyReads) return await actOnce(served, { ...post, act });
       const done = await act();
-      return done instanceof Response ? done : redirectAfter(done, post.page);
+      return done instanceof Response ? done : redirectAfter(done, post);
     } catch (error) {
       if (!isRefusal(error)) throw error;
       return await showRefusal(served, { ...post, error });
@@ -142,8 +143,9 @@ export function serveForm<const Spec extends FormSpec>(
 
 async function actOnce(
   { ui: { services }, spec }: Served,
-  { fields, page, request: { headers }, act }: Post & { readonly act: () => Promise<unknown> },
+  { fields, page, request, act }: Post & { readonly act: () => Promise<unknown> },
 ): Promise<Response> {
+  const { headers } = request;
   const sent = digest(`${spec.action}\n${fields}`);
   const key = receiptKey(services, { sent, headers });
   const receipt = carriedReceipt(headers, key) ?? await services.accounts.receipts.once(key, {
@@ -162,7 +164,7 @@ async function actOnce(
   const nextKey = receiptKey(services, { sent, headers: withCookies(headers, cookies) });
   const isFound = receipt.isStored && nextKey.secret === key.secret;
   const carrier = isFound ? [] : receiptCookies(receipt, nextKey);
-  return redirectAfter({ ...done, query, cookies: [...cookies, ...carrier] }, page);
+  return redirectAfter({ ...done, query, cookies: [...cookies, ...carrier] }, { page, request });
 }
 
 async function runHandler(
@@ -193,7 +195,10 @@ async function runHandler(
   }
 }
 
-function redirectAfter({ next, query = {}, cookies = [] }: FormDone, page: URL): Response {
+function redirectAfter(
+  { next, query = {}, cookies = [] }: FormDone,
+  { page, request }: Pick<Post, "page" | "request">,
+): Response {
   const url = next === undefined ? new URL(page) : ownUrl(next, page);
   for (const [name, value] of Object.entries(query)) {
     if (value === null) url.searchParams.delete(name);
@@ -201,7 +206,9 @@ function redirectAfter({ next, query = {}, cookies = [] }: FormDone, page: URL):
   }
   const response = seeOther(url.pathname + url.search + url.hash);
   for (const cookie of cookies) response.headers.append("set-cookie", cookie);
-  return response;
+  // fetch() would follow the redirect, and hide its fragment from the script.
+  if (!request.headers.has(visitHeader)) return response;
+  return new Response(null, { status: 204, headers: response.headers });
 }
 
 /** @throws the error, for the page of errors, if the form's own page cannot be shown */

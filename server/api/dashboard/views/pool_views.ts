@@ -155,6 +155,7 @@ function frameOf(services: Services, request: Request): Omit<FrameView, "state">
       .map((kind) => `${kind}s` as const),
     here: request.method === "GET" ? url.pathname + url.search : "/",
     forms: formsOf(request),
+    userId: services.caller.id ?? "token",
     loginMark: loginMarkOf(request.headers),
     assets: assetAddresses(),
     lacksScripts: !canSeed(),

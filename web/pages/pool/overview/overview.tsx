@@ -84,16 +84,24 @@ export function OverviewPart({ past, lanes, gain, crowds = [], ...pool }: Overvi
       </section>
       <div class="main cols overview-lists">
         <NextSteps {...pool} />
-        {view.files === 0 ? <FirstUpload view={view} /> : <Activity view={view} />}
+        {view.files === 0 ? <FirstUpload view={view} lanes={lanes} /> : <Activity view={view} />}
       </div>
     </>
   );
 }
 
-function FirstUpload({ view: { nodes, status, health: { room } } }: Pick<Overview, "view">) {
+function FirstUpload(
+  { view: { nodes, status, health: { room } }, lanes }: Pick<Overview, "view" | "lanes">,
+) {
   return (
     <Section id="first" title="Upload your first file" look="">
-      <Drop folder="" nodes={nodes.length} room={room.free} writable={takesChanges(status)} />
+      <Drop
+        lacksScripts={!lanes.canSeed}
+        folder=""
+        nodes={nodes.length}
+        room={room.free}
+        writable={takesChanges(status)}
+      />
     </Section>
   );
 }

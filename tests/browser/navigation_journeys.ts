@@ -1,0 +1,199 @@
+// Navigation within one document, the drafts of forms, and the memory that pages leave behind.
+
+import assert from "node:assert/strict";
+import type { Browser, Page } from "../packages/playwright.ts";
+import { until } from "../e2e/until.ts";
+import { pictureOf } from "../http/pictures.ts";
+import { teamAt } from "../http/team.ts";
+import { fetchWithToken as fetch } from "../http/token_fetch.ts";
+import { shoot, withPage } from "./chromium.ts";
+import { arrived, faults, follow, put, seen } from "./journey.ts";
+
+const password = "a long password for drafts";
+const storages = "JSON.stringify([{ ...sessionStorage }, { ...localStorage }])";
+const bytesOf = (text: string) => new TextEncoder().encode(text);
+const menu = (page: Page, name: string) =>
+  page.getByRole("navigation", { name: "Pages", exact: true }).getByRole("link", { name });
+const focused = (page: Page) => page.evaluate("document.activeElement.textContent.trim()");
+
+/** Back, Forward, focus, scroll position, fragments and titles work as with native navigation. */
+export async function navigation(browser: Browser, base: string): Promise<void> {
+  await Promise.all(
+    Array.from({ length: 20 }, (_, n) => put(base, `long/${n}.txt`, bytesOf("\n\nx"))),
+  );
+  await withPage(browser, { height: 400 }, async ({ page, errors }) => {
+    await page.goto(`${base}/ui/files?prefix=long%2F`);
+    await page.evaluate("spoken = []; document.ariaNotify = (text) => spoken.push(text); 0");
+    const last = page.getByRole("link", { name: "19.txt", exact: true });
+    await last.scrollIntoViewIfNeeded();
+    const top = Number(await page.evaluate("scrollY"));
+    assert.ok(top > 200, `${top}`);
+    await follow(last);
+    assert.match(await page.title(), /19\.txt · Skyring$/);
+    assert.deepEqual(await page.evaluate("[scrollY, spoken]"), [0, [await page.title()]]);
+    await page.keyboard.press("Tab");
+    assert.equal(await focused(page), "Skip to content");
+    await page.goBack();
+    await seen(page, "the list", ".sum", /^20 files/);
+    assert.deepEqual([await page.evaluate("scrollY"), await focused(page)], [top, "19.txt"]);
+    await page.goForward();
+    await seen(page, "the file", "h1", /19\.txt/);
+    await follow(page.getByRole("link", { name: "Edit" }));
+    assert.equal(await page.getByLabel("Text", { exact: true }).inputValue(), "\n\nx");
+    await follow(page.getByRole("link", { name: "Help", exact: true }));
+    const target = await page.evaluate("document.querySelector(':target')?.id");
+    assert.equal(`#${target}`, new URL(page.url()).hash);
+    assert.equal(await page.evaluate("spoken.length"), 5, "all in one document");
+    await page.evaluate("history.go(-3)");
+    await seen(page, "the list", ".sum", /^20 files/);
+    await page.reload();
+    await until("the place after a reload", async () => await page.evaluate("scrollY") === top);
+    assert.deepEqual(errors, []);
+  });
+  await viewer(browser, base);
+}
+
+async function viewer(browser: Browser, base: string): Promise<void> {
+  const picture = await pictureOf();
+  for (const name of ["views/a.jpg", "views/b.jpg"]) await put(base, name, picture);
+  await withPage(browser, { width: 390 }, async ({ page, errors }) => {
+    await page.goto(`${base}/ui/files`);
+    await follow(page.getByRole("link", { name: "views", exact: true }));
+    await page.getByRole("link", { name: "a.jpg" }).click();
+    await page.keyboard.press("ArrowRight");
+    await follow(page.getByRole("link", { name: "Details" }));
+    await seen(page, "the file", "h1", /b\.jpg/);
+    await page.goBack();
+    await seen(page, "the viewer again", ".viewer[open] p", /b\.jpg/);
+    await page.goBack();
+    await until("the tile", async () => await focused(page) === "b.jpg");
+    assert.match(page.url(), /prefix=views/);
+    await page.getByRole("link", { name: "a.jpg" }).click();
+    await page.getByRole("button", { name: "Close" }).click();
+    await until("the end of its entry", () => page.evaluate("history.state.photo === undefined"));
+    await page.goBack();
+    await page.waitForURL(`${base}/ui/files`);
+    assert.deepEqual(errors, []);
+  });
+}
+
+/** Typed text outlasts links, reloads and logins, but never a logout or a change of user. */
+export async function drafts(browser: Browser, base: string): Promise<void> {
+  for (const name of ["writer", "other"]) await teamAt(base).add(name, { password, role: "admin" });
+  await put(base, "drafts/a.txt", bytesOf("first"));
+  await withPage(browser, { width: 390 }, async ({ page, context }) => {
+    const editor = `${base}/ui/edit?name=drafts/a.txt`;
+    const text = page.getByLabel("Text", { exact: true });
+    const save = () => follow(page.locator("main .btn-main"));
+    const read = async () => await (await fetch(`${base}/api/files/drafts/a.txt`)).text();
+    const logInAs = async (name: string) => {
+      await context.clearCookies();
+      await page.goto(editor);
+      await page.getByLabel("Name", { exact: true }).fill(name);
+      await page.getByLabel("Password", { exact: true }).fill(password);
+      await page.keyboard.press("Enter");
+      await text.waitFor();
+      await arrived(page);
+    };
+    await logInAs("writer");
+    await text.fill("mine");
+    await follow(menu(page, "Overview"));
+    await page.goBack();
+    await seen(page, "the notice", ".draft-notice", /input was restored/);
+    assert.deepEqual(await faults(page), []);
+    await shoot(page, "draft-editor");
+    await page.reload();
+    assert.equal(await text.inputValue(), "mine");
+    await fetch(`${base}/api/files/drafts/a.txt`, { method: "PUT", body: "theirs" });
+    await logInAs("writer");
+    await save();
+    assert.deepEqual([await text.inputValue(), await read()], ["mine", "theirs"], "a conflict");
+    await save();
+    assert.equal(await read(), "mine");
+    assert.doesNotMatch(await page.evaluate(storages), /mine/);
+
+    await keepsNoPassword(page, base);
+    await page.goto(editor);
+    await text.fill("private");
+    await logInAs("other");
+    assert.equal(await text.inputValue(), "mine");
+    assert.doesNotMatch(await page.evaluate(storages), /private/);
+    await text.fill("private");
+    const second = await context.newPage();
+    await second.goto(base);
+    await until("the draft", async () => /private/.test(await page.evaluate(storages)));
+    await second.getByRole("button", { name: "Log out" }).click();
+    await until("its end", async () => !/private/.test(await page.evaluate(storages)));
+    await logInAs("other");
+    assert.equal(await text.inputValue(), "mine");
+  });
+}
+
+async function keepsNoPassword(page: Page, base: string): Promise<void> {
+  await page.goto(`${base}/ui/links`);
+  const field = (name: string) => page.locator(`.new-link [name=${name}]`);
+  const values = () =>
+    Promise.all(["name", "days", "password"].map((it) => field(it).inputValue()));
+  const blank = await values();
+  await field("name").fill("missing.txt");
+  await field("days").selectOption("1");
+  await field("password").fill("hidden words");
+  await follow(page.getByRole("button", { name: "Create link" }));
+  assert.deepEqual(await values(), ["missing.txt", "1", "hidden words"], "a refusal");
+  assert.ok(await page.evaluate("document.activeElement.matches('[aria-invalid], [role=alert]')"));
+  await page.reload();
+  assert.deepEqual(await values(), ["missing.txt", "1", ""]);
+  assert.doesNotMatch(await page.evaluate(storages), /hidden words/);
+  assert.equal(await field("password").getAttribute("required"), "", "no open link by mistake");
+  await shoot(page, "draft-link");
+  await page.getByRole("button", { name: "Discard it" }).click();
+  assert.deepEqual(await values(), blank);
+  assert.doesNotMatch(await page.evaluate(storages), /missing/);
+}
+
+/** What a document holds after a garbage collection. */
+export interface Held {
+  readonly nodes: number;
+  readonly jsEventListeners: number;
+  readonly heapBytes: number;
+}
+
+/** Visits `warmUp` pages and then `count` more. @returns what is held after each of the two */
+export async function heldAfterPages(
+  browser: Browser,
+  { base, warmUp, count }: { base: string; warmUp: number; count: number },
+): Promise<Held[]> {
+  await put(base, `round-${count}/a.jpg`, await pictureOf());
+  const folder = `/ui/files?prefix=round-${count}/`;
+  const paths = ["/", folder, `/ui/file?name=round-${count}/a.jpg`, "/ui/tab", "/ui/links"];
+  const held: Held[] = [];
+  await withPage(browser, {}, async ({ page, context, errors }) => {
+    const devtools = await context.newCDPSession(page);
+    await page.goto(base);
+    for (const pages of [warmUp, count]) {
+      // A locator would keep the elements that it has seen.
+      await page.evaluate(async ([paths, pages]) => {
+        for (let index = 0; index < pages; index++) {
+          const link = Object.assign(document.createElement("a"), { href: paths[index % 5] });
+          document.body.appendChild(link).click();
+          do await new Promise((resolve) => setTimeout(resolve, 10)); while (
+            document.documentElement.hasAttribute("aria-busy")
+          );
+        }
+      }, [paths, pages] as const);
+      for (let pass = 0; pass < 3; pass++) await devtools.send("HeapProfiler.collectGarbage");
+      const { usedSize: heapBytes } = await devtools.send("Runtime.getHeapUsage");
+      held.push({ ...await devtools.send("Memory.getDOMCounters"), heapBytes });
+    }
+    assert.deepEqual(errors, []);
+  });
+  return held;
+}
+
+/** Fails if pages leave elements or listeners behind. One page may await a response or a timer. */
+export function assertFlat([before, after]: readonly Held[]): void {
+  const figures = JSON.stringify({ before, after });
+  assert.ok(after.nodes < before.nodes + 1_500, figures);
+  assert.ok(after.jsEventListeners < before.jsEventListeners + 15, figures);
+  assert.ok(after.heapBytes < before.heapBytes + 1_000_000, figures);
+}

@@ -1,0 +1,13 @@
+// The script of the pages that the visitor of a link or an invitation gets.
+
+import { startHttpsSwitch } from "./https_switch.ts";
+import { startLocalTimes } from "./page/times.ts";
+import { startPhotoGrid } from "./photos/grid.ts";
+import { startViewer } from "./photos/viewer.ts";
+
+startLocalTimes();
+startHttpsSwitch("link");
+if (document.getElementById("photos") !== null) {
+  startPhotoGrid();
+  startViewer();
+}
