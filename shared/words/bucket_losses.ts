@@ -18,7 +18,7 @@ export function setsLimit(change: BucketLimits): boolean {
 }
 
 /**
- * One sentence for each new or lower limit that would delete existing data. `bytes` is the size of
+ * One clause for each new or lower limit that would delete existing data. `bytes` is the size of
  * the bucket's files and kept versions, `spareBytes` an upper bound for that of its earlier
  * versions and trash, and `retentionMs` the pool's retention.
  */
@@ -38,17 +38,17 @@ export function describeLosses(
   const losses: string[] = [];
   if (isLowered("expireDays") && bytes > 0) {
     losses.push(
-      `All files older than ${days("expireDays")} will be deleted, including existing ones`,
+      `all files older than ${days("expireDays")} will be deleted, including existing ones`,
     );
   }
   if (isLowered("expireVersionDays") && bytes > 0) {
     losses.push(
-      `Kept versions will be deleted ${days("expireVersionDays")} after they were replaced`,
+      `kept versions will be deleted ${days("expireVersionDays")} after they were replaced`,
     );
   }
   if (isLowered("trashDays") && spareBytes > 0 && (change.trashDays ?? 0) * dayMs < retentionMs) {
     losses.push(
-      `Earlier versions and the trash, now up to ${formatSize(spareBytes)}, will be ` +
+      `earlier versions and the trash, now up to ${formatSize(spareBytes)}, will be ` +
         `permanently deleted after ${days("trashDays")}`,
     );
   }
@@ -57,7 +57,7 @@ export function describeLosses(
   if ((isLowered("quota") || isFirstLimit) && spareBytes > quota) {
     const old = typeof before.quota === "number" ? formatSize(before.quota) : "unlimited";
     losses.push(
-      `The quota ${isFirstLimit ? "rises" : "falls"} from ${old} to ${formatSize(quota)}, ` +
+      `the quota ${isFirstLimit ? "rises" : "falls"} from ${old} to ${formatSize(quota)}, ` +
         "which also limits earlier versions and the trash. They now total up to " +
         `${formatSize(spareBytes)}, so the next upload may permanently delete the oldest`,
     );

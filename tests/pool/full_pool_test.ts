@@ -52,6 +52,6 @@ simulatedTest("a full pool logs in, revokes access, runs jobs and empties its tr
   await cli("mv", "one", "two");
   await cli("rm", "-r", "two");
   assert.ok((await node.json("/api/trash")).items.length >= files);
-  await cli("trash", "--empty", "--force");
+  await cli("trash", "--empty", "--force", "--held");
   assert.deepEqual((await node.json("/api/trash")).items, []);
 });

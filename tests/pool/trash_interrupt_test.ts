@@ -19,6 +19,8 @@ simulatedTest("Ctrl-C cancels a member's trash job, even before its ID is known"
   const post = (path: string, value: object) =>
     node.json(path, { method: "POST", headers, body: JSON.stringify(value) });
   await post("/api/users", { name: "anna" });
+  // A hold would keep the files, whether or not the job is cancelled.
+  await node.json("/api/buckets/anna", { method: "PATCH", headers, body: '{"hold":false}' });
   const { secret: token } = await post("/api/users/anna/keys", { label: "laptop" });
   const { files, folders } = new SkyringClient(node.url, { token });
   for (let index = 0; index < 205; index++) await files.put(`anna/d/${index}`, "x");

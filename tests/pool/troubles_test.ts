@@ -98,7 +98,7 @@ simulatedTest(
       await Deno.writeTextFile(path, JSON.stringify(info));
       const { text: invite } = await verb(first, "invite", "--folder", first.folder);
       await Deno.remove(last.folder, { recursive: true });
-      await last.start([`--join=${invite.trim()}`]);
+      await last.start([`--join=${invite.split("\n")[0]}`]);
       await pool.settled();
     });
   },

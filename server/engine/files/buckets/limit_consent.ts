@@ -1,6 +1,7 @@
 // Refuses a quota or a period that would delete a folder's existing data, unless it is forced.
 
 import { confirmationNeeded } from "../../../../shared/base/consent.ts";
+import { capital } from "../../../../shared/base/words.ts";
 import { settingTable } from "../../../../shared/files/buckets/setting_table.ts";
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 import {
@@ -30,5 +31,5 @@ export async function assertLimitsConfirmed(
   const usage = await buckets.freshUsage(bucket);
   const losses = describeLosses(change, { before, ...usage, retentionMs });
   if (losses.length === 0) return;
-  throw confirmationNeeded(`change the limits of ${bucket}/`, losses.join(". "));
+  throw confirmationNeeded(`change the limits of ${bucket}/`, losses.map((loss, at) => at === 0 ? loss : capital(loss)).join(". "));
 }
