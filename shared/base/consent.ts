@@ -1,5 +1,5 @@
 // The refusal of a change that would delete data as a side effect. The engine throws it before it
-// changes anything, so that every interface can show the warning and repeat the change with `force`.
+// changes anything, so every interface can show the warning and repeat the change with `force`.
 
 import { SkyringError } from "./errors.ts";
 import { capital } from "./words.ts";

@@ -66,7 +66,7 @@ ${helpList(commonFlags)}
 
 ## In scripts
 
-- A command that asks at a terminal needs \`--force\` or \`--yes\` without one, as its message says.
+- A command that asks at a terminal needs \`--force\` or \`--yes\` in a script.
   Only \`upload\` and \`rm\` go ahead, because they keep the old files.
 - A pipe gets the same words as a terminal, except that \`nodes\` prints \`alive\` for \`online\`, and
   a link has the node's address instead of the pool's \`.local\` name.

@@ -247,8 +247,9 @@ async function workers({ args, client, terminal }: Command): Promise<void> {
     const answer = await callApi(client, nodeApi.listWorkers);
     const { items } = answer;
     const rows = [["name", "state", "progress", "last error", "up to date"]];
+    const now = await client.now();
     for (const { name, state, progress, lastError, completedAt } of items) {
-      const age = completedAt === undefined ? "-" : `${sinceText(Date.now() - completedAt)} ago`;
+      const age = completedAt === undefined ? "-" : `${sinceText(now - completedAt)} ago`;
       rows.push([name, state, progress, lastError ?? "-", age]);
     }
     terminal.table(rows, answer);

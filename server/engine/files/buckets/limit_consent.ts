@@ -31,5 +31,8 @@ export async function assertLimitsConfirmed(
   const usage = await buckets.freshUsage(bucket);
   const losses = describeLosses(change, { before, ...usage, retentionMs });
   if (losses.length === 0) return;
-  throw confirmationNeeded(`change the limits of ${bucket}/`, losses.map((loss, at) => at === 0 ? loss : capital(loss)).join(". "));
+  throw confirmationNeeded(
+    `change the limits of ${bucket}/`,
+    losses.map((loss, at) => at === 0 ? loss : capital(loss)).join(". "),
+  );
 }
