@@ -10,6 +10,7 @@ export const poolCases: readonly ClientTest[] = [
       same((await client.nodes.list()).map(({ name }) => name), ["node-1", "node-2"]);
       same((await client.nodes.get("node-2")).state, "dead");
       same((await client.nodes.status()).writable, true);
+      same(Math.abs(await client.now() - Date.now()) < 60_000, true);
       same((await client.items("/api/nodes")).length, 2);
       await client.keys.set("listed/a", "1");
       await client.keys.set("unlisted", "2");
