@@ -6,6 +6,7 @@ import { shellWord } from "../../shared/base/shell.ts";
 import { fetchWithToken } from "../http/token_fetch.ts";
 import type { LabHost } from "../lab/lab_host.ts";
 import { until } from "./until.ts";
+import { fieldsOfForm, stamped } from "../http/html_forms.ts";
 
 const password = "seven herons cross the weir";
 
@@ -31,7 +32,8 @@ export async function mustRun(host: LabHost, line: string): Promise<string> {
 /** Returns a function that imitates a browser by running curl with a cookie jar on `host`. */
 export function browserOf({ host, origin, trust }: Visit): Browse {
   return (path, form = {}) => {
-    const fields = Object.entries(form).flatMap((field) => ["--data-urlencode", field.join("=")]);
+    const sent = path.startsWith("/ui/forms/") ? stamped(form) : Object.entries(form);
+    const fields = [...sent].flatMap((field) => ["--data-urlencode", field.join("=")]);
     const words = ["-H", "Accept: text/html", "-e", origin, ...fields, origin + path];
     return mustRun(host, `${trust}; curl -sSL -b jar -c jar ${words.map(shellWord).join(" ")}`);
   };
@@ -55,7 +57,7 @@ export async function inviteAnna(visit: Visit): Promise<void> {
 export async function logInWithSecondFactor(visit: Visit): Promise<void> {
   const browse = browserOf(visit);
   const challengeIn = (page: string) => /name="challenge" value="([^"]+)"/.exec(page)?.[1] ?? "";
-  const setup = await browse("/ui/account/second-factor/setup", { old: password });
+  const setup = await browse("/ui/forms/second-factor/setup", { old: password });
   const app = new TOTP({ secret: /secret=(\w+)/.exec(setup)?.[1] ?? "" });
   const enabled = await browse("/login", { challenge: challengeIn(setup), code: app.generate() });
   assert.match(enabled, /Save your recovery codes/);
@@ -119,8 +121,11 @@ export async function connectComputer(visit: Visit, approveAt = visit.origin): P
     ),
   );
   const browse = browserOf({ ...visit, origin: approveAt });
-  const fields = hiddenFields(await browse(link.pathname + link.search));
-  assert.match(await browse("/ui/connect", { ...fields, code }), /Approved/);
+  const approve = "/ui/forms/connect/approve";
+  const fields = Object.fromEntries(
+    fieldsOfForm(await browse(link.pathname + link.search), approve),
+  );
+  assert.match(await browse(approve, { ...fields, code }), /Approved/);
   assert.equal(await printed(/^exit (\d+)/m), "1");
   assert.match(detail(), /no service manager.*skyring sync --all.*login is saved/s);
 
@@ -139,7 +144,10 @@ export async function connectComputer(visit: Visit, approveAt = visit.origin): P
 
 /** Mounts the page's rclone drive, uses it, and waits for its cache to shrink. */
 export async function mountDrive(visit: Visit): Promise<void> {
-  const page = await browserOf(visit)("/ui/devices", { label: "Drive" });
+  const page = await browserOf(visit)("/ui/forms/user-keys/device", {
+    _page: "/ui/devices",
+    label: "Drive",
+  });
   const mount = copied(page, /rclone mount/).replace("5G", "1M --vfs-cache-poll-interval 1s");
   // This host has no mDNS resolver, so the switch to the pool's name must fail without effect.
   const useName = page.includes("rclone lsd") ? copied(page, /rclone lsd/) : "true";

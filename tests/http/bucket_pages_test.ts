@@ -1,7 +1,7 @@
 // The pages of buckets, and the limits that forms set for them.
 
 import assert from "node:assert/strict";
-import { type Edits, sendForm } from "./html_forms.ts";
+import { type Edits, sendForm, submit } from "./html_forms.ts";
 import { type Office, withOffice } from "./office.ts";
 
 const [page, action] = ["/ui/buckets?name=team", "/ui/forms/buckets/save"];
@@ -110,54 +110,43 @@ Deno.test("a bucket's form asks before a loss or anonymous access", () =>
     assert.match((await save(office, { trashDays: "40" })).text, /trash 30 days \(the pool/);
   }));
 
-/** The hidden fields of a page's first form that posts to `action`. */
-function hiddenFields(html: string, action: string): string[][] {
-  const form = html.split(`action="${action}"`)[1].split("</form>")[0];
-  return [...form.matchAll(/type="hidden" name="(.*?)" value="(.*?)"/g)].map((one) => one.slice(1));
-}
-
 Deno.test("forms ask before a limit deletes data", () =>
   withOffice(async (office) => {
     const { admin, order } = office;
     for (const folder of ["team", "anna", "dora"]) {
       for (const letter of "abc") await order(`PUT /api/files/${folder}/f`, letter.repeat(1_000));
     }
-    const send = (path: string, fields: string[][]) =>
-      admin(`POST ${path}`, { body: new URLSearchParams(fields) });
-    const submit = async (path: string, typed: Record<string, string>) => {
-      const { text } = await admin(`GET ${path}?name=${typed.name}`);
-      return await send(path, [...hiddenFields(text, path), ...Object.entries(typed)]);
-    };
-    const cases = [
-      ["/ui/person", "anna", "quota", 500, /limits of anna.*to 500 B/],
-      ["/ui/people", "dora", "quota", 500, /limits of dora.*to 500 B/],
-    ] as const;
-    for (const [path, name, field, value, warning] of cases) {
-      const saved = async () => (await order(`GET /api/buckets/${name}`))[field];
-      const before = await saved();
-      const typed = field === "quota" ? `${value} B` : `${value}`;
-      const { text } = await submit(path, { name, takes: `${name}/`, [field]: typed });
-      assert.match(text, warning);
-      assert.equal(await saved(), before);
-      await send(path, hiddenFields(text, path));
-      assert.equal(await saved(), value);
+    for (
+      const [name, page, verb] of [["anna", "/ui/person?name=anna", "change"], [
+        "dora",
+        "/ui/people",
+        "create",
+      ]]
+    ) {
+      const quota = async () => (await order(`GET /api/buckets/${name}`)).quota;
+      const [before, action] = [await quota(), `/ui/forms/users/${verb}`];
+      const edits = { name, quota: "500 B", takes: verb === "create" && `${name}/` };
+      const { text } = await sendForm(admin, { page, action, edits });
+      assert.match(text, RegExp(`limits of ${name}.*to 500 B`));
+      assert.equal(await quota(), before);
+      await sendForm(admin, { page: text, action, accepts: true });
+      assert.equal(await quota(), 500);
     }
   }));
 
-Deno.test("forms refuse a size that is probably a slip, but scripts keep its meaning", () =>
+Deno.test("forms refuse a size that is probably a slip", () =>
   withOffice(async ({ admin, order }) => {
     const slips = [["50000000", /unit is missing/], ["1.500 GB", /1\.5 GB or 1500 GB/]] as const;
     const forms = [
-      ["/ui/person?name=anna", "/ui/person", { name: "anna" }, "quota"],
-      ["/ui/people", "/ui/people", { name: "dora" }, "quota"],
+      ["/ui/person?name=anna", "/ui/forms/users/change", { name: "anna" }, "quota"],
+      ["/ui/people", "/ui/forms/users/create", { name: "dora", role: "member" }, "quota"],
       ["/ui/node/add", "/ui/invite", {}, "capacity"],
       ["/ui/settings", "/ui/settings/repair", {}, "rate"],
     ] as const;
     for (const [page, action, others, field] of forms) {
-      const hidden = hiddenFields((await admin(`GET ${page}`)).text, action);
+      const { text: html } = await admin(`GET ${page}`);
       for (const [size, advice] of slips) {
-        const body = new URLSearchParams([...hidden, ...Object.entries(others), [field, size]]);
-        const { status, text } = await admin(`POST ${action}`, { body });
+        const { status, text } = await submit(admin, html, action, { ...others, [field]: size });
         assert.equal(status, 422, action);
         assert.match(text, advice);
       }
@@ -169,9 +158,5 @@ Deno.test("forms refuse a size that is probably a slip, but scripts keep its mea
         const headers = { "hx-target": "div#plan" };
         assert.match((await admin(`GET ${page}&${query}`, { headers })).text, advice);
       }
-    }
-    for (const [quota, bytes] of [["500000", 500_000], ["1.500GB", 1.5e9]] as const) {
-      await admin("POST /ui/person", { body: new URLSearchParams({ name: "anna", quota }) });
-      assert.equal((await order("GET /api/users/anna")).quota, bytes);
     }
   }));

@@ -6,6 +6,7 @@ import { contentsOf } from "../unit/server/sync/synced_folders.ts";
 import type { VerbBench } from "../unit/server/apps/cli/verb_bench.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { type Ask, asking, type Person } from "./team.ts";
+import { stamped } from "./html_forms.ts";
 
 const password = "seven quiet herons fishing";
 
@@ -73,7 +74,7 @@ export async function submit(
   form: string,
   fields: Record<string, string>,
 ): Promise<number> {
-  return (await ask(`POST /ui/${form}`, { body: new URLSearchParams(fields) })).status;
+  return (await ask(`POST /ui/forms/computers/${form}`, { body: stamped(fields) })).status;
 }
 
 /** Returns the content of each file under `root` by name, excluding Skyring's internal files. */
@@ -92,7 +93,7 @@ export function withComputer(use: (bench: ComputerBench) => Promise<void>): Prom
     const choose = async (folder: string, isSelected: boolean) => {
       const [name = ""] = await computersOf(browser);
       const fields = { name, action: isSelected ? "select" : "deselect", folder };
-      assert.equal(await submit(browser, "computer/settings", fields), 303);
+      assert.equal(await submit(browser, "folder", fields), 303);
     };
     const requests: string[] = [];
     const fetch = (request: Request) => {

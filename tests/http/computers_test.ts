@@ -21,22 +21,22 @@ Deno.test("only the owner's browser answers a question, and the answer counts on
     const camera = await keyOf("dora", { folder: "dora/camera" });
     const answer = { name, question: "1", choice: "delete" };
     for (const other of [bob, camera]) {
-      await submit(other, "devices/remove", { name });
+      await submit(other, "remove", { name });
       for (const path of [page, "/ui/computers", "/ui/devices", "/ui/files"]) {
         assert.doesNotMatch(await textOn(other, path), /laptop/, path);
       }
     }
     assert.equal((await camera("POST /api/syncs", reportWith({ questions: [] }))).status, 403);
     for (const key of [dora, camera, bob, admin]) {
-      assert.equal(await submit(key, "computer/settings", { name, action: "pause" }), 403);
-      assert.equal(await submit(key, "computer/answer", answer), 403);
+      assert.equal(await submit(key, "pause", { name, action: "pause" }), 403);
+      assert.equal(await submit(key, "answer", answer), 403);
     }
-    assert.equal(await submit(browser, "computer/answer", { ...answer, question: "2" }), 409);
+    assert.equal(await submit(browser, "answer", { ...answer, question: "2" }), 409);
     const poll = async (query = "") => (await dora(`GET /api/syncs/b?${query}`)).json;
     const { tag, instructions } = await poll();
     assert.deepEqual(instructions.answers, []);
     const waiting = poll(`tag=${tag}&wait=50`);
-    assert.equal(await submit(browser, "computer/answer", answer), 303);
+    assert.equal(await submit(browser, "answer", answer), 303);
     assert.equal((await waiting).instructions.answers[0].choice, "delete");
     assert.doesNotMatch(await textOn(browser, "/ui/files"), /is waiting for your/);
     assert.match(await textOn(admin, "/ui/audit"), /answered a sync question of laptop/);
@@ -46,7 +46,7 @@ Deno.test("only the owner's browser answers a question, and the answer counts on
     // Sync can ask the user a question, and the pool stores the answer. Check that the answer is
     // deleted once the computer stops asking, even if another folder is still in its first sync.
     for (const progress of [{}, { isStarting: true, finished: [shareKey("dora")] }]) {
-      assert.equal(await submit(browser, "computer/answer", answer), 303);
+      assert.equal(await submit(browser, "answer", answer), 303);
       await dora("POST /api/syncs", reportWith({ questions: [], ...progress }));
       await dora("POST /api/syncs", reportWith({}));
       assert.deepEqual((await poll()).instructions.answers, []);

@@ -11,6 +11,7 @@ import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
 import { moment, move, put, restore, share } from "./past_steps.ts";
 import { testToken } from "./token_fetch.ts";
+import { postForm } from "./html_forms.ts";
 
 const officeTest = (title: string, test) => Deno.test(title, () => withOffice(test));
 
@@ -410,9 +411,7 @@ officeTest("in a versioned bucket, a link follows renames and delete markers", a
 
 const endings = {
   "on the person's page": ({ admin }, folder) =>
-    admin("POST /ui/person/rights", {
-      body: new URLSearchParams({ name: "carl", folder, access: "none" }),
-    }),
+    postForm(admin, "/ui/forms/permissions/revoke", { kind: "user", name: "carl", folder }),
   "in a change of the user": ({ order }, folder) =>
     order("PATCH /api/users/carl", { grants: [{ folder, access: "none" }] }),
   "in a change of the group": ({ order }, folder) =>
@@ -469,9 +468,7 @@ officeTest("revoking a share says if the person still has access", async (office
   await order("PATCH /api/groups/guests", { add: ["carl"], grants: [{ folder, access: "read" }] });
   const revoke = async () => {
     await share(anna, folder, "carl");
-    const body = new URLSearchParams({ name: folder, holder: "user:carl", access: "none" });
-    const { headers } = await anna("POST /ui/sharing", { body });
-    return (await anna(`GET ${headers.get("location")}`)).text;
+    return (await postForm(anna, "/ui/forms/sharing/revoke", { folder, holder: "user:carl" })).text;
   };
   assert.match(await revoke(), /they still have access/);
   await share(anna, folder, "carl");

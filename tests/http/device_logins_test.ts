@@ -12,6 +12,7 @@ import { type Forge, withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { withProvider } from "./fake_provider.ts";
 import { type Office, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
+import { sendForm, stamped } from "./html_forms.ts";
 
 type Started = Readonly<Record<"url" | "userCode" | "deviceCode", string>>;
 
@@ -23,10 +24,15 @@ async function poll({ stranger }: Office, { deviceCode }: Pick<Started, "deviceC
   return (await stranger("POST /api/device-logins/poll", { body: { deviceCode } })).json;
 }
 
-async function decide(ask: Ask, { url, userCode }: Started, changes = {}): Promise<number> {
+async function decide(
+  ask: Ask,
+  { url, userCode }: Started,
+  changes = {},
+  verb = "approve",
+): Promise<number> {
   const link = Object.fromEntries(new URL(url, "http://pool").searchParams);
-  const body = new URLSearchParams({ ...link, code: userCode, ...changes });
-  return (await ask("POST /ui/connect", { body })).status;
+  const body = stamped({ ...link, code: userCode, ...changes });
+  return (await ask(`POST /ui/forms/connect/${verb}`, { body })).status;
 }
 
 async function countRecords({ ports }: Office): Promise<number> {
@@ -66,7 +72,9 @@ Deno.test("an approval link gives no key without its code, a login and the compu
     assert.equal(await decide(admin, started), 400);
     assert.equal(await decide(await keyOf("anna", { folder: "anna" }), started), 403);
     assert.equal(await decide(anna, started, { computer: "another" }), 400);
-    for (let at = 0; at < 5; at++) assert.equal(await decide(bob, started, { code: "" }), 400);
+    for (let at = 0; at < 5; at++) {
+      assert.equal(await decide(bob, started, { code: "BBBB-BBBB" }), 400);
+    }
     assert.equal(await decide(bob, started), 429);
     assert.equal(await countRecords(office), 0);
     assert.equal(await decide(anna, started), 303);
@@ -122,7 +130,7 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
       if (pathname === "/api/device-logins") {
         const started = await start(office);
         if (mode === "expire") return Response.json({ ...started, deviceCode: "1.a" });
-        await decide(office.anna, started, mode === "deny" ? { deny: "1" } : {});
+        await decide(office.anna, started, {}, mode === "deny" ? "deny" : "approve");
         return Response.json(started);
       }
       const response = await office.app.fetch(request);
@@ -176,7 +184,8 @@ Deno.test("the short link finds a request by its code, and still asks for approv
   withOffice(async (office) => {
     const started = await start(office);
     const { shortUrl, userCode, url } = started;
-    const find = (code) => office.anna(`POST ${shortUrl}`, { body: new URLSearchParams({ code }) });
+    const find = (code) =>
+      sendForm(office.anna, { page: shortUrl, action: "/ui/forms/connect/find", edits: { code } });
     assert.match((await office.anna(`GET ${shortUrl}`)).text, /Code from your terminal/);
     assert.equal((await find("AAAA-AAAA")).status, 404);
     assert.match((await find(userCode)).text, RegExp(`desk</b>.*value="${userCode}"`, "s"));

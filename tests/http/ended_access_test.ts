@@ -12,6 +12,7 @@ import { withRealFixture } from "./real_fixture.ts";
 import { codeOf } from "./s3_server.ts";
 import { asking, withTeam } from "./team.ts";
 import { testToken } from "./token_fetch.ts";
+import { postForm } from "./html_forms.ts";
 
 const key = (id: string) => ({ id, secret: "a-long-secret", rights: "write", buckets: ["docs"] });
 
@@ -167,7 +168,7 @@ Deno.test("a logout ends that login alone, and people see and end their others",
     ]);
     assert.match((await all[0]("GET /ui/account")).text, /Firefox on Linux \(this one\)/);
     assert.equal((await bob(`DELETE /api/users/anna/logins/${phone.id}`)).status, 403);
-    await all[0]("POST /ui/account/logout", { body: new URLSearchParams({ id: phone.id }) });
+    await postForm(all[0], "/ui/forms/logins/end", { name: "anna", id: phone.id });
     all.push(await logIn({ name: "anna", password }));
     assert.deepEqual(await statuses(), [200, 401, 401, 401, 200, 200]);
     await anna("PUT /api/me/password", { body: { old: password, password: "another password" } });

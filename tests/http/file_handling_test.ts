@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { canSeed } from "../../server/api/app/tab_bundle.ts";
+import { postForm } from "./html_forms.ts";
 import { withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 
@@ -19,6 +20,10 @@ function undoOn(html: string): string {
   const form = /action="\/ui\/files\/undo".*?<\/form>/s.exec(html)?.[0] ?? "";
   const fields = [...form.matchAll(/name="(\w+)" value="(.*?)"/g)];
   return String(new URLSearchParams(fields.map(([, name = "", value = ""]) => [name, value])));
+}
+
+async function share(ask: Ask, folder: string): Promise<void> {
+  await postForm(ask, "/ui/forms/sharing/grant", { folder, holder: "user:carl", access: "read" });
 }
 
 Deno.test("the picker offers only folders that the user may write, and creates one", () =>
@@ -75,12 +80,11 @@ Deno.test("Undo reverses a move or a deletion, and nothing else", () =>
 
 Deno.test("Undo never merges a folder into a new one that has its old name", () =>
   withOffice(async ({ anna, carl }) => {
-    const share = () => send(anna, "sharing", "name=anna/draft/&holder=user:carl&access=read");
     const rename = () => send(anna, "files/move", "pick=anna/draft/&into=anna/&as=final&rename=1");
     await anna("PUT /api/files/anna/draft/private", { body: "private" });
     const undo = undoOn(await rename());
     await anna("PUT /api/files/anna/draft/new", { body: "new" });
-    await share();
+    await share(anna, "anna/draft/");
     assert.match(await send(anna, "files/undo", undo), /Cannot [^<]*anna\/draft/);
     assert.equal((await carl("GET /api/files/anna/draft/private")).status, 404);
     assert.equal((await anna("GET /api/files/anna/final/private")).text, "private");
@@ -121,7 +125,7 @@ Deno.test("Undo restores an empty folder, but is not offered once its shares are
     await send(anna, "files/folder", "folder=anna/&name=d");
     const undo = undoOn(await send(anna, "files/delete", "pick=anna/d/"));
     assert.match(await send(anna, "files/undo", undo), /The empty folder was restored\.</);
-    await send(anna, "sharing", "name=anna/d/&holder=user:carl&access=read");
+    await share(anna, "anna/d/");
     const detached = await send(anna, "files/detach", "folder=anna/d/");
     assert.match(detached, /The empty folder was deleted/);
     assert.equal(undoOn(detached), "");
@@ -157,7 +161,7 @@ Deno.test("rows say with whom they are shared", () =>
     for (const name of ["deep/in/x", "own/x", "trip/x", "linked.txt", "own.txt"]) {
       await anna(`PUT /api/files/anna/${name}`, { body: name });
     }
-    await send(anna, "sharing", "name=anna/trip/&holder=user:carl&access=read");
+    await share(anna, "anna/trip/");
     for (const name of ["anna/trip/", "anna/deep/in/"]) {
       await link(anna, { kind: "folder", names: [name] });
     }
@@ -231,7 +235,7 @@ Deno.test("the picker marks shared folders, and says who can read the open one",
     for (const name of ["a", "own/x", "clients/acme/x"]) {
       await anna(`PUT /api/files/anna/${name}`, { body: name });
     }
-    await send(anna, "sharing", "name=anna/clients/&holder=user:carl&access=read");
+    await share(anna, "anna/clients/");
     const step = async (open: string) =>
       wordsIn(await send(anna, `files/move?open=${open}`, "pick=anna/a"), /<div id="picker".*/s);
     assert.match(await step("anna/"), /clients Shared: carl own Create/);
@@ -246,7 +250,7 @@ Deno.test("Undo of a move into a shared folder purges the files there, or says t
     for (const name of ["d/x", "clients/x"]) {
       await anna(`PUT /api/files/anna/${name}`, { body: name });
     }
-    await send(anna, "sharing", "name=anna/clients/&holder=user:carl&access=read");
+    await share(anna, "anna/clients/");
     const trash = async (ask: Ask, prefix: string) =>
       (await ask(`GET /api/trash?prefix=${prefix}`)).json.items.map(({ name }: { name: string }) =>
         name
@@ -283,7 +287,7 @@ Deno.test("Undo of a move into a shared folder purges the files there, or says t
 Deno.test("a user who can only read is offered no restore", () =>
   withOffice(async ({ anna, carl }) => {
     await send(anna, "files/folder", "folder=anna/&name=d");
-    await send(anna, "sharing", "name=anna/d/&holder=user:carl&access=read");
+    await share(anna, "anna/d/");
     for (const name of ["gone", "kept"]) {
       for (const body of "12") await anna(`PUT /api/files/anna/d/${name}`, { body });
     }

@@ -14,6 +14,7 @@ import { testToken } from "./token_fetch.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { loginThrough } from "../../server/apps/gateway/node_visitors.ts";
 import { unreadLog } from "./test_logs.ts";
+import { formsIn, postForm, stamped } from "./html_forms.ts";
 
 type Reply = Awaited<ReturnType<Ask>>;
 
@@ -79,7 +80,15 @@ Deno.test("every interface refuses common passwords, and stored ones keep workin
     for (const word of [...weak, "a".repeat(200)]) {
       const fields = form({ old, password: word, again: word });
       assert.match((await stranger(`POST ${url}`, fields)).text, /too common/, word);
-      assert.equal((await browser("POST /ui/account/password", fields)).status, 422, word);
+      assert.equal(
+        (await postForm(browser, "/ui/forms/account/password", {
+          old,
+          password: word,
+          again: word,
+        })).status,
+        422,
+        word,
+      );
       const body = { password: word };
       assert.match((await admin("PATCH /api/users/anna", { body })).text, /too common/, word);
       const own = await anna("PUT /api/me/password", { body: { ...body, old } });
@@ -149,8 +158,8 @@ Deno.test("codes work once, expire, and cannot be guessed without limit", () =>
     const moved = await enroll(anna, renewed.recoveryCodes[0]);
     pass(minuteMs);
     assert.equal((await logIn({ code: totpCode(secret) })).status, 401);
-    const fields = form({ old: password, code: totpCode(moved.secret) });
-    assert.equal((await anna("POST /ui/account/second-factor/disable", fields)).status, 303);
+    const fields = { body: stamped({ old: password, code: totpCode(moved.secret) }) };
+    assert.equal((await anna("POST /ui/forms/second-factor/disable", fields)).status, 303);
     assert.equal((await logIn()).status, 303);
   }));
 
@@ -170,7 +179,7 @@ Deno.test("a required second factor is set up at the next login, and an admin ca
     const earlier = browserOf(await logIn());
     await admin("PATCH /api/login-policy", { body: { secondFactor: "admins" } });
     assert.ok(await works(earlier));
-    await admin("POST /ui/person/second-factor", form({ name: "anna", required: "yes" }));
+    await postForm(admin, "/ui/forms/users/require-factor", { name: "anna", required: "yes" });
     assert.deepEqual([await works(earlier), await works(anna)], [false, true]);
     const setup = challengeIn(await stranger("POST /login", form({ name: "anna", password })));
     const retry = await stranger("POST /login", form({ ...setup, code: "1" }));
@@ -193,13 +202,46 @@ Deno.test("a required second factor is set up at the next login, and an admin ca
     assert.match((await logIn()).json.uri, /^otpauth:\/\/totp\/Skyring%20office-3fa9c1:anna\?/);
   }));
 
+Deno.test("a repeat of an invitation or a login uses up nothing, and new codes survive a reload", () =>
+  withAnna(async ({ admin, stranger, browserOf }) => {
+    await admin("PATCH /api/login-policy", { body: { secondFactor: "all" } });
+    const { url } = (await admin("POST /api/users/anna/invitation")).json;
+    const filled = ({ text }: Reply, fields: Record<string, string>) =>
+      form({ ...Object.fromEntries(formsIn(text)[0].fields), ...fields });
+    const twice = (path: string, fields: Parameters<Ask>[1]) =>
+      Promise.all([stranger(`POST ${path}`, fields), stranger(`POST ${path}`, fields)]);
+    const accepted = filled(await stranger(`GET ${url}`), { password, again: password });
+    const pages = [...await twice(url, accepted), await stranger(`POST ${url}`, accepted)];
+    const [{ secret }, ...others] = pages.map(challengeIn);
+    assert.deepEqual(others.map((other) => other.secret), [secret, secret]);
+    const guess = filled(pages[0], { _once: "a", password, again: password });
+    assert.match((await stranger(`POST ${url}`, guess)).text, /already been used/);
+
+    const [, done] = await twice("/login", filled(pages[0], { code: totpCode(secret) }));
+    const codesAt = async (ask: Ask) =>
+      (await ask(`GET ${done.headers.get("location")}`)).text.match(recoveryCodePattern) ?? [];
+    const codes = await codesAt(browserOf(done));
+    assert.equal(new Set(codes).size, 10);
+    assert.deepEqual([await codesAt(browserOf(done)), await codesAt(stranger)], [codes, []]);
+
+    const login = await stranger("GET /login");
+    const wrong = await stranger("POST /login", filled(login, { name: "anna", password: "no" }));
+    const prompt = await stranger("POST /login", filled(wrong, { password }));
+    for (const reply of await twice("/login", filled(prompt, { code: codes[0] }))) {
+      assert.ok(await works(browserOf(reply)), "a double click spent the recovery code");
+    }
+  }));
+
 Deno.test("a reloaded setup page keeps its secret, but only in that browser and until it expires", () =>
   withAnna(async ({ anna, admin, stranger, pass }) => {
     await admin("PATCH /api/login-policy", { body: { secondFactor: "all" } });
-    for (const [ask, path] of [[stranger, "/login"], [anna, "/ui/account/second-factor/setup"]]) {
+    for (const ask of [stranger, anna]) {
       const load = (cookie = "", word = password) => {
-        const { body, headers } = form({ name: "anna", password: word, old: word });
-        return ask(`POST ${path}`, { body, headers: { ...headers, cookie } });
+        const browser: Ask = (request, asked) =>
+          ask(request, { ...asked, headers: { ...asked?.headers, cookie } });
+        return ask === anna
+          ? postForm(browser, "/ui/forms/second-factor/setup", { old: word })
+          : browser("POST /login", form({ name: "anna", password: word }));
       };
       const first = await load();
       const [cookie] = first.headers.get("set-cookie").split(";");
@@ -274,7 +316,7 @@ Deno.test("a suspension stops sessions, keys and links, and reinstating restores
     assert.equal((await bob("POST /api/users/bob/keys", { body: { label: "b" } })).status, 201);
     const destination = `${endpoint}/dav/team/new/`;
     assert.equal((await admin("MOVE /dav/team/old/", { headers: { destination } })).status, 201);
-    await admin("POST /ui/person/reinstate", form({ name: "anna" }));
+    await postForm(admin, "/ui/forms/users/reinstate", { name: "anna" });
     assert.deepEqual(await reach(), Array(5).fill(true));
     assert.deepEqual([await works(browser), (await logIn()).status], [false, 303]);
   }));
@@ -285,7 +327,7 @@ Deno.test("a password reset revokes sessions and keys only if asked to", () =>
     const state = async () => [await works(browser), await works(anna), (await logIn()).status];
     await admin("POST /api/users/anna/password-reset", { body: {} });
     assert.deepEqual(await state(), [true, true, 303]);
-    await admin("POST /ui/person/invite", form({ name: "anna", revokeSessions: "on" }));
+    await postForm(admin, "/ui/forms/users/invite", { name: "anna", revokeSessions: true });
     assert.deepEqual(await state(), [false, true, 401]);
     await admin("PATCH /api/users/anna", { body: { role: "admin" } });
     const body = { revokeKeys: true };
@@ -293,8 +335,10 @@ Deno.test("a password reset revokes sessions and keys only if asked to", () =>
     assert.ok(!await works(anna));
     const again = browserOf(await stranger(`POST ${url}`, form({ password, again: password })));
     const key = await keyOf("anna");
-    const fields = form({ old: password, password, again: password, revokeKeys: "on" });
-    const last = browserOf(await again("POST /ui/account/password", fields));
+    const fields = stamped({ old: password, password, again: password, revokeKeys: true });
+    const changed = await again("POST /ui/forms/account/password", { body: fields });
+    const last = browserOf(changed);
+    assert.match((await last(`GET ${changed.headers.get("location")}`)).text, /keys were revoked/);
     assert.deepEqual([await works(key), await works(last)], [false, true]);
     await admin("DELETE /api/logins?all=1");
     assert.ok(!await works(last));
@@ -305,7 +349,7 @@ Deno.test("an idle session expires, even while its page keeps polling", () =>
     const [active, polling] = [browserOf(await logIn()), browserOf(await logIn())];
     const ofToken = browserOf(await logIn({ name: "", token: testToken }));
     pass(120 * minuteMs);
-    await admin("POST /ui/people/login-policy", form({ idleMinutes: "60" }));
+    await postForm(admin, "/ui/forms/logins/policy", { idleMinutes: "60" });
     pass(40 * minuteMs);
     assert.ok(await works(active));
     assert.equal((await polling("GET /ui/part/recent")).status, 200);
@@ -368,9 +412,13 @@ Deno.test("a restricted key learns no other folder names, and cannot manage devi
     for (const path of ["/api/me", "/ui/devices", "/ui/account", "/ui/shared", "/api/users/anna"]) {
       assert.doesNotMatch((await camera(`GET ${path}`)).text, /anna\/hidden|hidden\//, path);
     }
-    for (const path of ["devices/remove", "account/logout", "account/second-factor/setup"]) {
-      const fields = form({ id: "a", all: "1", old: password });
-      assert.equal((await camera(`POST /ui/${path}`, fields)).status, 403, path);
+    const forms = {
+      "computers/remove": { name: "a" },
+      "logins/end-all": { name: "anna" },
+      "second-factor/setup": { old: password },
+    };
+    for (const [path, fields] of Object.entries(forms)) {
+      assert.equal((await postForm(camera, `/ui/forms/${path}`, fields)).status, 403, path);
     }
     assert.match((await anna("GET /ui/devices")).text, /anna\/hidden/);
   }));

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { withOffice } from "./office.ts";
 import { move, put } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
+import { postForm, sendForm } from "./html_forms.ts";
 
 /** The words of a page, without those that wait under "Details". */
 async function wordsOn(ask: Ask, path: string): Promise<string> {
@@ -67,8 +68,8 @@ Deno.test("a purged folder leaves Shared with me until it exists again", () =>
   withOffice(async ({ anna, carl, order, ports }) => {
     await anna("PUT /api/files/anna/trip/a.txt", { body: "a" });
     await order("PATCH /api/users/carl", { grants: [{ folder: "planned", access: "write" }] });
-    const share = { name: "anna/trip/", holder: "user:carl", access: "read" };
-    await anna("POST /ui/sharing", { body: new URLSearchParams(share) });
+    const share = { folder: "anna/trip/", holder: "user:carl", access: "read" };
+    await postForm(anna, "/ui/forms/sharing/grant", share);
     const listed = async () => (await wordsOn(carl, "/ui/shared")).match(/planned|trip/g)?.join();
     for (const name of ["a.txt", ""]) await ports.pool.remove(`anna/trip/${name}`);
     assert.equal(await listed(), "planned,trip");
@@ -80,10 +81,14 @@ Deno.test("a purged folder leaves Shared with me until it exists again", () =>
 
 Deno.test("a folder is shared, found and left by forms, and says who can reach it", () =>
   withOffice(async ({ anna, carl, link, order }) => {
-    const send = (ask: Ask, fields: Record<string, string>) =>
-      ask("POST /ui/sharing", { body: new URLSearchParams({ name: "anna/trip/", ...fields }) });
+    const page = "/ui/sharing?name=anna/trip/";
+    const send = (ask: Ask, verb: string, edits: Record<string, string>) =>
+      sendForm(ask, { page, action: `/ui/forms/sharing/${verb}`, edits });
     await anna("PUT /api/files/anna/trip/a.txt", { body: "a" });
-    assert.equal((await send(anna, { holder: "user:carl", access: "read" })).status, 303);
+    assert.match(
+      (await send(anna, "grant", { holder: "user:carl", access: "read" })).text,
+      /is now shared/,
+    );
     assert.match(await wordsOn(carl, "/ui/shared"), /trip new anna read only 1 B/);
     const shown = await wordsOn(carl, "/ui/files?prefix=anna/trip/");
     assert.match(shown, /You have read-only access\. Also accessible to anna/);
@@ -92,7 +97,6 @@ Deno.test("a folder is shared, found and left by forms, and says who can reach i
     await order("PATCH /api/buckets/anna", { public: "download" });
     const reach = /Open to the public, carl, 1 link and 1 access key/;
     assert.match(await wordsOn(anna, "/ui/files?prefix=anna/trip/"), reach);
-    const page = "/ui/sharing?name=anna/trip/";
     assert.match(
       await wordsOn(anna, page),
       /You: owner.*carl: read only this folder Revoke.*A link of carl/,
@@ -101,7 +105,7 @@ Deno.test("a folder is shared, found and left by forms, and says who can reach i
       await wordsOn(carl, page),
       /only from their own folder.*You: read only this folder Leave/,
     );
-    await send(carl, { holder: "user:carl", access: "none" });
+    assert.match((await send(carl, "revoke", { holder: "user:carl" })).text, /You have left/);
     assert.match(await wordsOn(carl, "/ui/shared"), /Nobody has shared/);
     assert.equal((await carl(`GET ${page}`)).status, 403);
   }));
@@ -128,8 +132,9 @@ Deno.test("a browser without script uploads by a form, which replaces nothing", 
 Deno.test("Connect a device makes a key that opens the drive", () =>
   withOffice(async (office) => {
     const { anna, stranger } = office;
-    const { text } = await anna("POST /ui/devices", {
-      body: new URLSearchParams({ label: "Laptop" }),
+    const { text } = await postForm(anna, "/ui/forms/user-keys/device", {
+      _page: "/ui/devices",
+      label: "Laptop",
     });
     assert.match(text, /Map network drive.*\/dav\//s);
     assert.doesNotMatch(
@@ -151,9 +156,11 @@ Deno.test("on a phone, Connect a device starts with its app, and links to a web 
     assert.equal(await orderFor("(Linux; Android 10; K)"), "FolderSync,Node.js");
     assert.equal(await orderFor("(iPhone; CPU iPhone OS 18_0 like Mac OS X)"), "PhotoSync,Node.js");
     assert.equal(await orderFor("(X11; Linux x86_64)"), "Node.js,FolderSync,PhotoSync");
-    const { text } = await anna("POST /ui/devices", {
-      headers: { "user-agent": "(iPhone)" },
-      body: new URLSearchParams({ label: "Phone" }),
+    const phone: Ask = (request, asked) =>
+      anna(request, { ...asked, headers: { "user-agent": "(iPhone)" } });
+    const { text } = await postForm(phone, "/ui/forms/user-keys/device", {
+      _page: "/ui/devices",
+      label: "Phone",
     });
     assert.match(text, /The key for Phone.*PhotoSync/s, "a new secret is on the first screen");
     const [, path] = /rel="manifest" href="(.*?)"/.exec(await pageFor("")) ?? [];
@@ -197,7 +204,7 @@ Deno.test("Connect a device offers the program of this node, and lists who syncs
     await anna("POST /api/syncs", { body: { ...body, isWaiting: true } });
     assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing some changes/);
     const { id } = (await anna("GET /api/me")).json;
-    await anna("POST /ui/devices/remove", { body: new URLSearchParams({ name: `${id}.ab` }) });
+    await postForm(anna, "/ui/forms/computers/remove", { name: `${id}.ab` });
     assert.doesNotMatch(await wordsOn(anna, "/ui/devices"), /desk/);
   }));
 

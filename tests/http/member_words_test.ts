@@ -6,6 +6,7 @@ import { PutObjectCommand } from "../packages/aws_s3.ts";
 import { until } from "../e2e/until.ts";
 import { type Office, withOffice } from "./office.ts";
 import { type Ask, asking } from "./team.ts";
+import { sendForm } from "./html_forms.ts";
 
 const jargon = /\b(CID|baf[ky]|(SKY|KEY)[A-Z\d]{8}|rw?-\w+-\w|(session|job):\w|actions:prefix)\S*/g;
 /** Members' routes that send no page of their own, and the manual. */
@@ -14,7 +15,7 @@ const notPages =
 
 /** What a visitor can read without opening "Details", including tooltips and fields. */
 function shownText(html: string): string {
-  return html.replace(/<(script|style)\b.*?<\/\1>|<details class="details">.*?<\/details>/gs, "")
+  return html.replace(/<(script|style)\b.*?<\/\1>|<details class="details" ?>.*?<\/details>/gs, "")
     .replace(/<[^>]*>/g, (tag) => {
       const isField = tag.startsWith('<input class="input"');
       const shown = isField ? /(value|placeholder)="[^"]*"/g : /(title|alt|aria-label)="[^"]*"/g;
@@ -118,8 +119,9 @@ Deno.test("a member meets no CID, key ID or grant syntax outside Details", () =>
       restorePage.replace("undo-job", "job"),
       `/ui/undo?folder=dora/&at=${at}`,
     ]);
-    for (const path of ["/ui/account/key", "/ui/devices"]) {
-      const { text } = await post(path, { label: "Laptop", access: "write", days: "0" });
+    for (const [path, verb] of [["/ui/account", "create"], ["/ui/devices", "device"]]) {
+      const form = { page: path, action: `/ui/forms/user-keys/${verb}` };
+      const { text } = await sendForm(dora, { ...form, edits: { label: "Laptop" } });
       assert.match(text, /sky_/);
       pages.set(`POST ${path}`, shownText(text));
     }

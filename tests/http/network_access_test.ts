@@ -15,6 +15,7 @@ import {
 import { tokenHolder } from "../../shared/access/people/rights.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { testToken } from "./token_fetch.ts";
+import { stamped } from "./html_forms.ts";
 
 const name = "files.example.org";
 const [lan, outside] = ["http://192.168.1.2:8080", `https://${name}`];
@@ -121,13 +122,19 @@ for (const [how, visit] of Object.entries(visits)) {
     for (
       const { path, form, token, expected, note } of [
         { path: "/ui/share", form: "name=a.txt&days=1", expected: links, note: notes[reach] },
-        { path: "/ui/person/invite", form: "name=anna", expected: links, note: notes[reach] },
+        {
+          path: "/ui/forms/users/invite",
+          form: stamped({ _page: "/ui/person?name=anna", name: "anna" }),
+          expected: links,
+          note: notes[reach],
+        },
         { path: "/ui/invite", form: "system=linux", expected: machines },
         { path: "/ui/devices", token: secret, expected: devices, note: notes[deviceReach] },
       ]
     ) {
-      const page = await (await ask(path, { token, body: form && new URLSearchParams(form) }))
-        .text();
+      const answer = await ask(path, { token, body: form && new URLSearchParams(form) });
+      const next = answer.headers.get("location");
+      const page = await (next ? await ask(next) : answer).text();
       const origins = (page.match(/\b(http|dav)s?:\/\/[\w.:-]+/g) ?? [])
         .filter((one) => !/(nodejs|rclone|w3)\.org/.test(one))
         .map((one) => one.replace(/^dav/, "http"));

@@ -41,7 +41,7 @@ async function answer({ browser }: ComputerBench, choice: string): Promise<void>
     const question = /name="question" value="(\w+)"/.exec(text)?.[1];
     return question !== undefined && { name, question, choice };
   });
-  assert.equal(await submit(browser, "computer/answer", fields), 303);
+  assert.equal(await submit(browser, "answer", fields), 303);
 }
 
 Deno.test("sync --all adopts a synced home folder, and keeps shares out of it", () =>

@@ -138,7 +138,7 @@ Deno.test("a pool with a new ID gets nothing until the user agrees in the dashbo
     });
     assert.deepEqual(await uploaded(), []);
     const answer = { name, question, choice: "merge" };
-    assert.equal(await submit(browser, "computer/answer", answer), 303);
+    assert.equal(await submit(browser, "answer", answer), 303);
     await until("the merge", async () => (await uploaded()).length === 2);
     interrupt();
     await ended;

@@ -243,7 +243,7 @@ Deno.test("restoring the old files of a replaced subfolder needs a second confir
     const [name] = await computersOf(browser);
     const page = (await browser(`GET /ui/computer?name=${name}`)).text;
     const question = /id="question-(\w+)"/.exec(page)[1];
-    await submit(browser, "computer/answer", { name, question, choice: "restore" });
+    await submit(browser, "answer", { name, question, choice: "restore" });
     assert.match(await failureOf(bench, ...once), /other readers.*30 unsent changes/);
     assert.deepEqual(await filesInPool(bench, "dora/old/"), ["dora/old/other"]);
   }));

@@ -20,7 +20,8 @@ async function request(
   fields: Record<string, string>,
 ): Promise<number> {
   const [name = ""] = await computersOf(browser);
-  return await submit(browser, "computer/settings", { name, ...fields });
+  const form = "folder" in fields ? "folder" : "rate" in fields ? "rate" : "pause";
+  return await submit(browser, form, { name, ...fields });
 }
 
 async function pageOf({ browser }: ComputerBench, open = ""): Promise<string> {
@@ -75,7 +76,7 @@ Deno.test("a freed share stays in the pool, and asks before it returns to a smal
     const [name = ""] = await computersOf(browser);
     const [, question = ""] =
       /question-(\w+)/.exec((await browser(`GET /ui/computer?name=${name}`)).text) ?? [];
-    await submit(browser, "computer/answer", { name, question, choice: "deselect" });
+    await submit(browser, "answer", { name, question, choice: "deselect" });
     await once();
     assert.match(await pageOf(bench), /team\/offers 20.* kB, not synced/);
     await select();
@@ -238,8 +239,8 @@ Deno.test("a pause and a rate limit outlast the process, and either side can res
   withComputer(async (bench) => {
     const { once, run, root } = bench;
     await once();
-    assert.equal(await request(bench, { action: "limit", rate: "1kB/s" }), 422);
-    await request(bench, { action: "limit", rate: "2MB/s" });
+    assert.equal(await request(bench, { rate: "1kB/s" }), 422);
+    await request(bench, { rate: "2MB/s" });
     await request(bench, { action: "pause" });
     for (let count = 0; count < 2; count++) await assert.rejects(once(), /is paused/);
     assert.match(await pageOf(bench), /is paused\./);

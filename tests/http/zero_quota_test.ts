@@ -5,6 +5,7 @@ import { MiB } from "../../shared/base/limits.ts";
 import { bucketRecords } from "../../shared/files/buckets/bucket_settings.ts";
 import { type Office, rename, withCommandLine, withOffice } from "./office.ts";
 import { storeUnchecked } from "../unchecked_records.ts";
+import { postForm, sendForm } from "./html_forms.ts";
 
 /** Stores a quota without any check, as 0.9.0 did. */
 function storeQuota({ ports: { own } }: Office, id: string, quota: number): Promise<void> {
@@ -31,9 +32,13 @@ Deno.test("every way to set a quota refuses 0, and leaves nothing behind", () =>
       }
     }
     for (const quota of ["0", "0.4B", "0GB"]) {
-      for (const [page, name] of [["people", "dora"], ["person", "anna"], ["buckets", "team"]]) {
-        const body = new URLSearchParams({ name, quota });
-        assert.match((await admin(`POST /ui/${page}`, { body })).text, /For no limit, use/);
+      const forms = [["users/create", "dora"], ["users/change", "anna"], ["buckets/save", "team"]];
+      for (const [form, name] of forms) {
+        const fields = { name, quota, ...form === "users/create" && { role: "member" } };
+        assert.match(
+          (await postForm(admin, `/ui/forms/${form}`, fields)).text,
+          /For no limit, use/,
+        );
       }
       await withCommandLine(office, async ({ run }) => {
         for (const line of ["user add dora", "user set anna", "bucket team"]) {
@@ -70,8 +75,11 @@ Deno.test("a stored quota of 0 refuses new content, allows deletion and purges n
     assert.equal((await order("GET /api/trash?prefix=anna/")).items.length, 1);
 
     await order("PATCH /api/buckets/anna", { hold: false });
-    const body = new URLSearchParams({ name: "anna", quota: "1kB", review: "1" });
-    assert.match((await admin("POST /ui/person", { body })).text, /rises from 0 B to 1\.00 kB/);
+    const form = { page: "/ui/person?name=anna", action: "/ui/forms/users/change" };
+    assert.match(
+      (await sendForm(admin, { ...form, edits: { quota: "1kB" } })).text,
+      /rises from 0 B to 1\.00 kB/,
+    );
     await order("PATCH /api/users/anna", { quota: null });
     assert.equal((await anna("PUT /api/files/anna/new", { body: "x" })).status, 201);
   }));

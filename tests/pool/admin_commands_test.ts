@@ -8,6 +8,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { stamped } from "../http/html_forms.ts";
 
 async function run({ url, folder }: LocalNode, line: string, refusal?: RegExp): Promise<string> {
   const { code, text } = await runVerb(line.split(" "), { url, folder, token: testToken });
@@ -252,7 +253,10 @@ simulatedTest(
     assert.match(await submit("settings/address", { address: `https://a${long}` }), /than 300/);
     assert.match(await submit("settings/notify", { url: `http://127.0.0.1/${long}` }), /than 2048/);
     await run(node, "user add anna");
-    assert.match(await submit("person/sso", { name: "anna", subject: long }), /than 255/);
+    await run(node, "user add anna");
+    const body = stamped({ name: "anna", subject: long });
+    const linked = await node.fetch("/ui/forms/users/sso", { method: "POST", body });
+    assert.match(await linked.text(), /than 255/);
     await run(node, "address https://a..example", /misplaced dot/);
     await run(node, "address https://a.example:0", /its port/);
     await node.stop();

@@ -16,6 +16,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { assertBoundsStrangers } from "./large_bodies.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { sendForm } from "../http/html_forms.ts";
 
 const password = "correct horse battery";
 
@@ -109,12 +110,11 @@ async function approve({ pool, gateway }: Site): Promise<void> {
   const { headers } = await logIn(pool.node(1).url, { name: "ben", password });
   const cookie = headers.getSetCookie().map((line) => line.split(";")[0]).join("; ");
   const browser = asking(pool.node(1).url, { cookie, "sec-fetch-site": "same-origin" });
-  const found = await browser("POST /ui/connect", {
-    body: new URLSearchParams({ code: userCode }),
-  });
-  assert.match(found.text, /The computer <b>desk/);
-  const body = new URL(`${url}&code=${userCode}`, gateway).searchParams;
-  assert.equal((await browser("POST /ui/connect", { body })).status, 303);
+  const search = { page: "/ui/connect", action: "/ui/forms/connect/find" };
+  const { text: page } = await sendForm(browser, { ...search, edits: { code: userCode } });
+  assert.match(page, /The computer <b>desk/);
+  const approved = await sendForm(browser, { page, action: "/ui/forms/connect/approve" });
+  assert.match(approved.text, /Approved/);
   const secret = await until("the key", async () => (await poll(pool.node(2).url)).secret);
   const computer = asking(pool.node(2).url, { authorization: `Bearer ${secret}` });
   assert.equal((await computer("GET /api/me")).json.name, "ben");

@@ -5,6 +5,7 @@ import { waitFor } from "../../shared/peer/wait.ts";
 import { assertSameBytes } from "../e2e/content.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
 import { asking } from "../http/team.ts";
+import { formsIn, submit } from "../http/html_forms.ts";
 
 /** What NodeChild and LocalNode have in common. */
 export type AnyNode = Pick<NodeChild, "name" | "url" | "request">;
@@ -74,9 +75,11 @@ export async function outcomeOf(url: string, init?: RequestInit): Promise<string
 export async function connectComputer(url: string, login: object): Promise<string> {
   const stranger = asking(url);
   const { json } = await stranger("POST /api/device-logins", { body: { computer: "desk" } });
-  const fields = new URL(json.url, url).searchParams;
-  fields.set("code", json.userCode);
-  await asking(url, await logIn(url, login))("POST /ui/connect", { body: fields });
+  const browser = asking(url, await logIn(url, login));
+  // The form's address depends on the release.
+  const { text } = await browser(`GET ${json.url.replace(/^https?:\/\/[^/]+/, "")}`);
+  const { action } = formsIn(text).find(({ fields }) => fields.has("code")) ?? assert.fail(text);
+  await submit(browser, text, action, { code: json.userCode });
   const body = { deviceCode: json.deviceCode };
   const polled = await stranger("POST /api/device-logins/poll", { body });
   return polled.json.secret ?? assert.fail(polled.text);

@@ -129,7 +129,10 @@ async function useFromOutside(lab, { server, front, ca, output: detail, altersTa
   assert.equal(findings.match(/Passed:/g)?.length, 4, findings);
   await teamAt(visit.adminUrl).admin("POST /api/users", { body: { name: "anna" } });
   const invitation = new URL(
-    copied(await browse("/ui/person/invite", { name: "anna" }), /\/invitation\//),
+    copied(
+      await browse("/ui/forms/users/invite", { _page: "/ui/person?name=anna", name: "anna" }),
+      /\/invitation\//,
+    ),
   );
   assert.equal(invitation.origin, origin);
   assert.match(await browse(invitation.pathname, { password, again: password }), /My files/);
@@ -137,7 +140,10 @@ async function useFromOutside(lab, { server, front, ca, output: detail, altersTa
   const untrusting = await host.run(`skyring connect --no-sync ${publicName}/files/`);
   assert.match(untrusting.text, /path \/files\/.*Cannot reach https:\/\/files.*certificate/s);
   await connectComputer(visit);
-  const tag = await useDrive(run, await browse("/ui/devices", { label: "Drive" }));
+  const tag = await useDrive(
+    run,
+    await browse("/ui/forms/user-keys/device", { _page: "/ui/devices", label: "Drive" }),
+  );
   if (altersTags) assert.match(tag, /^W\/|-gzip"$/, "the proxy has altered the ETag");
 
   const page = await browse("/ui/share", { name: "anna/to do.txt", days: "1", password });

@@ -14,7 +14,6 @@ import type { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import { adminTokens, type HttpConfig, isSecure, placeOf } from "../http/auth.ts";
 import type { PoolCodes } from "../http/login_codes.ts";
-import { parseBody, readSmall } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, textResponse } from "../http/responses.ts";
 import { allowHttpsProbe } from "./page_answer.ts";
 import type { App } from "./routes.ts";
@@ -37,7 +36,7 @@ import { httpsOffer } from "./shared_urls.ts";
 import { logoutCookie } from "./sso_state.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { loginRefused, logLogin } from "../../engine/access/auth/login_log.ts";
-import { nameIn } from "../../engine/access/auth/credentials.ts";
+import { nameIn, randomId } from "../../engine/access/auth/credentials.ts";
 import { type Challenge, challengeShape } from "../../../shared/access/people/login_policy.ts";
 import {
   ChallengePage,
@@ -46,8 +45,12 @@ import {
 } from "../../../web/pages/access/second_factor.tsx";
 import { isSetupChallenge, setupIdOf } from "../../engine/access/auth/challenges.ts";
 import { recoveryCodesAnswer } from "../../../shared/api/login_answers.ts";
+import { LogInAgainPage } from "../../../web/pages/access/log_in_again.tsx";
+import { type LoginRepeats, recoveryCodesCookie, recoveryCodesIn } from "./login_repeats.ts";
+import { readLogin } from "./login_fields.ts";
 
-const loginBytesMax = 4_096;
+/** The page for a user whose change has revoked their session, and who could not get a new one. */
+export const savedLoginPath = "/login?saved=1";
 
 /** What the login needs. */
 export interface LoginDesk {
@@ -56,6 +59,7 @@ export interface LoginDesk {
   readonly accounts: Visitors;
   /** Checks a password login. A gateway forwards the check to a node. */
   readonly logIn: (wish: LoginWish) => Promise<Login>;
+  readonly repeats: LoginRepeats;
   readonly log: Log;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
@@ -80,7 +84,7 @@ export function routeLogin(app: App, desk: LoginDesk): void {
     const address = addressOf(req.raw, { ...desk, connection });
     return await answerLogin(req.raw, { desk, address }) ?? await next();
   });
-  serve(app, pageApi.getLoginForm, ({ request }) => loginPage(200, request, desk));
+  serve(app, pageApi.getLoginForm, ({ request }) => showLogin(request, desk));
   serve(
     app,
     pageApi.logIn,
@@ -108,7 +112,7 @@ export async function answerLogin(
         : await logInWithToken(given, { request, desk, address, next: "/" });
     }
     case "GET /login":
-      return await loginPage(200, request, desk);
+      return await showLogin(request, desk);
     case "POST /login":
       return await logInByForm(request, { desk, address });
     case "POST /logout":
@@ -137,9 +141,9 @@ export function wantsLogin(error: unknown, request: Request): boolean {
 export async function loginPage(
   status: number,
   request: Request,
-  { config, now, accounts, refused = refusalOf(request), target = "/" }:
+  { config, now, accounts, refused = refusalOf(request), target = "/", name }:
     & Pick<LoginDesk, "config" | "now" | "accounts">
-    & { readonly refused?: LoginRefusal | null; readonly target?: string },
+    & { readonly refused?: LoginRefusal | null; readonly target?: string; readonly name?: string },
 ): Promise<Response> {
   const { pathname, search } = new URL(request.url);
   if (`${request.method} ${pathname}` === "POST /ui/edit") return lonePage(UnsavedPage(), status);
@@ -150,7 +154,10 @@ export async function loginPage(
   const next = request.method === "GET" && status === 401 ? ownPath(pathname + search) : target;
   const ways = await undefinedIf("not_ready", accounts.waysIn());
   const trust = httpsOffer(next, request, config);
-  const page = lonePage(LoginPage({ refused, onward, next, trust, ...ways }), status);
+  const page = lonePage(
+    LoginPage({ refused, onward, next, name, once: randomId(), trust, ...ways }),
+    status,
+  );
   return allowHttpsProbe(page, trust);
 }
 
@@ -215,9 +222,7 @@ export function loggedIn(
   login: Login,
   { request, config, next }: LoginStep,
 ): Response {
-  const { headers } = request;
-  const secure = usesHttps(request, config);
-  const cookies = userCookies(login, { headers, port: config.port, secure });
+  const cookies = loginCookies(login, { request, config });
   const { recoveryCodes } = login;
   if (recoveryCodes === undefined) return goTo(ownPath(next), cookies);
   const page = wantsHtml(request)
@@ -225,6 +230,32 @@ export function loggedIn(
     : jsonResponse({ recoveryCodes });
   for (const cookie of cookies) page.headers.append("set-cookie", cookie);
   return page;
+}
+
+/** The Set-Cookie values that log a user in. */
+export function loginCookies(login: Login, { request, config }: Omit<LoginStep, "next">): string[] {
+  const secure = usesHttps(request, config);
+  return userCookies(login, { headers: request.headers, port: config.port, secure });
+}
+
+/** Like loggedIn(), but new recovery codes get an address of their own, which can be reloaded. */
+function loggedInByPage(login: Login, step: LoginStep & { readonly now: number }): Response {
+  if (login.recoveryCodes === undefined) return loggedIn(login, step);
+  const [cookies, { request: { headers }, next, now }] = [loginCookies(login, step), step];
+  const codes = recoveryCodesCookie(login.recoveryCodes, { headers, cookies, now });
+  return goTo(`/login?${new URLSearchParams({ codes: "1", next })}`, [...cookies, codes]);
+}
+
+/** The login form, or the page to which a form has led. */
+async function showLogin(request: Request, desk: LoginDesk): Promise<Response> {
+  const query = new URL(request.url).searchParams;
+  if (query.has("saved")) return lonePage(LogInAgainPage({}), 200);
+  if (!query.has("codes")) return await loginPage(200, request, desk);
+  const codes = recoveryCodesIn(request.headers, desk.now());
+  if (codes !== undefined) return recoveryCodesPage(codes, ownPath(query.get("next") ?? ""));
+  return await isLoggedIn(request.headers, desk)
+    ? lonePage(SetupEndedPage(), 200)
+    : await loginPage(200, request, desk);
 }
 
 /** The page that shows new recovery codes, with a link to `next`. */
@@ -242,7 +273,12 @@ export function challengePage(
     ? "The code does not match this key. Scan it again, and use the new entry in your app. If " +
       "that fails too, check your phone's clock."
     : "The code is wrong or has already been used. Wait for the next one, and check your phone's clock.";
-  const html = ChallengePage({ ...challenge, next, refusal: isRetry ? refusal : null });
+  const html = ChallengePage({
+    ...challenge,
+    next,
+    once: randomId(),
+    refusal: isRetry ? refusal : null,
+  });
   const page = lonePage(html, isRetry ? 401 : 200);
   // Phones reload the page when the user returns from the authenticator app.
   const secure = usesHttps(request, config);
@@ -255,7 +291,8 @@ function usesHttps(request: Request, config: HttpConfig): boolean {
 }
 
 async function logInByForm(request: Request, { desk, address }: Visit): Promise<Response> {
-  const { token, next, ...given } = await readLogin(request);
+  const { token, next: asked, once, ...given } = await readLogin(request);
+  const next = ownPath(asked);
   const name = given.challenge ? nameIn(given.challenge) : given.name;
   if (name === "") return await logInWithToken(token, { request, desk, address, next });
   const browser = browserText(request.headers.get("user-agent") ?? "");
@@ -264,7 +301,10 @@ async function logInByForm(request: Request, { desk, address }: Visit): Promise<
   const step = { request, config: desk.config, next };
   try {
     const wish = { ...given, address, client: networkOf(address), device, browser, setupId };
-    return loggedIn(await desk.logIn(wish), step);
+    if (once === "") return loggedIn(await desk.logIn(wish), step);
+    const submission = JSON.stringify([once, given, address, browser]);
+    const login = await desk.repeats.once(submission, { ...desk, logIn: () => desk.logIn(wish) });
+    return loggedInByPage(login, { ...step, now: desk.now() });
   } catch (error) {
     if (!isRefusal(error) || !wantsHtml(request)) throw error;
     const { code, data } = error;
@@ -279,12 +319,12 @@ async function logInByForm(request: Request, { desk, address }: Visit): Promise<
       one === data["reason"]
     ) ??
       (code === "busy" ? "tries" : code === "unauthorized" ? "password" : "unavailable");
-    // Reloading the page of recovery codes submits the finished setup again.
+    // Going back from the page of recovery codes can submit the finished setup again.
     const isOldSetup = refused === "expired" && isSetupChallenge(given.challenge ?? "");
     if (isOldSetup && await isLoggedIn(request.headers, desk)) {
       return lonePage(SetupEndedPage(), statusOf(code));
     }
-    return await loginPage(statusOf(code), request, { ...desk, refused, target: next });
+    return await loginPage(statusOf(code), request, { ...desk, refused, target: next, name });
   }
 }
 
@@ -350,25 +390,4 @@ function refusalOf(request: Request): LoginRefusal | null {
 
 function isLogin(request: Request): boolean {
   return request.method === "POST" && new URL(request.url).pathname === "/login";
-}
-
-async function readLogin(
-  request: Request,
-): Promise<Record<"token" | "name" | "password" | "challenge" | "code" | "next", string>> {
-  const body = new TextDecoder().decode(await readSmall(request, loginBytesMax));
-  const isJson = (request.headers.get("content-type") ?? "").startsWith("application/json");
-  const fields: unknown = isJson ? parseBody(body) : Object.fromEntries(new URLSearchParams(body));
-  const text = (name: string): string => {
-    const value: unknown = Reflect.get(Object(fields), name);
-    return typeof value === "string" ? value : "";
-  };
-  return {
-    // A token is pasted, often with a space or a line break.
-    token: text("token").trim(),
-    name: text("name"),
-    password: text("password"),
-    challenge: text("challenge"),
-    code: text("code"),
-    next: ownPath(text("next")),
-  };
 }

@@ -46,7 +46,8 @@ export async function answerLocked(
       if (hasCode(error, "busy")) return form("busy");
       throw error;
     }
-    const answer = seeOther(new URL(request.url).pathname);
+    const { pathname, search } = new URL(request.url);
+    const answer = seeOther(pathname + search);
     const secure = visitedOrigin(request, services.config).startsWith("https:") ? "; Secure" : "";
     // Lax, since a link is mostly opened from another site.
     answer.headers.set("set-cookie", `${cookie}; Path=/s/; HttpOnly; SameSite=Lax${secure}`);

@@ -9,6 +9,7 @@ import { serveEdge } from "./edge.ts";
 import { joinAsEdge } from "./edge_blocks.ts";
 import type { EdgeParts, EdgeService } from "./edge_service.ts";
 import { memoryRuntime } from "./memory_cache.ts";
+import { LoginRepeats } from "../../api/app/login_repeats.ts";
 
 /** Connects to the nodes, and serves everything that a gateway serves over HTTP. */
 export async function startTrustedService(
@@ -30,6 +31,7 @@ export async function startTrustedService(
     codes: codesThrough(known, ownCodes),
     accounts: visitorsOf(known),
     logIn: loginThrough(known, log),
+    repeats: new LoginRepeats(),
     log,
     now: Date.now,
     config: {

@@ -43,6 +43,7 @@ import {
   lanCertificateOf,
   type ManagedHttps,
 } from "../../api/http/managed_https.ts";
+import { LoginRepeats } from "../../api/app/login_repeats.ts";
 
 /** Routes that the gateway answers itself, and their description. */
 export interface OwnRoutes {
@@ -100,7 +101,15 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const ownCodes = new LoginCodes(() => performance.now());
   const codes = codesThrough(nodes, ownCodes);
   const [accounts, logIn] = [visitorsOf(nodes), loginThrough(nodes, log)];
-  const desk: LoginDesk = { config, codes, now: Date.now, log, accounts, logIn };
+  const desk: LoginDesk = {
+    config,
+    codes,
+    now: Date.now,
+    log,
+    accounts,
+    logIn,
+    repeats: new LoginRepeats(),
+  };
   const s3 = { answer: createS3Forward(passing, config), domains: options };
   const handler: FetchHandler = (request, connection) => {
     const answer = ({ caller }: Authentication) => {

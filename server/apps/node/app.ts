@@ -49,7 +49,7 @@ import { routeRepair } from "../../api/rest/pool/repair.ts";
 import { routeVoters } from "../../api/rest/pool/voters.ts";
 import { routeAccess } from "../../api/rest/people/access.ts";
 import { routeToken } from "../../api/rest/pool/token.ts";
-import { routeInvitation } from "../../api/dashboard/access/account.ts";
+import { routeInvitation } from "../../api/dashboard/access/invitation.ts";
 import { routeUi } from "../../api/dashboard/ui.ts";
 import { routePeople } from "../../api/rest/people/people.ts";
 import { routeLoginSecurity } from "../../api/rest/people/login_security.ts";
@@ -62,6 +62,7 @@ import { routeChanges } from "../../api/rest/sync/changes.ts";
 import { routeCertificates } from "../../api/rest/pool/certificates.ts";
 import { routeSettings } from "../../api/rest/pool/settings.ts";
 import { routeRevocation } from "../../api/rest/pool/revocation.ts";
+import { LoginRepeats } from "../../api/app/login_repeats.ts";
 
 /** The whole app over services; call `app.fetch(request, connection)`. @throws never */
 export function createApp(services: Services): App {
@@ -119,7 +120,11 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeEvents(app, services);
   routeIpfs(app, services);
   routeRouting(app, services);
-  routeLogin(app, { ...services, logIn: (wish) => logInWithPassword(services.accounts, wish) });
+  routeLogin(app, {
+    ...services,
+    repeats: new LoginRepeats(),
+    logIn: (wish) => logInWithPassword(services.accounts, wish),
+  });
   routeSsoLogin(app, services);
   routeSso(app, services);
   routeInvitation(app, services);

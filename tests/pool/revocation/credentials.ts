@@ -6,6 +6,7 @@ import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
 import { until } from "../../e2e/until.ts";
 import { type Ask, asking } from "../../http/team.ts";
 import { sdkClient } from "../fetch_sdk.ts";
+import { stamped } from "../../http/html_forms.ts";
 
 export const secretFlag = "--secret=the-secret-of-the-first-day";
 export const anna = { name: "anna", password: "a long password" };
@@ -113,9 +114,11 @@ export const makers = {
   },
   async "computer"(_, url) {
     const started = await must(asking(url), "POST /api/device-logins", { computer: "desk" });
-    const fields = new URL(started.url, url).searchParams;
-    fields.set("code", started.userCode);
-    await must(asking(url, await logIn(url)), "POST /ui/connect", fields);
+    const fields = stamped({
+      ...Object.fromEntries(new URL(started.url, url).searchParams),
+      code: started.userCode,
+    });
+    await must(asking(url, await logIn(url)), "POST /ui/forms/connect/approve", fields);
     const { deviceCode } = started;
     const { secret } = await must(asking(url), "POST /api/device-logins/poll", { deviceCode });
     return { id: keyIdIn(secret), value: secret, works: (at) => isAllowed(bearer(at, secret)) };

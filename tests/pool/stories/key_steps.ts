@@ -7,10 +7,22 @@ import {
   endCredentials,
   endWithin,
   isAdmin,
+  isInBucket,
+  isLive,
+  may,
+  type Model,
+  token,
+  topOf,
 } from "./model.ts";
-import { isInBucket, isLive, may, type Model, token, topOf } from "./model.ts";
-import { type Act, type Actor, allOf, pickActor, pickAdmin, pickFolder } from "./step.ts";
-import type { Step } from "./step.ts";
+import {
+  type Act,
+  type Actor,
+  allOf,
+  pickActor,
+  pickAdmin,
+  pickFolder,
+  type Step,
+} from "./step.ts";
 import type { Answer, Visitor } from "./visitor.ts";
 
 export const password = "a-long-password";
@@ -54,7 +66,14 @@ export function makeKey(model: Model, wish: KeyWish): Act {
           folder,
           expires,
         })
-        : await visitor.form("/ui/account/key", { label: "work", access, folder, days }, /sky_/);
+        : await visitor.form("/ui/forms/user-keys/create", {
+          _page: "/ui/account",
+          _consent: "yes",
+          label: "work",
+          access,
+          folder,
+          days,
+        }, /sky_/);
       if (!answer.ok) return answer;
       const tail = /(?<=sky_)\w{14}/.exec(answer.text)?.[0];
       visitor.keep({ [id]: /sky_\w{36}/ });
@@ -79,7 +98,7 @@ async function approveComputer(visitor: Visitor): Promise<Answer> {
   const started = await visitor.json("POST", "/api/device-logins", { computer: "work" });
   const { url, userCode: code, deviceCode } = JSON.parse(started.text);
   const link = Object.fromEntries(new URL(url, visitor.url).searchParams);
-  const answer = await visitor.form("/ui/connect", { ...link, code });
+  const answer = await visitor.form("/ui/forms/connect/approve", { ...link, code });
   return answer.ok ? await visitor.json("POST", "/api/device-logins/poll", { deviceCode }) : answer;
 }
 
@@ -202,8 +221,7 @@ export const keySteps: Step[] = [{
       perform(visitor) {
         const id = visitor.stage.value(`${key.id}_ID`);
         if (actor.way === "dashboard") {
-          const page = actor.who.user === user ? "account" : "person";
-          return visitor.form(`/ui/${page}/revoke`, { name: user, id });
+          return visitor.form("/ui/forms/user-keys/revoke", { name: user, id, _consent: "yes" });
         }
         if (actor.way === "api") {
           return visitor.api(

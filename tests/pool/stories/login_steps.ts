@@ -68,7 +68,7 @@ export const loginSteps: Step[] = [{
       perform(visitor) {
         if (admin.way === "cli") return visitor.cli("user", "reset-second-factor", name);
         if (admin.way === "api") return visitor.api("DELETE", `/api/users/${name}/second-factor`);
-        return visitor.form("/ui/person/second-factor/reset", { name });
+        return visitor.form("/ui/forms/users/reset-factor", { name });
       },
       apply(model) {
         delete model.users.get(name)?.recoveryCodes;
@@ -84,7 +84,7 @@ export const loginSteps: Step[] = [{
     if (name === undefined || admin === undefined) return;
     const run = (visitor: Visitor, verb: "suspend" | "reinstate"): Promise<Answer> => {
       if (admin.way === "cli") return visitor.cli("user", verb, name);
-      if (admin.way === "dashboard") return visitor.form(`/ui/person/${verb}`, { name });
+      if (admin.way === "dashboard") return visitor.form(`/ui/forms/users/${verb}`, { name });
       return visitor.json("PATCH", `/api/users/${name}`, { suspended: verb === "suspend" });
     };
     const theirs = model.credentials.filter((one) =>
@@ -135,7 +135,11 @@ export const loginSteps: Step[] = [{
         const body = { revokeSessions: true, revokeKeys };
         return admin.way === "api"
           ? visitor.json("POST", `/api/users/${name}/password-reset`, body)
-          : visitor.form("/ui/person/invite", fields, /\/invitation\//);
+          : visitor.form(
+            "/ui/forms/users/invite",
+            { ...fields, _page: `/ui/person?name=${name}` },
+            /\/invitation\//,
+          );
       },
       apply(model) {
         Object.assign(model.users.get(name) ?? {}, { hasPassword: false });

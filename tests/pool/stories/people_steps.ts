@@ -1,8 +1,17 @@
 // Steps with users, the group and their rights. A name that was removed is used again.
 
 import { deleteFiles } from "./folder_steps.ts";
-import { type Access, allGrants, endCredentials, type Model, setRight } from "./model.ts";
-import { inheritedBy, may, token, topOf } from "./model.ts";
+import {
+  type Access,
+  allGrants,
+  endCredentials,
+  inheritedBy,
+  may,
+  type Model,
+  setRight,
+  token,
+  topOf,
+} from "./model.ts";
 import {
   changeRight,
   credentialsOn,
@@ -12,8 +21,16 @@ import {
   hasAttachments,
   isShared,
 } from "./model_folders.ts";
-import { type Act, type Actor, allOf, type Outcome, pickAdmin, pickFolder } from "./step.ts";
-import { queryOf, type Step } from "./step.ts";
+import {
+  type Act,
+  type Actor,
+  allOf,
+  type Outcome,
+  pickAdmin,
+  pickFolder,
+  queryOf,
+  type Step,
+} from "./step.ts";
 
 export const userNames = ["anna", "ben", "rita"] as const;
 const group = "office";
@@ -48,7 +65,12 @@ export function addUser(
       if (admin.way === "api") {
         return visitor.json("POST", "/api/users", { name, takesFolder: true, formerAccess });
       }
-      return visitor.form("/ui/people", { name, takes: folder, formerAccess }, /\/invitation\//);
+      return visitor.form("/ui/forms/users/create", {
+        name,
+        role: "member",
+        takes: folder,
+        formerAccess,
+      }, /\/invitation\//);
     },
     apply(model) {
       endSharing(model, folder);
@@ -80,8 +102,10 @@ export function grant(
       if (admin.way === "api") {
         return visitor.json("PATCH", `/api/${kind}s/${holder}`, { grants: [{ folder, access }] });
       }
-      const page = holder === group ? "group" : "person";
-      return visitor.form(`/ui/${page}/rights`, { name: holder, folder, access });
+      const fields = { kind, name: holder, folder, _consent: "yes" };
+      return access === "none"
+        ? visitor.form("/ui/forms/permissions/revoke", fields)
+        : visitor.form("/ui/forms/permissions/grant", { ...fields, access });
     },
     apply: (model) => changeRight(model, { holder, folder, access, isShare: false }),
   };
@@ -166,7 +190,7 @@ export const peopleSteps: Step[] = [{
             `/api/users/${name}${queryOf({ folder, ...heir && { heir } })}`,
           );
         }
-        return visitor.form("/ui/person/remove", { name, folder, heir });
+        return visitor.form("/ui/forms/users/remove", { name, folder, heir, _consent: "yes" });
       },
       apply(model) {
         bequeath(model, { name, heir });
@@ -246,7 +270,7 @@ export const peopleSteps: Step[] = [{
       perform(visitor) {
         if (admin.way === "cli") return visitor.cli("group", "delete", group);
         if (admin.way === "api") return visitor.api("DELETE", `/api/groups/${group}`);
-        return visitor.form("/ui/group/delete", { name: group });
+        return visitor.form("/ui/forms/groups/delete", { name: group });
       },
       apply: (model) => deleteGroup(model, group),
     };

@@ -1,9 +1,19 @@
 // Members share folders with each other and with the group, and an admin switches that off.
 // Source: docs/people.md
 
-import { type Access, type Credential, holderOf, isAdmin, isLive, type Model } from "./model.ts";
-import { inheritedBy, inherits, owns } from "./model.ts";
-import { sharesOf, topOf } from "./model.ts";
+import {
+  type Access,
+  type Credential,
+  holderOf,
+  inheritedBy,
+  inherits,
+  isAdmin,
+  isLive,
+  type Model,
+  owns,
+  sharesOf,
+  topOf,
+} from "./model.ts";
 import { filesBelow } from "./model_files.ts";
 import { changeRight } from "./model_folders.ts";
 import {
@@ -73,7 +83,10 @@ export function changeShare(model: Model, { who, way, ...right }: Actor & Right)
         return visitor.json("PUT", "/api/rights", { folder, [kind]: holder, access });
       }
       if (actor.way === "dashboard") {
-        return visitor.form("/ui/sharing", { name: folder, holder: `${kind}:${holder}`, access });
+        const fields = { folder, holder: `${kind}:${holder}`, _consent: "yes" };
+        return access === "none"
+          ? visitor.form("/ui/forms/sharing/revoke", fields)
+          : visitor.form("/ui/forms/sharing/grant", { ...fields, access });
       }
       const flag = { read: false, write: "--write", none: "--end" }[access] as string | false;
       return visitor.cli(
@@ -128,7 +141,7 @@ export const shareSteps: Step[] = [{
       perform(visitor) {
         if (admin.way === "cli") return visitor.cli("user", "sharing", sharing);
         if (admin.way === "api") return visitor.json("PUT", "/api/sharing", { isOn });
-        return visitor.form("/ui/people/sharing", { sharing });
+        return visitor.form("/ui/forms/sharing/switch", { sharing });
       },
       apply: (model) => void (model.membersShare = isOn),
     };

@@ -18,7 +18,7 @@ const exemptions: Exemptions = {
   "it has no field to type in":
     /\/(cancel|dismiss|forget|remove|revoke|logout|detach|paused|restore-kept|accept)$/,
   "it has only buttons and checkboxes":
-    /\/(health|undo|voters|person\/reinstate|computer\/settings|backup\/start|notify\/test)\b/,
+    /\/(health|undo|voters|users\/reinstate|computers\/(pause|folder|rate)|backup\/start|notify\/test)\b/,
   "it repairs a record, and the office has no unreadable one": /\/records\/reset$/,
   "it stops the node, or replaces its credentials":
     /\/node\/(kill|leave|start|stop)$|\/(token|revocation)$/,
@@ -33,7 +33,7 @@ const exemptions: Exemptions = {
 
 /** What to type in, by path and field, or by field or setting. The default is "a". */
 const examples: Readonly<Record<string, string>> = {
-  "/ui/people name": "dora",
+  "/ui/forms/users/create name": "dora",
   "/ui/forms/buckets/create name": "fresh",
   "/ui/forms/buckets/save mode": "GOVERNANCE",
   "/ui/forms/buckets/save days": "1",

@@ -1,22 +1,26 @@
-// The page of access keys: a new secret is shown once, and a revoked key is gone from the list.
+// The page of access keys: only the form's result has a new secret, and a revoked key is gone from the list.
 
 import assert from "node:assert/strict";
 import { createFixture, now } from "../../http/app_fixture.ts";
+import { consentIn, stamped } from "../../http/html_forms.ts";
 
 Deno.test("the page of access keys makes, lists and revokes them", async () => {
   const { ask } = createFixture();
-  const post = (path: string, fields: Record<string, string>) =>
-    ask(path, {
+  const post = async (verb: string, fields: Record<string, string>): Promise<Response> => {
+    const answer = await ask(`/ui/forms/access-keys/${verb}`, {
       method: "POST",
-      body: new URLSearchParams(fields),
+      body: stamped({ _page: "/ui/access", ...fields }),
       headers: {
         "content-type": "application/x-www-form-urlencoded",
         "x-forwarded-proto": "https",
       },
     });
+    const [next, _consent] = [answer.headers.get("location"), consentIn(await answer.text())];
+    return next ? await ask(next) : _consent ? await post(verb, { ...fields, _consent }) : answer;
+  };
   const page = async () => await (await ask("/ui/access")).text();
   assert.match(await page(), /No access keys\./);
-  const made = await post("/ui/access", { bucket: " photos ", rights: "read", days: "30" });
+  const made = await post("create", { bucket: " photos ", rights: "read", days: "30" });
   const html = await made.text();
   assert.equal(made.status, 200, html);
   assert.equal(made.headers.get("cache-control"), "no-store", "the page has a secret");
@@ -30,10 +34,7 @@ Deno.test("the page of access keys makes, lists and revokes them", async () => {
   assert.deepEqual(items, [
     { id, bucket: "photos", rights: "read", expires: now + 30 * 86_400_000, madeAt: now },
   ]);
-  assert.equal((await post("/ui/access", { bucket: "photos/*.jpg" })).status, 422);
-  assert.equal(
-    (await post("/ui/access/revoke", { id })).headers.get("location"),
-    "/ui/access#keys",
-  );
+  assert.equal((await post("create", { bucket: "photos/*.jpg", rights: "read" })).status, 422);
+  assert.match(await (await post("revoke", { id })).text(), /key was revoked/);
   assert.match(await page(), /No access keys\./);
 });

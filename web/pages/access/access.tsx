@@ -1,10 +1,15 @@
 // Access keys for programs that speak S3: a form to make one, what to paste for it, and the list.
 
+import * as v from "valibot";
 import { linesToPaste, type NewKey } from "../../../shared/words/access_lines.ts";
-import { InputField, SelectField } from "../base/fields.tsx";
+import { InputField, SelectField, TextField } from "../base/fields.tsx";
 import { Command, CopyField, Section } from "../base/picture.tsx";
-import { KeyFields, KeyLevels, KeyTable, type ShownKey } from "./key_parts.tsx";
+import { KeyFields, keyFields, keyLevels, KeyTable, type ShownKey } from "./key_parts.tsx";
 import { counted } from "../base/words.ts";
+import { trimmed } from "../base/field_shapes.ts";
+import { bindForm, Form } from "../base/form.tsx";
+import { type FormSpec, resultOf, resultType } from "../base/form_spec.ts";
+import type { FrameView, PageProps } from "../base/frame.tsx";
 
 export interface AccessView {
   readonly now: number;
@@ -15,10 +20,25 @@ export interface AccessView {
 }
 
 /** A key that was just created, with its secret. */
-export type CreatedKey = NewKey & { readonly rights: string };
+type CreatedKey = NewKey & { readonly rights: string };
+
+const levels = { ...keyLevels, admin: "admin: also settings" };
+
+/** "Create key" on the page of buckets. */
+export const newAccessKeyForm = {
+  action: "/ui/forms/access-keys/create",
+  subject: [],
+  fields: {
+    label: trimmed,
+    bucket: trimmed,
+    rights: v.picklist(Object.keys(levels)),
+    ...keyFields,
+  },
+  result: resultType<CreatedKey>(),
+} as const satisfies FormSpec;
 
 /** The section with the keys. `view` is undefined if they cannot be read. */
-export function AccessKeys({ view }: { readonly view: AccessView | undefined }) {
+export function AccessKeys({ view, frame }: PageProps<AccessView | undefined>) {
   if (view === undefined) {
     return (
       <Section id="keys" title="Access keys">
@@ -38,10 +58,8 @@ export function AccessKeys({ view }: { readonly view: AccessView | undefined }) 
           ? "Some nodes did not respond, so keys may be missing."
           : "They let restic, rclone, aws and other S3 clients use the pool."}
       </p>
-      <MakeForm />
-      {items.length > 0 && (
-        <KeyTable keys={items} now={view.now} action="/ui/access/revoke" showsOwner />
-      )}
+      <MakeForm frame={frame} />
+      {items.length > 0 && <KeyTable keys={items} now={view.now} showsOwner />}
       {next !== null && (
         <div class="tools block-s">
           <a class="btn" href={`/ui/access?${new URLSearchParams({ cursor: next })}#keys`}>
@@ -53,13 +71,15 @@ export function AccessKeys({ view }: { readonly view: AccessView | undefined }) 
   );
 }
 
-/** Shows a new key once, with the commands that use it. */
-export function NewKeyBox({ made }: { readonly made: CreatedKey }) {
+/** Shows a key that was just created, with the commands that use it. */
+export function NewKeyBox({ frame }: { readonly frame: FrameView }) {
+  const made = resultOf(frame, newAccessKeyForm);
+  if (made === undefined) return null;
   const { endpoint, id, secret, rights } = made;
   return (
     <section class="share is-held block-end" aria-labelledby="made">
       <h2 id="made">New key: {rights}</h2>
-      <p>Copy the secret now. It will not be shown again.</p>
+      <p>Copy the secret now. This page shows it for ten minutes.</p>
       <CopyField label="Endpoint" value={endpoint} />
       <CopyField label="Access key ID" value={id} />
       <CopyField label="Secret" value={secret} />
@@ -69,22 +89,19 @@ export function NewKeyBox({ made }: { readonly made: CreatedKey }) {
   );
 }
 
-function MakeForm() {
+function MakeForm({ frame }: { readonly frame: FrameView }) {
+  const form = bindForm(frame, newAccessKeyForm, {});
   return (
-    <form method="post" action="/ui/access" class="tools block-s">
-      <InputField label="Label" name="label" maxlength={64} autocomplete="off" />
-      <InputField
+    <Form {...form.props} look="tools block-s">
+      <InputField label="Label" {...form.text("label")} maxlength={64} />
+      <TextField
         label="Bucket, logs-* or media/uploads/"
-        name="bucket"
+        {...form.text("bucket")}
         placeholder="All buckets"
-        autocapitalize="none"
         grows
       />
-      <SelectField label="Permission" name="rights">
-        <KeyLevels />
-        <option value="admin">admin: also settings</option>
-      </SelectField>
-      <KeyFields />
-    </form>
+      <SelectField label="Permission" {...form.text("rights")} options={Object.entries(levels)} />
+      <KeyFields days={form.text("days")} allow={form.text("allow")} />
+    </Form>
   );
 }

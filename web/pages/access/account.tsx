@@ -1,5 +1,6 @@
 // A user's own page: their folders, their access keys, their logins and their password.
 
+import * as v from "valibot";
 import type { KeyRow, LoginRow, UserRow } from "../../../shared/api/people_answers.ts";
 import type { Grant } from "../../../shared/access/people/rights.ts";
 import {
@@ -8,19 +9,25 @@ import {
   keysPauseText,
   usedText,
 } from "../../../shared/words/people_words.ts";
-import { InputField, SelectField } from "../base/fields.tsx";
-import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
 import { DisplayNameField, NewPassword } from "./invitation.tsx";
-import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
-import { KeyFields, KeyLevels, KeyTable, shownUserKey } from "./key_parts.tsx";
+import { KeyTable, shownUserKey } from "./key_parts.tsx";
 import { LoginTable } from "./logins.tsx";
 import { PasswordGate, type TrustView } from "./trust_steps.tsx";
-import { type NewUserKey, NewUserKeyBox } from "./user_keys.tsx";
+import { NewUserKeyBox, NewUserKeyForm, newUserKeyForm } from "./user_keys.tsx";
 import { RevokeKeysField } from "./login_controls.tsx";
-import { ConfirmationFields, SecondFactorSection } from "./second_factor.tsx";
+import {
+  ConfirmationFields,
+  confirmationFields,
+  secondFactorForms,
+  SecondFactorSection,
+} from "./second_factor.tsx";
+import { trimmed } from "../base/field_shapes.ts";
+import { bindForm, Form, FormNotice } from "../base/form.tsx";
+import { type FormSpec, resultOf } from "../base/form_spec.ts";
 
-interface AccountView extends FormOutcome {
+interface AccountView {
   readonly now: number;
   readonly user: UserRow;
   /** Also those of the user's groups. */
@@ -31,13 +38,40 @@ interface AccountView extends FormOutcome {
   readonly ownIds: readonly string[];
   readonly sso: { readonly label: string; readonly passwords: boolean } | undefined;
   readonly trust?: TrustView | undefined;
-  readonly made: NewUserKey | null;
+  /** Suggestions for a new key. */
+  readonly folders: readonly string[];
 }
+
+/** "Save name". */
+export const displayNameForm = {
+  action: "/ui/forms/account/name",
+  subject: [],
+  edits: true,
+  fields: { displayName: trimmed },
+} as const satisfies FormSpec;
+
+/** "Change password". */
+export const passwordForm = {
+  action: "/ui/forms/account/password",
+  subject: [],
+  fields: {
+    ...confirmationFields,
+    password: v.string(),
+    again: v.string(),
+    revokeKeys: v.boolean(),
+  },
+  neverShown: ["old", "code", "password", "again"],
+  ignores: ["user"],
+} as const satisfies FormSpec;
 
 /** The whole page. */
 export function AccountPage({ view, frame }: PageProps<AccountView>) {
-  const { user, keys, made, now } = view;
-  const { name } = user;
+  const { user, keys, now } = view;
+  const { name, displayName = "" } = user;
+  const made = resultOf(frame, newUserKeyForm);
+  const form = bindForm(frame, displayNameForm, { shown: { displayName } });
+  const isPasswordRefused = [passwordForm, ...Object.values(secondFactorForms)]
+    .some(({ action }) => action === frame.forms.refused?.action);
   const reach = user.role === "admin" ? "everything, as an admin" : grantsText(view.grants);
   return (
     <Page view={frame} title="Account" page="account">
@@ -45,26 +79,25 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
         title={`You are logged in as ${name}.`}
         says={`Your folder contains ${usedText(user)}. You can access ${reach}.`}
       />
-      <Outcome {...view} />
-      {made !== null && <NewUserKeyBox made={made} name={name} />}
-      <form method="post" action="/ui/account/name" class="tools">
-        <DisplayNameField label="Display name" value={user.displayName} />
+      <FormNotice frame={frame} />
+      {made && <NewUserKeyBox made={made} name={name} />}
+      <Form {...form.props} look="tools">
+        <DisplayNameField label="Display name" {...form.text("displayName")} />
         <button type="submit" class="btn">Save name</button>
-      </form>
+      </Form>
       <Section id="keys" title="User keys" small="For sync, the network drive and S3 programs.">
         <KeyTable
           keys={keys.map((key) => shownUserKey(key, name))}
           now={now}
-          action="/ui/account/revoke"
         />
-        <NewKey />
+        <NewUserKeyForm frame={frame} folders={view.folders} />
       </Section>
       <Section
         id="logins"
         title="Sessions"
         small={failedLoginsText(user) ?? "A session lasts at most a week."}
       >
-        <LoginTable {...view} name={name} action="/ui/account/logout" />
+        <LoginTable {...view} name={name} />
       </Section>
       {view.sso && (
         <Section id="sso" title="Single sign-on" small={keysPauseText(user, now)}>
@@ -74,52 +107,29 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
         </Section>
       )}
       {user.hasPassword && view.sso?.passwords !== false && (
-        <PasswordGate trust={view.trust}>
-          <SecondFactorSection user={user} />
-          <Password user={user} />
+        <PasswordGate trust={view.trust} isChosen={isPasswordRefused}>
+          <SecondFactorSection user={user} frame={frame} />
+          <Password user={user} frame={frame} />
         </PasswordGate>
       )}
     </Page>
   );
 }
 
-function Password({ user }: Pick<AccountView, "user">) {
+function Password({ user, frame }: Pick<AccountView, "user"> & { readonly frame: FrameView }) {
+  const form = bindForm(frame, passwordForm, {});
   return (
     <Section
       id="password"
       title="Password"
       small="Changing your password logs out your other browsers."
     >
-      <form method="post" action="/ui/account/password" class="form form-s">
-        <ConfirmationFields user={user} label="Current password" />
-        <NewPassword name={user.name} />
-        <RevokeKeysField />
+      <Form {...form.props} look="form form-s" autocomplete="on">
+        <ConfirmationFields user={user} label="Current password" form={form} />
+        <NewPassword name={user.name} password={form.text("password")} again={form.text("again")} />
+        <RevokeKeysField {...form.box("revokeKeys")} />
         <button type="submit" class="btn">Change password</button>
-      </form>
+      </Form>
     </Section>
-  );
-}
-
-function NewKey() {
-  return (
-    <form method="post" action="/ui/account/key" class="tools block-s">
-      <InputField
-        label="Label, such as Laptop"
-        name="label"
-        required
-        maxlength={64}
-        autocomplete="off"
-      />
-      <InputField
-        label="Limit to folder"
-        name="folder"
-        placeholder="All your folders"
-        autocapitalize="none"
-      />
-      <SelectField label="Permission" name="access">
-        <KeyLevels />
-      </SelectField>
-      <KeyFields />
-    </form>
   );
 }

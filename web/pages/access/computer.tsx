@@ -6,22 +6,37 @@ import {
   type ReportedQuestion,
   type SyncDetails,
 } from "../../../shared/team/computers/sync_report.ts";
-import { Hidden } from "../base/fields.tsx";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Ago, Notice, Section, TextNotice } from "../base/picture.tsx";
 import { capital, changesHref, counted, fileHref, sizeOf, whole } from "../base/words.ts";
 import { type ShownComputer, stateLooks, syncedFolderText } from "./computers.tsx";
 import { ComputerSettings, type FolderPage } from "./computer_settings.tsx";
+import { trimmed } from "../base/field_shapes.ts";
+import { buttonForm, Form, FormNotice } from "../base/form.tsx";
+import type { FormSpec } from "../base/form_spec.ts";
 
 interface StatusView {
   readonly computer: ShownComputer;
   readonly now: number;
 }
 
-interface ComputerView extends StatusView, FormOutcome {
+interface ComputerView extends StatusView {
   readonly page: FolderPage;
 }
+
+/** Answers a question of `sync`. Each choice is a button. */
+export const answerForm = {
+  action: "/ui/forms/computers/answer",
+  subject: ["name", "question"],
+  fields: { choice: trimmed },
+} as const satisfies FormSpec;
+
+/** "Remove from the list". */
+export const removeComputerForm = {
+  action: "/ui/forms/computers/remove",
+  subject: ["name"],
+  fields: {},
+} as const satisfies FormSpec;
 
 /** The page that shows one syncing computer's status and folders. */
 export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
@@ -33,21 +48,21 @@ export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
   };
   return (
     <Page view={others} title={report.computer} page="computers" look="order computer">
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       <Live part={`/ui/part/computer?${new URLSearchParams({ name: id })}`}>
         <ComputerStatus {...view} />
       </Live>
-      {isOwn && settings && <ComputerSettings {...view} settings={settings} />}
+      {isOwn && settings && <ComputerSettings {...view} settings={settings} frame={frame} />}
       <Section id="remove" title="Lost, infected or no longer in use?">
         <p>
           Removing a computer from the list does not disconnect it. If it is lost, also revoke its
           key{keyLabel && ` "${keyLabel}"`} under{" "}
           {isOwn && frame.user ? <a href="/ui/account">Account</a> : "People"}.
         </p>
-        <form method="post" action="/ui/devices/remove" class="acts">
+        <Form {...buttonForm(removeComputerForm, { name: id })} look="acts">
           {keyId && <a class="btn" href={changesHref(keyId)}>Review its changes</a>}
-          <button type="submit" class="btn" name="name" value={id}>Remove from the list</button>
-        </form>
+          <button type="submit" class="btn">Remove from the list</button>
+        </Form>
       </Section>
     </Page>
   );
@@ -100,11 +115,14 @@ function Question({ computer, question: { id, folder, text, choices, suspicious 
   const answer = choices.find(({ value }) => value === chosen);
   return (
     <Notice sign="suspect" tone={suspicious ? "risk" : "wanted"}>
-      <form method="post" action="/ui/computer/answer" id={`question-${id}`}>
+      <Form
+        {...buttonForm(answerForm, { name: computer.id, question: id })}
+        look=""
+        id={`question-${id}`}
+      >
         <p>
           <b>Changes in {folder || "this folder"} need a decision.</b> {capital(text)}
         </p>
-        <Hidden name={computer.id} question={id} />
         {answer && (
           <p>
             <b>Answered: {answer.label}.</b> Waiting for the computer.
@@ -126,7 +144,7 @@ function Question({ computer, question: { id, folder, text, choices, suspicious 
               ))}
             </div>
           )}
-      </form>
+      </Form>
     </Notice>
   );
 }

@@ -1,14 +1,18 @@
 // The controls of one syncing computer: its folders and their sizes, its pause and its rate limit.
 
+import * as v from "valibot";
 import { formatRate, formatSize } from "../../../shared/base/units.ts";
 import { bare, foldersAbove, parentFolder } from "../../../shared/sync/sides.ts";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import type { SyncDetails } from "../../../shared/team/computers/sync_report.ts";
-import type { FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
-import { Hidden, SizeField } from "../base/fields.tsx";
-import { computerHref } from "../base/frame.tsx";
+import { folderActions, type FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
+import { TextField } from "../base/fields.tsx";
+import { computerHref, type FrameView } from "../base/frame.tsx";
 import { Section } from "../base/picture.tsx";
 import type { ShownComputer } from "./computers.tsx";
+import { sizeBy } from "../base/field_shapes.ts";
+import { bindForm, buttonForm, Form } from "../base/form.tsx";
+import type { FormSpec, Shown } from "../base/form_spec.ts";
 
 /** One page of the folders that a computer can sync. */
 export interface FolderPage {
@@ -30,6 +34,7 @@ interface SettingsProps {
   readonly computer: ShownComputer;
   readonly settings: NonNullable<SyncDetails["settings"]>;
   readonly page: FolderPage;
+  readonly frame: FrameView;
 }
 
 const labels: Readonly<Record<FolderChoice["action"], string>> = {
@@ -38,35 +43,65 @@ const labels: Readonly<Record<FolderChoice["action"], string>> = {
   free: "Free up space",
 };
 
+/** Pauses sync if `action` is "pause", and resumes it otherwise. */
+export const pauseSyncForm = {
+  action: "/ui/forms/computers/pause",
+  subject: ["name", "action"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** "Save limit". */
+export const syncRateForm = {
+  action: "/ui/forms/computers/rate",
+  subject: ["name"],
+  edits: true,
+  fields: { rate: sizeBy((text) => ({ value: text })) },
+} as const satisfies FormSpec;
+
+/** The buttons beside a folder. */
+export const syncFolderForm = {
+  action: "/ui/forms/computers/folder",
+  subject: ["name", "folder"],
+  fields: { action: v.picklist(folderActions) },
+} as const satisfies FormSpec;
+
+/** What "Save limit" shows. A pending request counts as applied. */
+export function syncRateValues(
+  { requests = [], report }: Pick<ShownComputer, "requests" | "report">,
+): Shown<typeof syncRateForm> {
+  const rate = requests.find((one) => one.rate !== undefined)?.rate ??
+    report.details?.settings?.rate ?? 0;
+  return { rate: rate > 0 ? formatRate(rate) : "" };
+}
+
 /** The forms that change a computer's settings. They show pending requests as if applied. */
 export function ComputerSettings(props: SettingsProps) {
   const { computer: { id, requests = [] }, settings, page } = props;
   const isPaused = requests.find((one) => one.isPaused !== undefined)?.isPaused ??
     settings.isPaused;
-  const rate = requests.find((one) => one.rate !== undefined)?.rate ?? settings.rate;
+  const shown = syncRateValues(props.computer);
+  const form = bindForm(props.frame, syncRateForm, { subject: { name: id }, shown });
   return (
     <>
       {page.roots.length > 0 && <Folders {...props} />}
       <Section id="transfers" title="Transfers">
         <div class="folder-choice">
-          <form method="post" action="/ui/computer/settings" class="acts">
-            <Hidden name={id} />
-            <button type="submit" class="btn" name="action" value={isPaused ? "resume" : "pause"}>
-              {isPaused ? "Resume sync" : "Pause sync"}
-            </button>
-          </form>
-          <form method="post" action="/ui/computer/settings" class="folder-choice">
-            <Hidden name={id} action="limit" />
-            <SizeField
+          <Form
+            {...buttonForm(pauseSyncForm, { name: id, action: isPaused ? "resume" : "pause" })}
+            look="acts"
+          >
+            <button type="submit" class="btn">{isPaused ? "Resume sync" : "Pause sync"}</button>
+          </Form>
+          <Form {...form.props} look="folder-choice">
+            <TextField
               label="Rate limit in each direction, such as 2 MB/s"
-              name="rate"
-              value={rate > 0 ? formatRate(rate) : ""}
+              {...form.text("rate")}
               placeholder="No limit"
             />
             <div class="acts">
               <button type="submit" class="btn">Save limit</button>
             </div>
-          </form>
+          </Form>
         </div>
       </Section>
     </>
@@ -96,8 +131,7 @@ function Folders(props: SettingsProps) {
           const toggle = isSynced ? "deselect" : "select";
           const actions: FolderChoice["action"][] = isLocalOnly ? [toggle] : [toggle, "free"];
           return (
-            <form method="post" action="/ui/computer/settings" class="folder-row">
-              <Hidden name={id} open={open} folder={prefix} />
+            <Form {...buttonForm(syncFolderForm, { name: id, folder: prefix })} look="folder-row">
               <span>
                 <a href={hrefOf(prefix)}>{bare(prefix.slice(open.length))}</a>{" "}
                 <span class="quiet">
@@ -118,7 +152,7 @@ function Folders(props: SettingsProps) {
                     {labels[action]}
                   </button>
                 ))}
-            </form>
+            </Form>
           );
         })}
         {next !== undefined && <a href={hrefOf(open, next)}>More folders</a>}

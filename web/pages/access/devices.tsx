@@ -5,14 +5,16 @@ import { shellWord, windowsWord } from "../../../shared/base/shell.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
 import { InputField } from "../base/fields.tsx";
 import type { LinkAddress } from "../base/file_view.ts";
-import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
 import { Command, CopyField, Details, Picture, Section } from "../base/picture.tsx";
 import { ReachNote } from "../base/reach_note.tsx";
 import { Computers, SyncSteps, type SyncView } from "./sync_setup.tsx";
 import { TrustSteps } from "./trust_steps.tsx";
+import { required, trimmed } from "../base/field_shapes.ts";
+import { bindForm, Form, FormNotice } from "../base/form.tsx";
+import { type FormSpec, resultType } from "../base/form_spec.ts";
 
-interface DevicesView extends FormOutcome, SyncView, LinkAddress {
+interface DevicesView extends SyncView, LinkAddress {
   /** The pool's address for other devices, with its last slash. */
   readonly url: string;
   /** The same for browsers, which get the pool's mDNS name even without HTTPS. */
@@ -22,6 +24,14 @@ interface DevicesView extends FormOutcome, SyncView, LinkAddress {
   /** A key that was made just now. */
   readonly made: { readonly label: string; readonly secret: string } | null;
 }
+
+/** "Create key". */
+export const deviceKeyForm = {
+  action: "/ui/forms/user-keys/device",
+  subject: [],
+  fields: { label: required("Enter a label") },
+  result: resultType<NonNullable<DevicesView["made"]>>(),
+} as const satisfies FormSpec;
 
 /** Apps that upload photos over WebDAV. tests/http/dav_clients_test.ts replays their requests. */
 const uploadApps = [{
@@ -49,7 +59,7 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
   return (
     <Page view={frame} title="Connect a device" page="devices" look="order devices">
       <Head title="Connect a device" />
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       <ReachNote {...view} />
       {made === null && !isPhone && <SyncSteps {...view} />}
       <Section
@@ -63,7 +73,7 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
             <PhoneSteps {...view} />
           </ol>
         )}
-        {made === null && <KeyForm example={isPhone ? "Phone" : "Laptop"} />}
+        {made === null && <KeyForm example={isPhone ? "Phone" : "Laptop"} frame={frame} />}
         {ca && (
           <Details summary="Trust this pool's certificate">
             <TrustSteps {...view} ca={ca} />
@@ -91,28 +101,29 @@ function NewKey({ label, secret }: NonNullable<DevicesView["made"]>) {
   return (
     <section class="share is-held" aria-labelledby="made">
       <h2 id="made" class="said">The key for {label}</h2>
-      <p>Copy the secret now. It will not be shown again.</p>
+      <p>Copy the secret now. This page shows it for ten minutes.</p>
       <CopyField label="Secret" value={secret} />
     </section>
   );
 }
 
-function KeyForm({ example }: { readonly example: string }) {
+function KeyForm({ example, frame }: { readonly example: string; readonly frame: FrameView }) {
+  const form = bindForm(frame, deviceKeyForm, {});
   return (
     <>
       <p>
         Drives and apps log in with a key. Give each its own, which you can revoke under Account.
       </p>
-      <form method="post" action="/ui/devices" class="tools">
+      <Form {...form.props} look="tools">
         <InputField
           label={`Label, such as ${example}`}
-          name="label"
+          {...form.text("label")}
           required
           maxlength={64}
           autocomplete="off"
         />
         <button type="submit" class="btn btn-main">Create key</button>
-      </form>
+      </Form>
     </>
   );
 }

@@ -3,22 +3,25 @@
 import type { GroupRow } from "../../../shared/api/people_answers.ts";
 import { Checkbox } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { Rights } from "./rights.tsx";
-import { Sheet } from "../base/sheet.tsx";
+import { FormSheet } from "../base/sheet.tsx";
 import { counted } from "../base/words.ts";
 import { UnreadableNotice } from "../base/unreadable_notice.tsx";
+import { bindForm, buttonForm, Form, FormNotice } from "../base/form.tsx";
+import { deleteGroupForm, membersForm } from "./people_forms.ts";
 
-interface GroupView extends FormOutcome {
+interface GroupView {
   readonly group: GroupRow;
   /** The names of all users. */
   readonly users: readonly string[];
+  readonly folders: readonly string[];
 }
 
 /** The whole page. */
 export function GroupPage({ view, frame }: PageProps<GroupView>) {
-  const { group: { name, members, grants }, users } = view;
+  const { group: { name, members, grants }, users, folders } = view;
+  const form = bindForm(frame, membersForm, { subject: { name }, shown: { member: members } });
   return (
     <Page view={frame} title={name} page="people">
       <Head
@@ -28,17 +31,16 @@ export function GroupPage({ view, frame }: PageProps<GroupView>) {
       >
         <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>
       </Head>
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       {view.group.isUnreadable && <UnreadableNotice />}
       <Section id="rights" title="Folders">
-        <Rights grants={grants} action="/ui/group/rights" name={name} />
+        <Rights grants={grants} holder={{ kind: "group", name }} folders={folders} frame={frame} />
       </Section>
       <Section id="members" title="Members">
-        <form method="post" action="/ui/group" class="form">
-          <input type="hidden" name="name" value={name} />
+        <Form {...form.props}>
           <fieldset aria-labelledby="members">
             {users.map((user) => (
-              <Checkbox name="member" value={user} checked={members.includes(user)}>
+              <Checkbox {...form.box("member", user)}>
                 {user}
               </Checkbox>
             ))}
@@ -46,14 +48,13 @@ export function GroupPage({ view, frame }: PageProps<GroupView>) {
           {users.length === 0
             ? <p class="soft">There are no users yet.</p>
             : <button type="submit" class="btn">Save</button>}
-        </form>
+        </Form>
       </Section>
-      <Sheet
+      <FormSheet
         id="delete"
-        action="/ui/group/delete"
+        form={buttonForm(deleteGroupForm, { name })}
         title={`Delete the group ${name}?`}
         says="Its members lose the group's permissions. No files are deleted."
-        given={{ name }}
         deed="Delete group"
         risky
       />

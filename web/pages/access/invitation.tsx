@@ -4,13 +4,15 @@ import {
   displayNameLengthMax,
   passwordLengthMin,
 } from "../../../shared/access/people/account_forms.ts";
-import { InputField } from "../base/fields.tsx";
-import { LoneBox } from "../base/lone_page.tsx";
-import { Outcome } from "../base/outcome.tsx";
+import { Hidden, InputField } from "../base/fields.tsx";
+import { LoneBox, LoneRefusal } from "../base/lone_page.tsx";
 import { PasswordGate, type TrustView } from "./trust_steps.tsx";
+import type { BoundField } from "../base/form.tsx";
 
 /** The whole document. `name` is null if the invitation does not work. */
-export function InvitationPage({ name, displayName, refusal, trust }: {
+export function InvitationPage({ name, displayName, refusal, trust, once }: {
+  /** Names this rendering, so that a repeat of its form is recognized. */
+  readonly once: string;
   /**
    * The data for the instructions on trusting the pool CA. Set only if the page is served over
    * plain HTTP by a server that also has a certificate from that CA.
@@ -35,12 +37,21 @@ export function InvitationPage({ name, displayName, refusal, trust }: {
   }
   return (
     <LoneBox title="Invitation" heading={`Welcome, ${name}. Choose a password.`}>
-      <Outcome told={null} refusal={refusal} />
+      <LoneRefusal text={refusal} />
       <PasswordGate trust={trust} isChosen={refusal !== null}>
         <p class="soft">You will log in with the name {name} and this password.</p>
         <form method="post">
-          <DisplayNameField label="Display name (optional)" value={displayName} />
-          <NewPassword name={name} />
+          <Hidden _once={once} />
+          <DisplayNameField
+            label="Display name (optional)"
+            name="displayName"
+            value={displayName}
+          />
+          <NewPassword
+            name={name}
+            password={{ name: "password", value: "" }}
+            again={{ name: "again", value: "" }}
+          />
           <button type="submit" class="btn btn-main">Save and log in</button>
         </form>
       </PasswordGate>
@@ -49,22 +60,16 @@ export function InvitationPage({ name, displayName, refusal, trust }: {
 }
 
 /** The field for the name by which pages show a user. */
-export function DisplayNameField(
-  { label, value }: { readonly label: string; readonly value: string | undefined },
-) {
-  return (
-    <InputField
-      label={label}
-      name="displayName"
-      value={value}
-      maxlength={displayNameLengthMax}
-      autocomplete="off"
-    />
-  );
+export function DisplayNameField(field: { readonly label: string } & BoundField) {
+  return <InputField {...field} maxlength={displayNameLengthMax} autocomplete="off" />;
 }
 
 /** The fields of a new password. The hidden name tells password managers whose it is. */
-export function NewPassword({ name }: { readonly name: string }) {
+export function NewPassword(
+  { name, ...fields }:
+    & { readonly name: string }
+    & Readonly<Record<"password" | "again", BoundField>>,
+) {
   const labels = {
     password: `New password, at least ${passwordLengthMin} characters`,
     again: "Repeat the password",
@@ -72,11 +77,11 @@ export function NewPassword({ name }: { readonly name: string }) {
   return (
     <>
       <input name="user" value={name} autocomplete="username" hidden />
-      {Object.entries(labels).map(([field, label]) => (
+      {(["password", "again"] as const).map((field) => (
         <InputField
-          label={label}
+          label={labels[field]}
           type="password"
-          name={field}
+          {...fields[field]}
           autocomplete="new-password"
           minlength={passwordLengthMin}
           required

@@ -8,6 +8,9 @@ import { SelectField, TextField } from "../base/fields.tsx";
 import { Ago, Details, Until } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { changesHref } from "../base/words.ts";
+import { trimmed, wholeNumber } from "../base/field_shapes.ts";
+import { type BoundField, buttonForm, Form } from "../base/form.tsx";
+import type { FormSpec } from "../base/form_spec.ts";
 
 /** A key in a table. Times in ms. */
 export interface ShownKey
@@ -19,16 +22,43 @@ export interface ShownKey
   readonly isFixed?: boolean;
 }
 
+/** "Revoke" beside the key of a user. */
+export const revokeUserKeyForm = {
+  action: "/ui/forms/user-keys/revoke",
+  subject: ["name", "id", "label"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** "Revoke" beside an access key. */
+export const revokeAccessKeyForm = {
+  action: "/ui/forms/access-keys/revoke",
+  subject: ["id", "label"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** The permissions that a new key can get. */
+export const keyLevels = {
+  write: "read and write",
+  "append-only": "append-only: never replace or delete",
+  read: "read only",
+  none: "only the grants under “Details”",
+} as const;
+
+/** The fields of KeyFields. */
+export const keyFields = {
+  days: wholeNumber({ min: 0, max: 3_660, empty: 0 }),
+  allow: trimmed,
+} as const;
+
 /** The key of a user as a table has it. */
 export function shownUserKey(key: KeyRow, user: string): ShownKey {
   return { ...key, user, rights: keyRightsText(grantsOfUserKey(key)) + pausedText(key) };
 }
 
-/** Keys, each with a form that revokes it at `action`. */
-export function KeyTable({ keys, now, action, showsOwner = false }: {
+/** Keys, each with a button that revokes it. */
+export function KeyTable({ keys, now, showsOwner = false }: {
   readonly keys: readonly ShownKey[];
   readonly now: number;
-  readonly action: string;
   readonly showsOwner?: boolean;
 }) {
   if (keys.length === 0) return <p class="soft">There are no keys.</p>;
@@ -69,15 +99,7 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
             </Details>
           </td>
           <td class="num">
-            {!isFixed && (
-              <form method="post" action={action}>
-                {key.user !== undefined && <input type="hidden" name="name" value={key.user} />}
-                <input type="hidden" name="id" value={key.id} />
-                <button type="submit" class="btn btn-risk">
-                  Revoke<span class="sr">: {key.label || key.id}</span>
-                </button>
-              </form>
-            )}
+            {!isFixed && <Revoke {...key} />}
           </td>
         </tr>
       ))}
@@ -85,36 +107,35 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
   );
 }
 
-/** The rights that a new key can get. */
-export function KeyLevels() {
+/** The last fields of the form for a new key. */
+export function KeyFields({ days, allow }: Readonly<Record<"days" | "allow", BoundField>>) {
+  const spans = { 0: "never", 30: "in 30 days", 365: "in a year" };
   return (
     <>
-      <option value="write">read and write</option>
-      <option value="append-only">append-only: never replace or delete</option>
-      <option value="read">read only</option>
-      <option value="none">only the grants under “Details”</option>
+      <SelectField label="Expires" {...days} options={Object.entries(spans)} />
+      <button type="submit" class="btn btn-main">Create key</button>
+      <details class="details" open={allow.value !== "" || "aria-invalid" in allow}>
+        <summary>Details</summary>
+        <TextField
+          label="Also allow (actions:prefix)"
+          {...allow}
+          placeholder="delete:backups/restic/locks/"
+        />
+      </details>
     </>
   );
 }
 
-/** The last fields of the form for a new key. */
-export function KeyFields() {
+function Revoke({ id, label, user: name }: Pick<ShownKey, "id" | "label" | "user">) {
+  const form = name === undefined
+    ? buttonForm(revokeAccessKeyForm, { id, label })
+    : buttonForm(revokeUserKeyForm, { name, id, label });
   return (
-    <>
-      <SelectField label="Expires" name="days">
-        <option value="0">never</option>
-        <option value="30">in 30 days</option>
-        <option value="365">in a year</option>
-      </SelectField>
-      <button type="submit" class="btn btn-main">Create key</button>
-      <Details>
-        <TextField
-          label="Also allow (actions:prefix)"
-          name="allow"
-          placeholder="delete:backups/restic/locks/"
-        />
-      </Details>
-    </>
+    <Form {...form} look="">
+      <button type="submit" class="btn btn-risk">
+        Revoke<span class="sr">: {label || id}</span>
+      </button>
+    </Form>
   );
 }
 

@@ -2,8 +2,7 @@
 
 import { raw } from "hono/html";
 import { InputField } from "../base/fields.tsx";
-import { LoneBox } from "../base/lone_page.tsx";
-import { Refusal } from "../base/picture.tsx";
+import { LoneBox, LoneRefusal } from "../base/lone_page.tsx";
 import { PasswordGate, type TrustView } from "./trust_steps.tsx";
 
 const askAgain = "Ask the sender for a new link.";
@@ -64,7 +63,7 @@ export function LinkPasswordPage({ refused, trust }: {
 }) {
   return (
     <LoneBox title="Link" heading="This link needs a password.">
-      <Refusal text={refused && refusals[refused]} />
+      <LoneRefusal text={refused && refusals[refused]} />
       <PasswordGate trust={trust} isChosen={refused !== null}>
         <form method="post">
           <InputField

@@ -3,10 +3,10 @@
 import { LoneBox } from "../base/lone_page.tsx";
 
 /** Renders the page that asks a user to log in again. `reason` says why the login failed. */
-export function LogInAgainPage({ reason }: { readonly reason: string }) {
+export function LogInAgainPage({ reason }: { readonly reason?: string }) {
   return (
     <LoneBox title="Saved" heading="Your change was saved, but you are not logged in.">
-      <p class="soft">{reason}.</p>
+      {reason && <p class="soft">{reason}.</p>}
       <p>
         <a href="/login">Log in</a>
       </p>

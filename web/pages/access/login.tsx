@@ -3,7 +3,7 @@
 
 import { loginScriptPath } from "../../../shared/access/people/session_rules.ts";
 import { ssoPath } from "../../../shared/access/people/sso.ts";
-import { InputField } from "../base/fields.tsx";
+import { Hidden, InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Command, Notice } from "../base/picture.tsx";
 import { PasswordGate, type TrustView } from "./trust_steps.tsx";
@@ -16,7 +16,11 @@ export type LoginRefusal = keyof typeof refusals;
  * the one that the visitor gets after the login.
  */
 export function LoginPage(
-  { refused, onward, next, hasUsers = false, sso, trust }: {
+  { refused, onward, next, name = "", once, hasUsers = false, sso, trust }: {
+    /** The name in a refused form. */
+    readonly name?: string | undefined;
+    /** Names this rendering, so that a double click is recognized. */
+    readonly once: string;
     readonly trust: TrustView | undefined;
     readonly sso?: { readonly label: string; readonly passwords: boolean } | undefined;
     readonly hasUsers?: boolean;
@@ -60,11 +64,11 @@ export function LoginPage(
             Log in with {sso.label}
           </a>
         )}
-        {hasUsers && !sso && <PasswordForm next={next} />}
+        {hasUsers && !sso && <PasswordForm next={next} name={name} once={once} />}
         {hasUsers && sso?.passwords && (
           <details open={refused !== null && !["token", "address", "logout"].includes(refused)}>
             <summary>Log in with a password</summary>
-            <PasswordForm next={next} />
+            <PasswordForm next={next} name={name} once={once} />
           </details>
         )}
         {hasPeople
@@ -81,17 +85,19 @@ export function LoginPage(
   );
 }
 
-function PasswordForm({ next }: { readonly next: string }) {
+function PasswordForm({ next, name, once }: Readonly<Record<"next" | "name" | "once", string>>) {
   return (
     <form method="post" action="/login">
       {next !== "/" && <input type="hidden" name="next" value={next} />}
+      <Hidden _once={once} />
       <InputField
         label="Name"
         name="name"
+        value={name}
         autocomplete="username"
         autocapitalize="none"
         required
-        autofocus
+        autofocus={name === ""}
       />
       <InputField
         label="Password"
@@ -99,6 +105,7 @@ function PasswordForm({ next }: { readonly next: string }) {
         name="password"
         autocomplete="current-password"
         required
+        autofocus={name !== ""}
       />
       <button type="submit" class="btn btn-main">Log in</button>
       <p class="caption">

@@ -1,5 +1,6 @@
 // An admin's controls over logins: the pool's policy, and the resets and suspension of one user.
 
+import * as v from "valibot";
 import type { UserRow } from "../../../shared/api/people_answers.ts";
 import {
   idleMinutesRange,
@@ -9,41 +10,96 @@ import {
 import { secondFactorRuleWords, secondFactorText } from "../../../shared/words/people_words.ts";
 import { Checkbox, InputField, SelectField } from "../base/fields.tsx";
 import { Section } from "../base/picture.tsx";
-import { Sheet } from "../base/sheet.tsx";
+import { FormSheet } from "../base/sheet.tsx";
+import { required, wholeNumber } from "../base/field_shapes.ts";
+import { ActionButton, bindForm, buttonForm, Form } from "../base/form.tsx";
+import type { FormSpec, Shown } from "../base/form_spec.ts";
+import type { FrameView } from "../base/frame.tsx";
+import { invitationForm } from "./people_forms.ts";
+
+/** "Login policy". */
+export const loginPolicyForm = {
+  action: "/ui/forms/logins/policy",
+  subject: [],
+  edits: true,
+  fields: {
+    secondFactor: v.picklist(secondFactorRules),
+    idleMinutes: wholeNumber({ ...idleMinutesRange, empty: null }),
+  },
+} as const satisfies FormSpec;
+
+/** "Log out all users". */
+export const logOutAllForm = {
+  action: "/ui/forms/logins/end-everyone",
+  subject: [],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** "Suspend". */
+export const suspendForm = {
+  action: "/ui/forms/users/suspend",
+  subject: ["name"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** "Reinstate". */
+export const reinstateForm = {
+  action: "/ui/forms/users/reinstate",
+  subject: ["name"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** Requires a second factor of one user, if `required` is "yes". */
+export const requireFactorForm = {
+  action: "/ui/forms/users/require-factor",
+  subject: ["name", "required"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** "Reset second factor". */
+export const resetFactorForm = {
+  action: "/ui/forms/users/reset-factor",
+  subject: ["name"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** What "Login policy" shows. */
+export function loginPolicyValues(policy: LoginPolicy): Shown<typeof loginPolicyForm> {
+  return { secondFactor: policy.secondFactor, idleMinutes: String(policy.idleMinutes ?? "") };
+}
 
 /** The form for the login policy. */
-export function LoginPolicySection({ policy }: { readonly policy: LoginPolicy }) {
+export function LoginPolicySection(
+  { policy, frame }: { readonly policy: LoginPolicy; readonly frame: FrameView },
+) {
+  const form = bindForm(frame, loginPolicyForm, { shown: loginPolicyValues(policy) });
   return (
     <Section
       id="login-policy"
       title="Login policy"
       small="Users who lack a required second factor are logged out, and set it up at their next login."
     >
-      <form method="post" action="/ui/people/login-policy" class="tools">
-        <SelectField label="Second factor" name="secondFactor">
-          {secondFactorRules.map((rule) => (
-            <option value={rule} selected={rule === policy.secondFactor}>
-              {secondFactorRuleWords[rule]}
-            </option>
-          ))}
-        </SelectField>
+      <Form {...form.props} look="tools">
+        <SelectField
+          label="Second factor"
+          {...form.text("secondFactor")}
+          options={secondFactorRules.map((rule) => [rule, secondFactorRuleWords[rule]])}
+        />
         <InputField
           label="Log out after idle minutes"
           type="number"
-          name="idleMinutes"
-          value={policy.idleMinutes ?? ""}
+          {...form.text("idleMinutes")}
           placeholder="No limit"
           {...idleMinutesRange}
         />
         <button type="submit" class="btn">Apply policy</button>
         <a class="btn" href="#logout-all" data-sheet="logout-all">Log out all users…</a>
-      </form>
-      <Sheet
+      </Form>
+      <FormSheet
         id="logout-all"
-        action="/ui/people/logout"
+        form={buttonForm(logOutAllForm, {})}
         title="Log out all users?"
         says="Everyone must log in again. Keys, links and logins with the admin token keep working."
-        given={{ all: "1" }}
         deed="Log out all users"
       />
     </Section>
@@ -56,23 +112,21 @@ export function SecondFactorControls({ user }: { readonly user: UserRow }) {
   return (
     <Section id="second-factor" title="Second factor">
       <p>The second factor of {name} is {secondFactorText(user)}.</p>
-      <form method="post" action="/ui/person/second-factor" class="acts block-s">
-        <input type="hidden" name="name" value={name} />
+      <div class="acts block-s">
         {(isSet || !secondFactor?.isRequired) && (
-          <button type="submit" class="btn" name="required" value={isSet ? "no" : "yes"}>
+          <ActionButton spec={requireFactorForm} given={{ name, required: isSet ? "no" : "yes" }}>
             {isSet ? "Stop requiring it" : "Require it"}
-          </button>
+          </ActionButton>
         )}
         {secondFactor?.isEnabled && (
           <a class="btn" href="#reset-factor" data-sheet="reset-factor">Reset…</a>
         )}
-      </form>
-      <Sheet
+      </div>
+      <FormSheet
         id="reset-factor"
-        action="/ui/person/second-factor/reset"
+        form={buttonForm(resetFactorForm, { name })}
         title={`Reset the second factor of ${name}?`}
         says={`Make sure that the request really comes from ${name}. Their app, recovery codes and sessions stop working, and anyone with the password can log in.`}
-        given={{ name }}
         deed="Reset second factor"
         risky
       />
@@ -81,31 +135,35 @@ export function SecondFactorControls({ user }: { readonly user: UserRow }) {
 }
 
 /** The dialogs behind "Reset password…" and "Suspend…". */
-export function AccountSheets({ user: { name, role } }: { readonly user: UserRow }) {
+export function AccountSheets(
+  { user: { name, role }, frame }: { readonly user: UserRow; readonly frame: FrameView },
+) {
+  const reset = bindForm(frame, invitationForm, {
+    subject: { name },
+    shown: { revokeSessions: true },
+  });
   const others = role === "admin" ? ", including the keys that they created for others," : "";
   return (
     <>
-      <Sheet
+      <FormSheet
         id="reset"
-        action="/ui/person/invite"
+        form={reset.props}
         title={`Reset the password of ${name}?`}
         says={`You get a link at which ${name} chooses a new one. If someone else may know the old password, select both options.`}
-        given={{ name }}
         deed="Create link"
       >
         <div class="form">
-          <Checkbox name="revokeSessions" checked>
+          <Checkbox {...reset.box("revokeSessions")}>
             Revoke the old password and all sessions now
           </Checkbox>
-          <RevokeKeysField />
+          <RevokeKeysField {...reset.box("revokeKeys")} />
         </div>
-      </Sheet>
-      <Sheet
+      </FormSheet>
+      <FormSheet
         id="suspend"
-        action="/ui/person/suspend"
+        form={buttonForm(suspendForm, { name })}
         title={`Suspend ${name}?`}
         says={`Their login, links and keys${others} stop working until you reinstate them. Their files and shared folders stay as they are.`}
-        given={{ name }}
         deed={`Suspend ${name}`}
         risky
       />
@@ -114,9 +172,9 @@ export function AccountSheets({ user: { name, role } }: { readonly user: UserRow
 }
 
 /** The option to revoke a user's keys when their password changes. */
-export function RevokeKeysField() {
+export function RevokeKeysField(box: { readonly checked?: boolean }) {
   return (
-    <Checkbox name="revokeKeys">
+    <Checkbox name="revokeKeys" {...box}>
       Revoke all keys; devices must be connected again
     </Checkbox>
   );

@@ -2,17 +2,31 @@
 
 import type { LoginRow } from "../../../shared/api/people_answers.ts";
 import { credentialOf } from "../../../shared/jobs/undo/authors.ts";
-import { Hidden } from "../base/fields.tsx";
 import { Ago } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { changesHref } from "../base/words.ts";
+import { ActionButton } from "../base/form.tsx";
+import type { FormSpec } from "../base/form_spec.ts";
 
-/** The logins of the user `name`, each with a form that ends it at `action`. */
-export function LoginTable({ logins, now, name, action, ownIds = [] }: {
+/** "Log out" beside a session. */
+export const endSessionForm = {
+  action: "/ui/forms/logins/end",
+  subject: ["name", "id"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** "Revoke all sessions". */
+export const endSessionsForm = {
+  action: "/ui/forms/logins/end-all",
+  subject: ["name"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** The sessions of the user `name`, each with a button that signs it out. */
+export function LoginTable({ logins, now, name, ownIds = [] }: {
   readonly logins: readonly LoginRow[];
   readonly now: number;
   readonly name: string;
-  readonly action: string;
   /** Those of the browser that shows the page. */
   readonly ownIds?: readonly string[];
 }) {
@@ -33,20 +47,16 @@ export function LoginTable({ logins, now, name, action, ownIds = [] }: {
               <a href={changesHref(credentialOf({ name, sessionId: id }) ?? name)}>Changes</a>
             </td>
             <td class="num">
-              <form method="post" action={action}>
-                <Hidden name={name} id={id} />
-                <button type="submit" class="btn">
-                  Log out<span class="sr">: {browser} at {address}</span>
-                </button>
-              </form>
+              <ActionButton spec={endSessionForm} given={{ name, id }}>
+                Log out<span class="sr">: {browser} at {address}</span>
+              </ActionButton>
             </td>
           </tr>
         ))}
       </Table>
-      <form method="post" action={action} class="acts block-s">
-        <input type="hidden" name="name" value={name} />
-        <button type="submit" class="btn" name="all" value="1">Revoke all sessions</button>
-      </form>
+      <div class="acts block-s">
+        <ActionButton spec={endSessionsForm} given={{ name }}>Revoke all sessions</ActionButton>
+      </div>
     </>
   );
 }

@@ -4,8 +4,8 @@ import type { GroupRow, UserRow } from "../../../shared/api/people_answers.ts";
 import { accountNameRule } from "../../../shared/access/people/account_forms.ts";
 import { grantsText, loginText, usedText } from "../../../shared/words/people_words.ts";
 import { Checkbox, InputField } from "../base/fields.tsx";
-import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { FormerAccessField, type FormOutcome, Outcome, reviewField } from "../base/outcome.tsx";
+import { type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
+import { FormerAccessField } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { DisplayNameField } from "./invitation.tsx";
 import { groupHref, personHref, QuotaField, RoleField } from "./rights.tsx";
@@ -14,58 +14,54 @@ import { Table } from "../base/table.tsx";
 import { counted } from "../base/words.ts";
 import type { LoginPolicy } from "../../../shared/access/people/login_policy.ts";
 import { LoginPolicySection } from "./login_controls.tsx";
+import { bindForm, type BoundField, buttonForm, Form, FormNotice } from "../base/form.tsx";
+import { newGroupForm, newUserForm, sharingSwitchForm } from "./people_forms.ts";
 
-export interface PeopleView extends FormOutcome {
+export interface PeopleView {
   readonly users: readonly UserRow[];
   readonly groups: readonly GroupRow[];
   readonly sso: SsoPart;
   readonly membersShare: boolean;
   readonly loginPolicy: LoginPolicy;
-  /** What a refused form had. */
-  readonly typed: URLSearchParams;
-  /** A folder that has the name of the new user already. */
-  readonly takenFolder: string | null;
-  /** Whether others can reach that folder. */
-  readonly hasFormerAccess: boolean;
 }
 
 /** The whole page. */
 export function PeoplePage({ view, frame }: PageProps<PeopleView>) {
   const { users, groups } = view;
+  const newGroup = bindForm(frame, newGroupForm, {});
+  const sharing = view.membersShare ? "off" : "on";
   return (
     <Page view={frame} title="People" page="people">
       <Head
         title={users.length === 0 ? "No users yet." : `${counted(users.length, "user")}.`}
         says="Each user has a login and a private folder. The admin token keeps working too."
       />
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       {users.length > 0 && <UserTable users={users} />}
-      <NewUser view={view} />
+      <NewUser frame={frame} />
       <Section
         id="groups"
         title="Groups"
         small="Groups give several users access to the same folders."
       >
         {groups.length > 0 && <GroupTable groups={groups} />}
-        <form method="post" action="/ui/people/group" class="tools block-s">
-          <NameField label="Name of a new group" name="group" typed={view.typed} />
+        <Form {...newGroup.props} look="tools block-s">
+          <NameField label="Name of a new group" {...newGroup.text("group")} />
           <button type="submit" class="btn">Create group</button>
-        </form>
+        </Form>
       </Section>
       <Section id="sharing" title="Sharing">
-        <form method="post" action="/ui/people/sharing" class="tools">
+        <Form {...buttonForm(sharingSwitchForm, { sharing })} look="tools">
           <p>
             {view.membersShare
               ? "Members may share from their own folders with other users and groups."
               : "Members cannot share with users and groups. What they shared before stays shared."}
           </p>
-          <button type="submit" class="btn" name="sharing" value={view.membersShare ? "off" : "on"}>
-            Switch {view.membersShare ? "off" : "on"}
-          </button>
-        </form>
+          <button type="submit" class="btn">Switch {sharing}</button>
+        </Form>
       </Section>
-      <LoginPolicySection policy={view.loginPolicy} />
-      <SsoSection part={view.sso} />
+      <LoginPolicySection policy={view.loginPolicy} frame={frame} />
+      <SsoSection part={view.sso} frame={frame} />
     </Page>
   );
 }
@@ -110,41 +106,40 @@ function GroupTable({ groups }: Pick<PeopleView, "groups">) {
   );
 }
 
-function NewUser({ view: { typed, takenFolder, hasFormerAccess } }: { readonly view: PeopleView }) {
+function NewUser({ frame }: { readonly frame: FrameView }) {
+  const form = bindForm(frame, newUserForm, {});
+  // A refusal says that a folder already has the user's name, or that others can reach it.
+  const { folder = form.text("takes").value, formerAccess } = form.refused?.data ?? {};
+  const [takenFolder, chosenAccess] = [String(folder), form.text("formerAccess")];
   return (
     <Section
       id="new-user"
       title="New user"
       small="You get an invitation link that lets the new user choose a password."
     >
-      <form method="post" action="/ui/people" class="tools">
-        <input type="hidden" name={reviewField} value="1" />
-        <NameField label="Name" name="name" typed={typed} />
-        <DisplayNameField label="Display name (optional)" value={typed.get("displayName") ?? ""} />
-        <RoleField role={typed.get("role") ?? "member"} />
-        <QuotaField value={typed.get("quota") ?? ""} />
-        {takenFolder !== null && (
-          <Checkbox name="takes" value={takenFolder} checked={typed.get("takes") === takenFolder}>
+      <Form {...form.props} look="tools">
+        <NameField label="Name" {...form.text("name")} />
+        <DisplayNameField label="Display name (optional)" {...form.text("displayName")} />
+        <RoleField {...form.text("role")} />
+        <QuotaField {...form.text("quota")} />
+        {takenFolder !== "" && (
+          <Checkbox {...form.box("takes", takenFolder)}>
             Give them {takenFolder} and all of its contents
           </Checkbox>
         )}
-        {hasFormerAccess && <FormerAccessField />}
+        {(formerAccess !== undefined || chosenAccess.value !== "") && (
+          <FormerAccessField {...chosenAccess} />
+        )}
         <button type="submit" class="btn btn-main">Create user</button>
-      </form>
+      </Form>
     </Section>
   );
 }
 
-function NameField({ label, name, typed }: {
-  readonly label: string;
-  readonly name: string;
-  readonly typed: URLSearchParams;
-}) {
+function NameField(field: { readonly label: string } & BoundField) {
   return (
     <InputField
-      label={label}
-      name={name}
-      value={typed.get(name) ?? ""}
+      {...field}
       required
       minlength={2}
       maxlength={32}

@@ -10,24 +10,32 @@ import {
   usedText,
 } from "../../../shared/words/people_words.ts";
 import { attachedWithin } from "../../../shared/jobs/folders/attachment.ts";
-import { Checkbox, SelectField } from "../base/fields.tsx";
+import { Checkbox, SelectField, TextField } from "../base/fields.tsx";
 import { AttachmentList } from "../files/attachments.tsx";
-import type { ShareLink } from "../base/file_view.ts";
-import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
-import { type FormOutcome, Outcome, reviewField } from "../base/outcome.tsx";
+import { Crumbs, type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
 import { Section } from "../base/picture.tsx";
 import { QuotaField, Rights, RoleField } from "./rights.tsx";
 import { Address } from "../files/share_box.tsx";
-import { Sheet } from "../base/sheet.tsx";
+import { FormSheet } from "../base/sheet.tsx";
 import { KeyTable, type ShownKey, shownUserKey } from "./key_parts.tsx";
 import { DisplayNameField } from "./invitation.tsx";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { LoginTable } from "./logins.tsx";
 import { exactTime } from "../base/words.ts";
-import { AccountSheets, SecondFactorControls } from "./login_controls.tsx";
+import { AccountSheets, reinstateForm, SecondFactorControls } from "./login_controls.tsx";
 import { UnreadableNotice } from "../base/unreadable_notice.tsx";
+import { ActionButton, bindForm, Form, FormNotice } from "../base/form.tsx";
+import { resultOf } from "../base/form_spec.ts";
+import {
+  invitationForm,
+  newUserForm,
+  removeUserForm,
+  ssoLinkForm,
+  userForm,
+  userValues,
+} from "./people_forms.ts";
 
-export interface PersonView extends FormOutcome {
+export interface PersonView {
   readonly now: number;
   readonly user: UserRow;
   readonly groups: readonly GroupRow[];
@@ -40,17 +48,14 @@ export interface PersonView extends FormOutcome {
   readonly others: readonly string[];
   /** What is attached to the user's folder. */
   readonly attached: FolderView["attached"];
-  /** The fields of a refused "Settings" form, so that correcting one does not lose the others. */
-  readonly typed: URLSearchParams | null;
-  /** An invitation that was created just now. */
-  readonly invitation:
-    | Pick<ShareLink, "url" | "fallbackUrl" | "reach" | "isConfigured" | "isAdmin" | "expires">
-    | null;
+  /** Suggestions for a new permission. */
+  readonly folders: readonly string[];
 }
 
 /** The whole page. */
 export function PersonPage({ view, frame }: PageProps<PersonView>) {
-  const { user, groups, keys, invitation, now } = view;
+  const { user, groups, keys, folders, now } = view;
+  const invitation = resultOf(frame, invitationForm) ?? resultOf(frame, newUserForm);
   const { name, role } = user;
   const inherited = groups.filter(({ members }) => members.includes(name))
     .flatMap(({ name: group, grants }) => grants.map((grant) => ({ ...grant, group })));
@@ -69,7 +74,7 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
       >
         <Actions user={user} />
       </Head>
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       {(user.isUnreadable || user.isQuotaUnreadable) && <UnreadableNotice />}
       {!isBucketName(name) && (
         <p class="soft block-end">
@@ -77,12 +82,12 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
           has no S3 access and no settings other than its quota.
         </p>
       )}
-      {invitation !== null && (
+      {invitation && (
         <section class="share is-held" aria-labelledby="invitation">
           <h2 id="invitation">Send this link to {name}</h2>
           <Address {...invitation} label="Invitation link">
             Whoever opens it chooses the password. It works once, until{" "}
-            {exactTime(invitation.expires)}. It will not be shown again.
+            {exactTime(invitation.expires)}. This page shows it for ten minutes.
           </Address>
         </section>
       )}
@@ -93,116 +98,110 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
           ? "Admins can access all folders, regardless of this list."
           : undefined}
       >
-        <Rights grants={[...user.grants, ...inherited]} action="/ui/person/rights" name={name} />
+        <Rights
+          grants={[...user.grants, ...inherited]}
+          holder={{ kind: "user", name }}
+          folders={folders}
+          frame={frame}
+        />
       </Section>
-      <Settings view={view} />
+      <Settings view={view} frame={frame} />
       <Section id="keys" title="User keys" small={`${name} can create keys on the Account page.`}>
         <KeyTable
           keys={keys.map((key) => shownUserKey(key, name))}
           now={now}
-          action="/ui/person/revoke"
         />
       </Section>
       <SecondFactorControls user={user} />
       <Section id="logins" title="Sessions" small={failedLoginsText(user)}>
-        <LoginTable logins={view.logins} now={now} name={name} action="/ui/person/logout" />
+        <LoginTable logins={view.logins} now={now} name={name} />
       </Section>
-      {view.sso && <SsoLink user={user} label={view.sso.label} now={now} />}
-      <AccountSheets user={user} />
-      <Removal view={view} />
+      {view.sso && <SsoLink user={user} label={view.sso.label} now={now} frame={frame} />}
+      <AccountSheets user={user} frame={frame} />
+      <Removal view={view} frame={frame} />
     </Page>
   );
 }
 
-/** A quota as the form shows it. */
-export function quotaText({ quota }: UserRow): string {
-  return quota === null ? "" : formatSize(quota);
-}
-
 function Actions({ user: { name, hasPassword, suspendedAt } }: Pick<PersonView, "user">) {
   return (
-    <form method="post" action="/ui/person/invite" class="acts">
-      <input type="hidden" name="name" value={name} />
+    <div class="acts">
       {hasPassword
         ? <a class="btn" href="#reset" data-sheet="reset">Reset password…</a>
-        : <button type="submit" class="btn">Create a new invitation</button>}
+        : (
+          <ActionButton spec={invitationForm} given={{ name }}>
+            Create a new invitation
+          </ActionButton>
+        )}
       {suspendedAt === undefined
         ? <a class="btn" href="#suspend" data-sheet="suspend">Suspend…</a>
         : (
-          <button type="submit" class="btn btn-main" formaction="/ui/person/reinstate">
+          <ActionButton spec={reinstateForm} given={{ name }} look="btn btn-main">
             Reinstate
-          </button>
+          </ActionButton>
         )}
       <a class="btn btn-risk" href="#remove" data-sheet="remove">Remove…</a>
-    </form>
+    </div>
   );
 }
 
 function SsoLink(
-  { user, label, now }: Pick<PersonView, "user" | "now"> & { readonly label: string },
+  { user, label, now, frame }: Pick<PersonView, "user" | "now"> & {
+    readonly label: string;
+    readonly frame: FrameView;
+  },
 ) {
+  const shown = { subject: user.sso?.subject ?? "" };
+  const form = bindForm(frame, ssoLinkForm, { subject: { name: user.name }, shown });
   return (
     <Section id="sso" title="Single sign-on" small={keysPauseText(user, now)}>
-      <form method="post" action="/ui/person/sso" class="tools">
-        <input type="hidden" name="name" value={user.name} />
-        <label class="field grow">
-          <span>Their subject (sub) at {label}; empty for none</span>
-          <input class="input" name="subject" value={user.sso?.subject} autocomplete="off" />
-        </label>
+      <Form {...form.props} look="tools">
+        <TextField
+          label={`Their subject (sub) at ${label}; empty for none`}
+          {...form.text("subject")}
+          grows
+        />
         <button type="submit" class="btn">Link</button>
-      </form>
+      </Form>
     </Section>
   );
 }
 
-function Settings({ view: { user, groups, typed } }: { readonly view: PersonView }) {
-  const chosenGroups = typed?.getAll("in");
+function Settings({ view: { user, groups }, frame }: PageProps<PersonView>) {
+  const form = bindForm(frame, userForm, { subject: { name: user.name }, shown: userValues(user) });
   return (
     <Section id="settings" title="Settings">
-      <form method="post" action="/ui/person" class="form">
-        <input type="hidden" name={reviewField} value="1" />
-        <input type="hidden" name="name" value={user.name} />
+      <Form {...form.props}>
         <div class="tools">
-          <DisplayNameField
-            label="Display name"
-            value={typed?.get("displayName") ?? user.displayName}
-          />
-          <RoleField role={typed?.get("role") ?? user.role} />
-          <QuotaField value={typed?.get("quota") ?? quotaText(user)} />
+          <DisplayNameField label="Display name" {...form.text("displayName")} />
+          <RoleField {...form.text("role")} />
+          <QuotaField {...form.text("quota")} />
         </div>
         {groups.length > 0 && (
           <fieldset>
             <legend>Groups</legend>
-            {groups.map(({ name, members }) => (
-              <Checkbox
-                name="in"
-                value={name}
-                checked={chosenGroups?.includes(name) ?? members.includes(user.name)}
-              >
-                {name}
-              </Checkbox>
-            ))}
+            {groups.map(({ name }) => <Checkbox {...form.box("in", name)}>{name}</Checkbox>)}
           </fieldset>
         )}
-        <Checkbox name="seeds" checked={typed?.has("seeds") ?? user.maySeed}>
+        <Checkbox {...form.box("seeds")}>
           May seed from a browser tab. Such a tab can read all files of the pool.
         </Checkbox>
         <button type="submit" class="btn">Save</button>
-      </form>
+      </Form>
     </Section>
   );
 }
 
-function Removal({ view: { user, others, attached, madeKeys } }: { readonly view: PersonView }) {
+function Removal({ view: { user, others, attached, madeKeys }, frame }: PageProps<PersonView>) {
   const { name, folder } = user;
   const lasting = attachedWithin(attached, folder).filter((item) => item.user !== name);
+  const form = bindForm(frame, removeUserForm, { subject: { name } });
   return (
-    <Sheet
+    <FormSheet
       id="remove"
-      action="/ui/person/remove"
+      form={form.props}
       title={`Remove ${name}?`}
       says="Their sessions, keys and links stop working at once."
-      given={{ name }}
       deed={`Remove ${name}`}
       risky
     >
@@ -210,11 +209,11 @@ function Removal({ view: { user, others, attached, madeKeys } }: { readonly view
         <fieldset>
           <legend>What should happen to {folder}, which contains {formatSize(user.used)}?</legend>
           <label class="check">
-            <input type="radio" name="folder" value="keep" required />
+            <input type="radio" {...form.box("folder", "keep")} required />
             Keep it
           </label>
           <label class="check">
-            <input type="radio" name="folder" value="trash" />
+            <input type="radio" {...form.box("folder", "trash")} />
             Move it to the trash
           </label>
         </fieldset>
@@ -234,12 +233,13 @@ function Removal({ view: { user, others, attached, madeKeys } }: { readonly view
           </p>
         )}
         {others.length > 0 && (
-          <SelectField label="If it is kept, give it to" name="heir">
-            <option value="">no new owner</option>
-            {others.map((other) => <option>{other}</option>)}
-          </SelectField>
+          <SelectField
+            label="If it is kept, give it to"
+            {...form.text("heir")}
+            options={[["", "no new owner"], ...others.map((other) => [other, other] as const)]}
+          />
         )}
       </div>
-    </Sheet>
+    </FormSheet>
   );
 }

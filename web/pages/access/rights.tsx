@@ -2,9 +2,12 @@
 
 import type { Grant } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
-import { Hidden, InputField, SelectField, SizeField } from "../base/fields.tsx";
+import { FolderField, SelectField, TextField } from "../base/fields.tsx";
 import { filesHref } from "../files/file_list.tsx";
 import { Table } from "../base/table.tsx";
+import { ActionButton, bindForm, type BoundField, Form } from "../base/form.tsx";
+import type { FrameView } from "../base/frame.tsx";
+import { grantForm, revokeGrantForm } from "./people_forms.ts";
 
 /** A right, and the group that gives it. */
 export interface GrantRow extends Grant {
@@ -22,12 +25,15 @@ export function groupHref(name: string): string {
   return `/ui/group?${new URLSearchParams({ name })}`;
 }
 
-/** The rights of a user or a group, with the forms that change them at `action`. */
-export function Rights({ grants, action, name }: {
+/** The permissions of a user or a group, with the forms that change them. */
+export function Rights({ grants, holder, folders, frame }: {
   readonly grants: readonly GrantRow[];
-  readonly action: string;
-  readonly name: string;
+  readonly holder: { readonly kind: "user" | "group"; readonly name: string };
+  /** Suggestions for a new permission. */
+  readonly folders: readonly string[];
+  readonly frame: FrameView;
 }) {
+  const form = bindForm(frame, grantForm, { subject: holder });
   return (
     <>
       {grants.length > 0 && (
@@ -39,60 +45,44 @@ export function Rights({ grants, action, name }: {
               </td>
               <td>{accessWords[access] + (isPaused ? " (paused)" : "")}</td>
               <td class="num">
-                {group !== undefined
-                  ? <a href={groupHref(group)}>group {group}</a>
-                  : (
-                    <form method="post" action={action}>
-                      <Hidden name={name} folder={folder || "/"} />
-                      <button type="submit" class="btn" name="access" value="none">
-                        Revoke<span class="sr">: {folder || "all folders"}</span>
-                      </button>
-                    </form>
-                  )}
+                {group !== undefined ? <a href={groupHref(group)}>group {group}</a> : (
+                  <ActionButton
+                    spec={revokeGrantForm}
+                    given={{ ...holder, folder: folder || "/" }}
+                  >
+                    Revoke<span class="sr">: {folder || "all folders"}</span>
+                  </ActionButton>
+                )}
               </td>
             </tr>
           ))}
         </Table>
       )}
-      <form method="post" action={action} class="tools block-s">
-        <input type="hidden" name="name" value={name} />
-        <InputField
+      <Form {...form.props} look="tools block-s">
+        <FolderField
           label="Folder, or / for all"
-          name="folder"
+          {...form.text("folder")}
+          folders={folders}
           required
-          autocomplete="off"
-          autocapitalize="none"
         />
-        <AccessField />
+        <SelectField
+          label="Permission"
+          {...form.text("access")}
+          options={[["write", accessWords.write], ["read", accessWords.read]]}
+        />
         <button type="submit" class="btn">Grant access</button>
-      </form>
+      </Form>
     </>
   );
 }
 
-/** The choice between reading and writing. */
-export function AccessField() {
-  return (
-    <SelectField label="Permission" name="access">
-      <option value="write">{accessWords.write}</option>
-      <option value="read">{accessWords.read}</option>
-    </SelectField>
-  );
-}
-
 /** The choice of a role. */
-export function RoleField({ role }: { readonly role: string }) {
-  return (
-    <SelectField label="Role" name="role">
-      <option value="member">member: own folders</option>
-      <option value="admin" selected={role === "admin"}>admin: everything</option>
-    </SelectField>
-  );
+export function RoleField(field: BoundField) {
+  const options = [["member", "member: own folders"], ["admin", "admin: everything"]] as const;
+  return <SelectField label="Role" {...field} options={options} />;
 }
 
 /** The size that a user's own folder may have. */
-export function QuotaField({ value }: { readonly value: string }) {
-  return (
-    <SizeField label="Quota, such as 50 GB" name="quota" value={value} placeholder="No limit" />
-  );
+export function QuotaField(field: BoundField) {
+  return <TextField label="Quota, such as 50 GB" {...field} placeholder="No limit" />;
 }

@@ -100,13 +100,16 @@ export function Checkbox({ children, ...input }: InputAttributes & { readonly ch
 }
 
 /** A choice among `options`, each a value and its text, or among `<option>` children. */
-export function SelectField({ label, value, options = [], children, ...select }: FieldProps & {
-  readonly options?: Iterable<readonly [string | number, string]>;
-  readonly children?: Child;
-}) {
+export function SelectField(
+  { label, value, options = [], grows, children, ...select }: FieldProps & {
+    readonly grows?: true;
+    readonly options?: Iterable<readonly [string | number, string]>;
+    readonly children?: Child;
+  },
+) {
   return (
     <>
-      <label class="field">
+      <label class={grows ? "field grow" : "field"}>
         <span>{label}</span>
         <select class="select" {...select}>
           {[...options].map(([one, text]) => (

@@ -37,13 +37,15 @@ interface FieldAttributes {
   readonly "data-refusal"?: string;
 }
 
+/** The attributes of a text field or a select. */
+export type BoundField = FieldAttributes & { readonly value: string };
+
 /** A form with the values of its fields. */
 export interface BoundForm<Spec extends FormSpec> {
   readonly props: FormProps;
   /** Set if this form was just refused. */
   readonly refused: RefusedForm | undefined;
-  /** The attributes of a text field or a select. */
-  text(name: keyof Spec["fields"] & string): FieldAttributes & { readonly value: string };
+  text(name: keyof Spec["fields"] & string): BoundField;
   /** The attributes of a checkbox, or with `value` of one of several boxes or radio buttons. */
   box(
     name: keyof Spec["fields"] & string,

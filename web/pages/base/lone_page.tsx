@@ -4,6 +4,7 @@
 import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
 import icon from "../../static/icon.svg" with { type: "text" };
+import { Refusal } from "./picture.tsx";
 import { styleSheet } from "./style_sheet.ts";
 
 const iconUrl = `data:image/svg+xml,${encodeURIComponent(icon)}`;
@@ -57,6 +58,16 @@ export function LoneBox({ heading, children, ...page }: {
         </section>
       </main>
     </LonePage>
+  );
+}
+
+/** Why the form of such a document was refused; nothing if it was not. */
+export function LoneRefusal({ text }: { readonly text: string | null }) {
+  if (text === null) return null;
+  return (
+    <div class="outcome" role="alert">
+      <Refusal text={text} />
+    </div>
   );
 }
 

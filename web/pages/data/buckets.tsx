@@ -5,7 +5,7 @@ import type { BucketView } from "../../../shared/api/bucket_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { publicWords } from "../../../shared/files/buckets/public_access.ts";
 import { settingsLine } from "../../../shared/words/bucket_words.ts";
-import { AccessKeys, type AccessView, type CreatedKey, NewKeyBox } from "../access/access.tsx";
+import { AccessKeys, type AccessView, NewKeyBox } from "../access/access.tsx";
 import { InputField } from "../base/fields.tsx";
 import { required } from "../base/field_shapes.ts";
 import { bindForm, Form, FormNotice } from "../base/form.tsx";
@@ -29,7 +29,6 @@ export interface BucketList {
 interface BucketsView {
   readonly list: BucketList | undefined;
   readonly keys: AccessView | undefined;
-  readonly made?: CreatedKey | undefined;
 }
 
 /** `formerAccess` is asked if a deleted bucket of that name has left keys. */
@@ -48,12 +47,12 @@ export function bucketHref(name: string): string {
 
 /** The page with all buckets and access keys. */
 export function BucketsPage({ view, frame }: PageProps<BucketsView>) {
-  const { list, keys, made } = view;
+  const { list, keys } = view;
   return (
     <Page view={frame} title="S3 buckets" page="buckets">
       <Head title="S3 buckets and access keys" />
       <FormNotice frame={frame} />
-      {made && <NewKeyBox made={made} />}
+      <NewKeyBox frame={frame} />
       <Section id="buckets" title="Buckets" look="">
         {list === undefined
           ? (
@@ -63,7 +62,7 @@ export function BucketsPage({ view, frame }: PageProps<BucketsView>) {
           )
           : <Buckets view={list} frame={frame} />}
       </Section>
-      <AccessKeys view={keys} />
+      <AccessKeys view={keys} frame={frame} />
     </Page>
   );
 }

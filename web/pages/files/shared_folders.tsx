@@ -5,15 +5,15 @@ import type { FolderRow } from "../../../shared/names/folder_level.ts";
 import type { Access } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { When } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { authorText, type People } from "../base/words.ts";
 import { filesHref, folderTitle } from "./file_list.tsx";
 import { Search } from "./files.tsx";
 import { Icon } from "./photo_grid.tsx";
+import { FormNotice } from "../base/form.tsx";
 
-export interface SharedView extends FormOutcome {
+export interface SharedView {
   readonly now: number;
   /** `owner` is the user in whose folder it lies. */
   readonly folders:
@@ -29,7 +29,7 @@ export function SharedPage({ view, frame }: PageProps<SharedView>) {
   return (
     <Page view={frame} title="Shared with me" page="shared" look="files">
       <Head title="Shared with me" />
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       {folders.length === 0
         ? (
           <div class="empty">

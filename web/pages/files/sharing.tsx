@@ -1,24 +1,27 @@
 // The page on which a folder is shared: with people and groups, or by a link. It lists all who can
 // reach the folder.
 
+import * as v from "valibot";
 import type { FolderView } from "../../../shared/api/folder_answers.ts";
 import type { Sharing } from "../../../shared/api/people_answers.ts";
 import { accessLevels } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
-import { Hidden, SelectField } from "../base/fields.tsx";
+import { SelectField } from "../base/fields.tsx";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, type People } from "../base/words.ts";
-import { RevokeLink } from "./share_box.tsx";
+import { RevokeLink, revokeLinkForm } from "./share_box.tsx";
 import { sharingHref } from "./share_mark.tsx";
 import { filesHref, Folders, folderTitle } from "./file_list.tsx";
+import { required } from "../base/field_shapes.ts";
+import { ActionButton, bindForm, buttonForm, Form, FormNotice } from "../base/form.tsx";
+import type { FormSpec } from "../base/form_spec.ts";
 
 /** Something that opens the folder, and whether the visitor can end it. */
 type Way = FolderView["attached"][number] & { readonly mayEnd: boolean };
 
-export interface SharingView extends FormOutcome, Pick<Sharing, "users" | "groups"> {
+export interface SharingView extends Pick<Sharing, "users" | "groups"> {
   readonly folder: string;
   /** Why the visitor cannot share it with people; undefined if they can. */
   readonly whyNot: string | undefined;
@@ -30,6 +33,20 @@ export interface SharingView extends FormOutcome, Pick<Sharing, "users" | "group
 /** A folder may have thousands of links. The page "Links" has all. */
 export const accessRowsMax = 200;
 
+/** "Share". A holder is `user:NAME` or `group:NAME`. */
+export const shareFolderForm = {
+  action: "/ui/forms/sharing/grant",
+  subject: ["folder"],
+  fields: { holder: required("Choose a person or a group"), access: v.picklist(accessLevels) },
+} as const satisfies FormSpec;
+
+/** "Revoke" or "Leave" beside a permission. */
+export const unshareForm = {
+  action: "/ui/forms/sharing/revoke",
+  subject: ["folder", "holder"],
+  fields: {},
+} as const satisfies FormSpec;
+
 /** The whole page. */
 export function SharingPage({ view, frame }: PageProps<SharingView>) {
   const { folder, ways } = view;
@@ -38,9 +55,9 @@ export function SharingPage({ view, frame }: PageProps<SharingView>) {
   return (
     <Page view={frame} title={title} page={pageOfName(folder, frame)} look="order sharing">
       <Head above={<Folders prefix={folder} home={frame.user?.home} />} title={title} />
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       <Section id="people" title="With a person or a group" look="block-s">
-        <NewRight view={view} />
+        <NewRight view={view} frame={frame} />
       </Section>
       <Section id="link" title="With people who have no account" look="block-s">
         <div class="acts">
@@ -74,31 +91,35 @@ export function SharingPage({ view, frame }: PageProps<SharingView>) {
   );
 }
 
-function NewRight({ view }: { readonly view: SharingView }) {
+function NewRight({ view, frame }: PageProps<SharingView>) {
   const { folder, whyNot, users, groups } = view;
   if (whyNot !== undefined) return <p class="soft">You cannot share this folder: {whyNot}.</p>;
   if (users.length + groups.length === 0) return <p class="soft">There are no other users yet.</p>;
+  const form = bindForm(frame, shareFolderForm, { subject: { folder } });
+  const holders = [
+    ["", "choose"],
+    ...users.map(({ name, displayName }) =>
+      [`user:${name}`, displayName ? `${displayName} (${name})` : name] as const
+    ),
+    ...groups.map((name) => [`group:${name}`, `Group ${name}`] as const),
+  ] as const;
   return (
     <>
-      <form method="post" action="/ui/sharing" class="tools">
-        <input type="hidden" name="name" value={folder} />
-        <label class="field grow">
-          <span>Person or group</span>
-          <select class="select" name="holder" required>
-            <option value="">choose</option>
-            {users.map(({ name, displayName }) => (
-              <option value={`user:${name}`}>
-                {displayName ? `${displayName} (${name})` : name}
-              </option>
-            ))}
-            {groups.map((name) => <option value={`group:${name}`}>Group {name}</option>)}
-          </select>
-        </label>
-        <SelectField label="Permission" name="access">
-          {accessLevels.map((level) => <option value={level}>{accessWords[level]}</option>)}
-        </SelectField>
+      <Form {...form.props} look="tools">
+        <SelectField
+          label="Person or group"
+          {...form.text("holder")}
+          options={holders}
+          required
+          grows
+        />
+        <SelectField
+          label="Permission"
+          {...form.text("access")}
+          options={accessLevels.map((level) => [level, accessWords[level]])}
+        />
         <button type="submit" class="btn btn-main">Share</button>
-      </form>
+      </Form>
       <p class="caption">
         They see the current files, but nothing that was deleted or replaced before you shared the
         folder.
@@ -140,23 +161,20 @@ function Row({ way, view: { folder, people }, user }: {
           : <a href={sharingHref(way.folder)}>{way.folder}</a>}
       </td>
       <td class="num">
-        {way.mayEnd && (
-          <form method="post" action={isLink ? "/ui/sharing/link" : "/ui/sharing"}>
-            <Hidden name={folder} folder={way.folder} />
-            <input
-              type="hidden"
-              name="holder"
-              value={isLink ? id : `${isUser ? "user" : "group"}:${id}`}
-            />
-            {isLink
-              ? <RevokeLink title={text} />
-              : (
-                <button type="submit" class="btn btn-risk" name="access" value="none">
-                  {isUser && id === user ? "Leave" : "Revoke"}
-                  <span class="sr">: {text}</span>
-                </button>
-              )}
-          </form>
+        {way.mayEnd && isLink && (
+          <Form {...buttonForm(revokeLinkForm, { link: id })} look="">
+            <RevokeLink title={text} />
+          </Form>
+        )}
+        {way.mayEnd && !isLink && (
+          <ActionButton
+            spec={unshareForm}
+            given={{ folder: way.folder, holder: `${isUser ? "user" : "group"}:${id}` }}
+            look="btn btn-risk"
+          >
+            {isUser && id === user ? "Leave" : "Revoke"}
+            <span class="sr">: {text}</span>
+          </ActionButton>
         )}
       </td>
     </tr>

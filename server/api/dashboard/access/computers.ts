@@ -3,30 +3,41 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { sharesOf } from "../../../../shared/team/computers/shares.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
-import { ComputerPage, ComputerStatus } from "../../../../web/pages/access/computer.tsx";
+import {
+  answerForm,
+  ComputerPage,
+  ComputerStatus,
+  removeComputerForm,
+} from "../../../../web/pages/access/computer.tsx";
 import { ComputersPart } from "../../../../web/pages/access/computers.tsx";
-import { computerHref } from "../../../../web/pages/base/frame.tsx";
 import {
   answerQuestion,
   type Computer,
   findComputer,
   listComputers,
+  removeComputer,
   requestChange,
 } from "../../../engine/team/computers/computer_list.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
-import { failure, part, routeLivePart, type Ui } from "../base/page_routes.ts";
+import { page, part, routeLivePart, type Ui } from "../base/page_routes.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
 import { isInAny } from "../../../../shared/sync/folder_selection.ts";
 import {
-  folderActions,
   parseSyncRate,
   type SyncRequest,
 } from "../../../../shared/team/computers/sync_settings.ts";
-import type { FolderPage } from "../../../../web/pages/access/computer_settings.tsx";
+import {
+  type FolderPage,
+  pauseSyncForm,
+  syncFolderForm,
+  syncRateForm,
+  syncRateValues,
+} from "../../../../web/pages/access/computer_settings.tsx";
 import { queryInteger } from "../../http/requests.ts";
 import { foldersAbove, parentFolder } from "../../../../shared/sync/sides.ts";
+import { atField } from "../base/form_values.ts";
+import { type FormContext, type FormDone, serveForm } from "../base/serve_form.ts";
 
 const pageFolders = 100;
 
@@ -48,45 +59,68 @@ export function routeComputerPages(app: App, ui: Ui): void {
     "/ui/part/computer",
     async ({ req }) => part(req.raw, ComputerStatus(await read(req.query("name")))),
   );
-  const { form } = formPage(app, {
-    ui,
-    path: "/ui/computer",
-    access: "member",
-    done: { answered: "Your answer was saved.", selected: "Your choice was saved." },
-    async render({ frame, outcome, fields }) {
-      const status = await read(fieldOf({ fields }, "name"));
-      const page = await readFolderPage(services, { ...status, fields });
-      const view = { ...outcome, ...status, page };
-      return ComputerPage({ frame, view });
-    },
+  openTo(app, "member").get("/ui/computer", async ({ req }) => {
+    const status = await read(req.query("name"));
+    const fields = new URL(req.url).searchParams;
+    const view = { ...status, page: await readFolderPage(services, { ...status, fields }) };
+    return await page(ui, req.raw, (frame) => ComputerPage({ frame, view }));
   });
-  const browserForm: typeof form = (path, run) =>
-    form(path, async (asked) => {
-      if (isBrowserLogin(services, asked)) return await run(asked);
-      const text = "Cannot control a computer with a key: log in with a browser";
-      return failure(ui, asked.request, new SkyringError("forbidden", text));
-    });
-  browserForm("/ui/computer/answer", async (asked) => {
-    const [id, question] = [fieldOf(asked, "name"), fieldOf(asked, "question")];
-    await answerQuestion(services, { id, question, choice: fieldOf(asked, "choice") });
-    return `${computerHref(id)}&done=answered`;
-  });
-  browserForm("/ui/computer/settings", async (asked) => {
-    const [id, open] = [fieldOf(asked, "name"), asked.fields.get("open") ?? ""];
-    await requestChange(services, { id, change: parseChange(asked) });
-    return `${computerHref(id)}&${new URLSearchParams({ open, done: "selected" })}`;
-  });
+  serveComputerForms(app, ui);
 }
 
-function parseChange(asked: Asked): Omit<SyncRequest, "id"> {
-  const [word, folder] = [fieldOf(asked, "action"), asked.fields.get("folder") ?? ""];
-  if (word === "pause" || word === "resume") return { isPaused: word === "pause" };
-  if (word === "limit") return { rate: parseSyncRate(fieldOf(asked, "rate")) };
-  const action = folderActions.find((one) => one === word);
-  if (action && folder.endsWith("/") && checkOldName(folder).ok) {
-    return { choice: { action, folder } };
-  }
-  throw new SkyringError("bad_request", "Cannot change this: the action or folder is invalid");
+function serveComputerForms(app: App, ui: Ui): void {
+  const { services } = ui;
+  const common = { ui, access: "member" } as const;
+  const request = async (
+    input: FormContext & { readonly subject: { readonly name: string } },
+    change: Omit<SyncRequest, "id">,
+  ): Promise<FormDone> => {
+    assertBrowserLogin(services, input);
+    await requestChange(services, { id: input.subject.name, change });
+    return { told: "Your choice was saved." };
+  };
+  serveForm(app, {
+    ...common,
+    spec: answerForm,
+    async run({ subject: { name: id, question }, values: { choice }, ...input }) {
+      assertBrowserLogin(services, input);
+      await answerQuestion(services, { id, question, choice });
+      return { told: "Your answer was saved." };
+    },
+  });
+  serveForm(app, {
+    ...common,
+    spec: pauseSyncForm,
+    run: (input) => request(input, { isPaused: input.subject.action === "pause" }),
+  });
+  serveForm(app, {
+    ...common,
+    spec: syncRateForm,
+    stored: async ({ name }) => syncRateValues(await findComputer(services, name)),
+    async run(input) {
+      const rate = await atField("rate", Promise.try(parseSyncRate, input.values.rate ?? ""));
+      return await request(input, { rate });
+    },
+  });
+  serveForm(app, {
+    ...common,
+    spec: syncFolderForm,
+    run(input) {
+      const { subject: { folder }, values: { action } } = input;
+      if (!folder.endsWith("/") || !checkOldName(folder).ok) {
+        throw new SkyringError("bad_request", "Cannot change this: the folder is invalid");
+      }
+      return request(input, { choice: { action, folder } });
+    },
+  });
+  serveForm(app, {
+    ...common,
+    spec: removeComputerForm,
+    async run({ subject: { name } }) {
+      await removeComputer(services, name);
+      return { told: "The computer was removed from the list.", next: "/ui/computers" };
+    },
+  });
 }
 
 /** Lists the subfolders of the folder in the field `open`, or else the computer's top folders. */
@@ -122,11 +156,16 @@ async function readFolderPage(
 }
 
 /**
- * Whether the request uses a browser session rather than a key. Malware on a syncing computer can
- * read that computer's key, so a key must not be able to confirm deletions.
+ * Malware on a syncing computer can read that computer's key, so a key must not be able to confirm
+ * deletions. @throws {SkyringError} forbidden
  */
-function isBrowserLogin({ caller }: Services, { request }: Asked): boolean {
-  return caller.kind === "user"
-    ? caller.keyId === undefined
-    : !request.headers.has("authorization");
+function assertBrowserLogin({ caller }: Services, { request }: FormContext): void {
+  const usesKey = caller.kind === "user"
+    ? caller.keyId !== undefined
+    : request.headers.has("authorization");
+  if (!usesKey) return;
+  throw new SkyringError(
+    "forbidden",
+    "Cannot control a computer with a key: log in with a browser",
+  );
 }

@@ -1,63 +1,64 @@
 // "Connect a device": creates a key for a device, and lists the computers that sync.
 
-import { DevicesPage } from "../../../../web/pages/access/devices.tsx";
+import { deviceKeyForm, DevicesPage } from "../../../../web/pages/access/devices.tsx";
 import type { SyncView } from "../../../../web/pages/access/sync_setup.tsx";
-import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
 import { sign } from "../../../engine/access/auth/signing.ts";
-import { listComputers, removeComputer } from "../../../engine/team/computers/computer_list.ts";
+import { listComputers } from "../../../engine/team/computers/computer_list.ts";
 import { ownerOf } from "../../../engine/access/people/computer_records.ts";
 import { makeUserKey } from "../../../engine/access/people/user_keys.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
-import type { App } from "../../app/routes.ts";
+import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
-import { fieldOf, formPage } from "../base/form_page.ts";
-import type { Ui } from "../base/page_routes.ts";
+import { page, type Ui } from "../base/page_routes.ts";
 import { accountNameOf } from "../../../engine/access/people/user_changes.ts";
+import { resultOf } from "../../../../web/pages/base/form_spec.ts";
+import { atField } from "../base/form_values.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 /** Adds the page and its forms. */
 export function routeDevicesPage(app: App, ui: Ui): void {
   const { services } = ui;
-  const { form, show } = formPage<Pick<NewUserKey, "label" | "secret">>(app, {
+  openTo(app, "member").get("/ui/devices", async ({ req: { raw: request } }) => {
+    const { device, browser, server, linkFallback, isConfigured } = originsFor(
+      request,
+      services.config,
+    );
+    const fallback = linkFallback === undefined ? undefined : server;
+    const address = {
+      url: `${device.url}/`,
+      reach: device.reach,
+      isConfigured,
+      isAdmin: services.caller.role === "admin",
+      browserUrl: `${browser.url}/`,
+      fallbackUrl: fallback && `${fallback.url}/`,
+      // A device that cannot resolve the pool's name must still be able to download the CA.
+      ca: poolCaOf(fallback ?? device) ?? poolCaOf(device),
+    };
+    const view = {
+      ...address,
+      ...setupAddresses(request, { ...address, services }),
+      name: accountNameOf(services.caller),
+      userAgent: request.headers.get("user-agent") ?? "",
+      computers: await listComputers(services, ownerOf(services.caller)),
+      now: services.now(),
+    };
+    return await page(
+      ui,
+      request,
+      (frame) =>
+        DevicesPage({ frame, view: { ...view, made: resultOf(frame, deviceKeyForm) ?? null } }),
+    );
+  });
+  serveForm(app, {
     ui,
-    path: "/ui/devices",
+    spec: deviceKeyForm,
     access: "member",
-    async render({ frame, outcome, request, secret: made }) {
-      const { device, browser, server, linkFallback, isConfigured } = originsFor(
-        request,
-        services.config,
-      );
-      const fallback = linkFallback === undefined ? undefined : server;
-      const address = {
-        url: `${device.url}/`,
-        reach: device.reach,
-        isConfigured,
-        isAdmin: services.caller.role === "admin",
-        browserUrl: `${browser.url}/`,
-        fallbackUrl: fallback && `${fallback.url}/`,
-        // A device that cannot resolve the pool's name must still be able to download the CA.
-        ca: poolCaOf(fallback ?? device) ?? poolCaOf(device),
-      };
-      const view = {
-        ...outcome,
-        ...address,
-        ...setupAddresses(request, { ...address, services }),
-        name: accountNameOf(services.caller),
-        made,
-        userAgent: request.headers.get("user-agent") ?? "",
-        computers: await listComputers(services, ownerOf(services.caller)),
-        now: services.now(),
-      };
-      return DevicesPage({ frame, view });
+    async run({ values }) {
+      const wish = { ...values, name: accountNameOf(services.caller), isForDevice: true };
+      const { label, secret } = await atField("label", makeUserKey(services, wish));
+      return { result: { label, secret } };
     },
-  });
-  form("/ui/devices", async (asked) => {
-    const wish = { name: accountNameOf(services.caller), label: fieldOf(asked, "label") };
-    return await show(asked, await makeUserKey(services, { ...wish, isForDevice: true }));
-  });
-  form("/ui/devices/remove", async (asked) => {
-    await removeComputer(services, fieldOf(asked, "name"));
-    return "/ui/computers";
   });
 }
 

@@ -1,12 +1,16 @@
-// The forms with which admins control logins, on the People page and on the page of one user.
+// The forms that control logins: the pool's policy, and one user's sessions and second factor.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
-  idleMinutesRange,
-  secondFactorRules,
-} from "../../../../shared/access/people/login_policy.ts";
-import { personHref } from "../../../../web/pages/access/rights.tsx";
-import { changeLoginPolicy } from "../../../engine/access/people/login_policy.ts";
+  loginPolicyForm,
+  loginPolicyValues,
+  logOutAllForm,
+  reinstateForm,
+  requireFactorForm,
+  resetFactorForm,
+  suspendForm,
+} from "../../../../web/pages/access/login_controls.tsx";
+import { endSessionForm, endSessionsForm } from "../../../../web/pages/access/logins.tsx";
+import { changeLoginPolicy, viewLoginPolicy } from "../../../engine/access/people/login_policy.ts";
 import { resetSecondFactor } from "../../../engine/access/people/second_factor.ts";
 import {
   endAllLogins,
@@ -14,57 +18,68 @@ import {
   logOutEveryone,
 } from "../../../engine/access/people/user_logins.ts";
 import { changeUser } from "../../../engine/access/people/users.ts";
-import type { Services } from "../../app/services.ts";
-import { queryInteger } from "../../http/requests.ts";
-import { fieldOf, type FormPage } from "../base/form_page.ts";
+import type { App } from "../../app/routes.ts";
+import type { Ui } from "../base/page_routes.ts";
+import { serveButton, serveForm } from "../base/serve_form.ts";
+import { savedEverywhere } from "./user_forms.ts";
 
-type AddForm = FormPage<never>["form"];
+const loggedOut = "All sessions were signed out.";
 
-/** Adds the admin forms that change the login policy and log out all users. */
-export function addPolicyForms(form: AddForm, services: Services): void {
-  form("/ui/people/login-policy", async (asked) => {
-    const idle = fieldOf(asked, "idleMinutes");
-    await changeLoginPolicy(services, {
-      secondFactor: secondFactorRules.find((rule) => rule === fieldOf(asked, "secondFactor")),
-      idleMinutes: idle ? queryInteger(idle, { name: "idle minutes", ...idleMinutesRange }) : null,
-    });
-    return "/ui/people?done=saved";
+/** Adds the forms. Members use those for sessions on their Account page. */
+export function serveLoginControls(app: App, ui: Ui): void {
+  const { services } = ui;
+  serveForm(app, {
+    ui,
+    spec: loginPolicyForm,
+    stored: async () => loginPolicyValues(await viewLoginPolicy(services)),
+    async run({ values }) {
+      await changeLoginPolicy(services, values);
+      return { told: savedEverywhere };
+    },
   });
-  form("/ui/people/logout", async ({ fields }) => {
-    if (!fields.has("all")) {
-      throw new SkyringError("bad_setting", "Cannot log out all users without confirmation");
-    }
-    await logOutEveryone(services);
-    return "/ui/people?done=loggedOut";
+  serveButton(app, {
+    ui,
+    spec: logOutAllForm,
+    told: loggedOut,
+    act: () => logOutEveryone(services),
   });
-}
-
-/** Adds the admin forms that suspend a user, manage their second factor, or log them out. */
-export function addUserLoginForms(form: AddForm, services: Services): void {
-  for (const action of ["suspend", "reinstate"]) {
-    form(`/ui/person/${action}`, async (asked) => {
-      const name = fieldOf(asked, "name");
-      await changeUser(services, { name, suspended: action === "suspend" });
-      return `${personHref(name)}&done=${action}`;
-    });
-  }
-  form("/ui/person/second-factor", async (asked) => {
-    const [name, requiresSecondFactor] = [
-      fieldOf(asked, "name"),
-      fieldOf(asked, "required") === "yes",
-    ];
-    await changeUser(services, { name, requiresSecondFactor });
-    return `${personHref(name)}&done=saved`;
+  serveButton(app, {
+    ui,
+    spec: suspendForm,
+    told: "The user was suspended. Their login, keys and links no longer work.",
+    act: ({ name }) => changeUser(services, { name, suspended: true }),
   });
-  form("/ui/person/second-factor/reset", async (asked) => {
-    const name = fieldOf(asked, "name");
-    await resetSecondFactor(services, name);
-    return `${personHref(name)}&done=reset`;
+  serveButton(app, {
+    ui,
+    spec: reinstateForm,
+    told: "The user was reinstated. Their login, keys and links work again.",
+    act: ({ name }) => changeUser(services, { name, suspended: false }),
   });
-  form("/ui/person/logout", async (asked) => {
-    const [name, isAll] = [fieldOf(asked, "name"), asked.fields.has("all")];
-    if (isAll) await endAllLogins(services, name);
-    else await endLogin(services, { name, id: fieldOf(asked, "id") });
-    return `${personHref(name)}&done=${isAll ? "loggedOut" : "ended"}`;
+  serveButton(app, {
+    ui,
+    spec: requireFactorForm,
+    told: savedEverywhere,
+    act: ({ name, required }) =>
+      changeUser(services, { name, requiresSecondFactor: required === "yes" }),
+  });
+  serveButton(app, {
+    ui,
+    spec: resetFactorForm,
+    told: "The second factor was removed, and the user was logged out.",
+    act: ({ name }) => resetSecondFactor(services, name),
+  });
+  serveButton(app, {
+    ui,
+    spec: endSessionForm,
+    access: "member",
+    told: "The session was signed out.",
+    act: (session) => endLogin(services, session),
+  });
+  serveButton(app, {
+    ui,
+    spec: endSessionsForm,
+    access: "member",
+    told: loggedOut,
+    act: ({ name }) => endAllLogins(services, name),
   });
 }

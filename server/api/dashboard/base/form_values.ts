@@ -40,9 +40,13 @@ export async function atField<Result>(field: string, work: Promise<Result>): Pro
   try {
     return await work;
   } catch (error) {
-    if (!isRefusal(error) || error.retriable) throw error;
-    throw new SkyringError(error.code, error.message, { data: { ...error.data, field } });
+    throw isRefusal(error) && !error.retriable ? withField(field, error) : error;
   }
+}
+
+/** The same refusal, shown at a field. */
+export function withField(field: string, { code, message, data }: SkyringError): SkyringError {
+  return new SkyringError(code, message, { data: { ...data, field } });
 }
 
 /** @throws {SkyringError} conflict if the fields come from no page of this release */

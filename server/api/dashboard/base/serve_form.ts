@@ -21,7 +21,7 @@ import { compressed, seeOther } from "../../app/page_answer.ts";
 import { type App, mayUse, openTo } from "../../app/routes.ts";
 import type { Connection } from "../../http/http_sockets.ts";
 import { statusOf } from "../../http/problems.ts";
-import { withCookies } from "../../http/session.ts";
+import { credentialsIn, withCookies } from "../../http/session.ts";
 import { carriedReceipt, receiptCookies, receiptKey, refusals } from "../views/page_forms.ts";
 import {
   readSubmission,
@@ -40,13 +40,18 @@ type Values<Spec extends FormSpec, Fields extends FormSpec["fields"] = Spec["fie
       readonly [Name in keyof Fields]?: Fields[Name]["type"] extends "array" ? ListEdit
         : v.InferOutput<Fields[Name]>;
     }
-    : { readonly [Name in keyof Fields]: v.InferOutput<Fields[Name]> };
+    : AllValues<Spec>;
+type AllValues<Spec extends FormSpec> = {
+  readonly [Name in keyof Spec["fields"]]: v.InferOutput<Spec["fields"][Name]>;
+};
 
 /** What a handler gets. */
 export interface FormInput<Spec extends FormSpec> extends FormContext {
   readonly subject: Subject<Spec>;
   /** The checked values. If the form edits, only those that the user has changed. */
   readonly values: Values<Spec>;
+  /** The checked values of all fields, edited or not. */
+  allValues(): AllValues<Spec>;
   /** All fields as they were sent, for values that only make sense together. */
   readonly typed: Partial<Shown<Spec>>;
   /** If the form edits, the stored values in which no conflict was found. */
@@ -91,7 +96,7 @@ type Handlers<Spec extends FormSpec> =
   }
   & (Spec extends { edits: true } ? {
       /** What the form would show now, to detect conflicts. */
-      stored(subject: Subject<Spec>): Promise<Shown<Spec>> | Shown<Spec>;
+      stored(subject: Subject<Spec>, request: Request): Promise<Shown<Spec>> | Shown<Spec>;
     }
     : unknown);
 
@@ -100,7 +105,7 @@ interface Served {
   readonly ui: Ui;
   readonly spec: FormSpec;
   run(input: FormInput<FormSpec>): Promise<FormDone | Response>;
-  stored?(subject: Subject<FormSpec>): Promise<Submission["typed"]>;
+  stored?(subject: Subject<FormSpec>, request: Request): Promise<Submission["typed"]>;
 }
 
 interface Post {
@@ -141,16 +146,37 @@ export function serveForm<const Spec extends FormSpec>(
   });
 }
 
+/** Adds the route of a form without fields, which does one thing and then says so. */
+export function serveButton<
+  const Spec extends FormSpec & { readonly fields: Record<string, never> },
+>(
+  app: App,
+  { act, told, ...options }: {
+    readonly ui: Ui;
+    readonly spec: Spec;
+    readonly access?: RouteAccess;
+    readonly told: string;
+    act(subject: Subject<Spec>): Promise<unknown>;
+  },
+): void {
+  const run = async ({ subject }: FormInput<FormSpec>) => {
+    await act(subject);
+    return { told };
+  };
+  serveForm<FormSpec>(app, { ...options, run });
+}
+
 async function actOnce(
   { ui: { services }, spec }: Served,
   { fields, page, request, act }: Post & { readonly act: () => Promise<unknown> },
 ): Promise<Response> {
   const { headers } = request;
-  const sent = digest(`${spec.action}\n${fields}`);
+  // With the credentials in it, an address in the history cannot be used to guess a password.
+  const sent = digest(`${spec.action}\n${fields}\n${credentialsIn(headers)}`);
   const key = receiptKey(services, { sent, headers });
   const receipt = carriedReceipt(headers, key) ?? await services.accounts.receipts.once(key, {
     act: async () => ({ action: spec.action, ...await act() as FormDone }),
-    mayStore: services.ready().ready,
+    storage: services.ready().ready ? "write" : "none",
   });
   const done = (receipt.result ?? {}) as FormDone;
   const isLate = services.now() - receipt.at > doubleClickMs;
@@ -175,7 +201,7 @@ async function runHandler(
   let stored = {};
   if (served.stored !== undefined) {
     if (Object.keys(values).length === 0) return { told: "Nothing was changed." };
-    stored = await served.stored(subject);
+    stored = await served.stored(subject, post.request);
     refuseConflict(served.spec, { ...submission, stored });
   }
   const isAccepted = (error: SkyringError) => acceptedIn(fields).includes(consentTo(error) ?? "");
@@ -183,7 +209,8 @@ async function runHandler(
     const error = new SkyringError("conflict", warning, { data: { needs: "confirmation" } });
     if (!isAccepted(error)) throw error;
   };
-  const input = { ...post, subject, values, typed, stored, confirm } as Omit<
+  const allValues = () => valuesOf(served.spec, { ...submission, shown: undefined });
+  const input = { ...post, subject, values, allValues, typed, stored, confirm } as Omit<
     FormInput<FormSpec>,
     "force"
   >;

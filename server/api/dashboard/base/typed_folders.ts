@@ -3,17 +3,18 @@
 
 import { homeOf, sees } from "../../../../shared/access/people/rights.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
+import { hasTopFolder } from "../../../engine/files/buckets/buckets.ts";
 import { hasFolder } from "../../../engine/jobs/bulk/work.ts";
 import type { Services } from "../../app/services.ts";
 import { checkedFolder } from "../../rest/folders/folders.ts";
 import { atField, fieldError } from "./form_values.ts";
 import { unlessRefused } from "./page_routes.ts";
 
-type FolderServices = Pick<Services, "caller" | "pool" | "accounts">;
+type FolderServices = Pick<Services, "caller" | "pool" | "accounts" | "own">;
 
 /** What pages call a member's home folder. */
 const homeLabel = /^My files(\/|$)/i;
-const suggestionsMax = 50;
+const suggestionsMax = 30;
 
 /**
  * The full name of a typed file or folder. A member may write "My files/Trip" or only "Trip" for
@@ -64,8 +65,9 @@ export async function folderSuggestions({ caller, pool }: FolderServices): Promi
     .slice(0, suggestionsMax).sort();
 }
 
-/** A home folder exists even while it is empty. */
-async function exists({ pool, accounts }: FolderServices, folder: string): Promise<boolean> {
-  return (await accounts.directory()).users.has(folder.slice(0, -1)) ||
-    await hasFolder(pool, folder);
+/** A home folder or a bucket exists even while it is empty. */
+async function exists(services: FolderServices, folder: string): Promise<boolean> {
+  const name = folder.slice(0, -1);
+  return (await services.accounts.directory()).users.has(name) ||
+    await hasTopFolder(services, { bucket: name }) || await hasFolder(services.pool, folder);
 }

@@ -1,9 +1,8 @@
 // The page on which a folder is shared, and "Shared with me". The engine checks who may do what.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
 import { isRight, opensFolder, topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import {
-  accessLevels,
+  type Access,
   may,
   mayRevokeLink,
   owns,
@@ -12,15 +11,15 @@ import {
 } from "../../../../shared/access/people/rights.ts";
 import { compareNames } from "../../../../shared/names/folder_level.ts";
 import { baseOf } from "../../../../web/pages/base/words.ts";
-import { sharingHref } from "../../../../web/pages/files/share_mark.tsx";
 import { SharedPage, type SharedView } from "../../../../web/pages/files/shared_folders.tsx";
 import {
   accessRowsMax,
+  shareFolderForm,
   SharingPage,
   type SharingView,
+  unshareForm,
 } from "../../../../web/pages/files/sharing.tsx";
 import { knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
-import { endLink } from "../../../engine/access/links/link_list.ts";
 import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
 import { changeRight, remainingAccess, viewSharing } from "../../../engine/team/shares/sharing.ts";
 import {
@@ -28,79 +27,91 @@ import {
   sharedFolders,
   unseenShares,
 } from "../../../engine/access/people/user_activity.ts";
-import type { App } from "../../app/routes.ts";
+import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { linkPortsOf, ownerOf } from "../../links/link_ports.ts";
 import { checkedFolder } from "../../rest/folders/folders.ts";
-import { fieldOf, formPage } from "../base/form_page.ts";
-import { type Ui, unlessRefused } from "../base/page_routes.ts";
+import { page, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { currentFolder } from "../files/file_pages.ts";
 import { visitorOf } from "../views/file_views.ts";
+import { permissionWarning } from "../../../../shared/access/people/access_losses.ts";
+import { type FormContext, serveForm } from "../base/serve_form.ts";
+
+const revocationNotices = {
+  own: {
+    wholly: "You have left that folder.",
+    partly:
+      "That share has ended, but you still have access through a group or another permission.",
+  },
+  other: {
+    wholly: "The access was revoked.",
+    partly: "That permission was revoked, but they still have access: through a group, through " +
+      "a permission on another folder, or as an admin.",
+  },
+};
 
 /** Adds both pages. */
 export function routeSharingPages(app: App, ui: Ui): void {
   const { services } = ui;
-  formPage(app, {
+  openTo(app, "member").get("/ui/shared", ({ req }) =>
+    // The frame counts the new shares before the view marks them as seen.
+    page(ui, req.raw, async (frame) => SharedPage({ frame, view: await sharedView(services) })));
+  openTo(app, "member").get("/ui/sharing", async ({ req }) => {
+    const folder = await currentFolder(ui, checkedFolder(req.query("name")));
+    const view = await sharingView(services, folder);
+    return await page(ui, req.raw, (frame) => SharingPage({ frame, view }));
+  });
+  serveForm(app, {
     ui,
-    path: "/ui/shared",
+    spec: shareFolderForm,
     access: "member",
-    done: {
-      left: "You have left that folder.",
-      leftOne:
-        "That share has ended, but you still have access through a group or another permission.",
+    async run({ subject, values: { holder, access }, confirm }) {
+      await changeShare(services, {
+        folder: checkedFolder(subject.folder),
+        holder,
+        access,
+        confirm,
+      });
+      return {
+        told: "The folder is now shared. It appears under “Shared with me” for the recipient.",
+      };
     },
-    render: async ({ frame, outcome }) =>
-      SharedPage({ frame, view: { ...outcome, ...await sharedView(services) } }),
   });
-  const { form } = formPage(app, {
+  serveForm(app, {
     ui,
-    path: "/ui/sharing",
+    spec: unshareForm,
     access: "member",
-    done: {
-      shared: "The folder is now shared. It appears under “Shared with me” for the recipient.",
-      ended: "The access was revoked.",
-      endedOne:
-        "That permission was revoked, but they still have access: through a group, through " +
-        "a permission on another folder, or as an admin.",
-    },
-    async render({ frame, outcome, fields }) {
-      const folder = await currentFolder(ui, checkedFolder(fields.get("name")));
-      const view = await sharingView(services, folder);
-      return SharingPage({ frame, view: { ...outcome, ...view } });
+    async run({ subject, confirm }) {
+      const order = await changeShare(services, { ...subject, access: "none", confirm });
+      const remains = (await remainingAccess(services, order)).length > 0;
+      const isOwn = subject.holder === `user:${services.caller.name}`;
+      const told = revocationNotices[isOwn ? "own" : "other"][remains ? "partly" : "wholly"];
+      return { told, next: isOwn ? "/ui/shared" : undefined };
     },
   });
-  form("/ui/sharing", async (asked) => {
-    const shown = checkedFolder(asked.fields.get("name"));
-    const [kind, name = ""] = fieldOf(asked, "holder").split(":");
-    const access = [...accessLevels, "none" as const].find((one) =>
-      one === fieldOf(asked, "access")
-    );
-    if (access === undefined) {
-      throw new SkyringError("bad_setting", "Cannot share: choose an access level");
-    }
-    const holder = kind === "group" ? { group: name } : { user: name };
-    const folder = asked.fields.get("folder") ?? shown;
-    await changeRight(services, { folder, access, ...holder });
-    const remains = access === "none" &&
-      (await remainingAccess(services, { folder, ...holder })).length > 0;
-    if (holder.user === services.caller.name && kind !== "group") {
-      return `/ui/shared?done=${remains ? "leftOne" : "left"}`;
-    }
-    return `${sharingHref(shown)}&done=${
-      remains ? "endedOne" : access === "none" ? "ended" : "shared"
-    }`;
-  });
-  form("/ui/sharing/link", async (asked) => {
-    const [link, { signal }] = [fieldOf(asked, "holder"), asked.request];
-    await endLink(linkPortsOf(services), { link, signal, ...ownerOf(services) });
-    return `${sharingHref(checkedFolder(asked.fields.get("name")))}&done=ended`;
-  });
+}
+
+/** @returns the folder and its holder, as the engine names them */
+async function changeShare(
+  services: Services,
+  { folder, holder, access, confirm }: Pick<FormContext, "confirm"> & {
+    readonly folder: string;
+    readonly holder: string;
+    readonly access: Access | "none";
+  },
+): Promise<Parameters<typeof remainingAccess>[1]> {
+  const [word, name = ""] = holder.split(":");
+  const kind = word === "group" ? "group" : "user";
+  const warning = permissionWarning({ kind, name }, { folder, access });
+  if (warning !== undefined) confirm(warning);
+  const order = { folder, [kind]: name };
+  await changeRight(services, { ...order, access });
+  return order;
 }
 
 async function sharingView(
   services: Services,
   folder: string,
-): Promise<Omit<SharingView, "told" | "refusal">> {
+): Promise<SharingView> {
   const { caller } = services;
   if (!sees(caller, folder)) assertMay(caller, "read", folder);
   const { isOn: membersShare, users, groups } = await viewSharing(services);
@@ -133,7 +144,7 @@ async function sharingView(
   };
 }
 
-async function sharedView(services: Services): Promise<Omit<SharedView, "told" | "refusal">> {
+async function sharedView(services: Services): Promise<SharedView> {
   const { caller, accounts, pool } = services;
   const { users, groups } = await accounts.directory();
   const user = users.get(caller.name ?? "")?.stored;

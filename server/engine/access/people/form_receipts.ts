@@ -70,6 +70,13 @@ export interface Receipt {
   readonly isStored: boolean;
 }
 
+/** A submission that has not been recognized yet. */
+interface Work {
+  readonly act: () => Promise<unknown>;
+  /** How it may use the pool. A sender who has not proved any right must not cause a write. */
+  readonly storage: "write" | "read" | "none";
+}
+
 interface ReceiptPorts {
   readonly own: OwnRecords;
   readonly now: () => number;
@@ -93,7 +100,7 @@ export class FormReceipts {
    */
   once(
     key: ReceiptKey,
-    work: { readonly act: () => Promise<unknown>; readonly mayStore: boolean },
+    work: Work,
   ): Promise<Receipt> {
     const { id } = placeOf(key);
     const known = this.#running.get(id) ?? this.#recall(key);
@@ -113,11 +120,11 @@ export class FormReceipts {
 
   async #run(
     key: ReceiptKey,
-    { act, mayStore }: Parameters<FormReceipts["once"]>[1],
+    { act, storage }: Work,
   ): Promise<Receipt> {
     const { id } = placeOf(key);
     const claim = randomBytes(8).toString("hex");
-    const holder = mayStore ? await this.#claim(key, claim) : undefined;
+    const holder = storage === "none" ? undefined : await this.#claim(key, { claim, storage });
     if (holder !== undefined && holder.claim !== claim) return receiptIn(holder, key);
     const finish = (entry: Entry | undefined) =>
       holder !== undefined && this.#edit(key, () => entry);
@@ -138,11 +145,16 @@ export class FormReceipts {
   }
 
   /** @returns this node's claim, or another's finished receipt; undefined if none can be stored */
-  async #claim(key: ReceiptKey, claim: string): Promise<Entry | undefined> {
+  async #claim(
+    key: ReceiptKey,
+    { claim, storage }: Pick<Work, "storage"> & { readonly claim: string },
+  ): Promise<Entry | undefined> {
     const mine = { id: placeOf(key).id, at: this.#ports.now(), claim };
     let holder: Entry | undefined;
     for (let waited = 0; waited < waitMsMax; waited += pollMs) {
-      if (holder === undefined && !await this.#edit(key, (stored) => holder = stored ?? mine)) {
+      const isKnown = holder !== undefined ||
+        storage === "write" && await this.#edit(key, (stored) => holder = stored ?? mine);
+      if (!isKnown) {
         // A full pool can still read a receipt from before it filled up.
         holder = await undefinedIf(isSkyringError, this.#read(key));
         if (holder === undefined) return undefined;
@@ -198,13 +210,16 @@ export async function removeOldReceipts(own: OwnRecords, now: number): Promise<v
 }
 
 /** Encrypts a receipt for the sender of its form. */
-export function sealReceipt({ at, result }: Omit<Receipt, "isStored">, key: ReceiptKey): string {
+export function sealReceipt(
+  { at, result }: Omit<Receipt, "isStored">,
+  key: Pick<ReceiptKey, "secret">,
+): string {
   const sealed = cipherOf(key).encrypt(Buffer.from(JSON.stringify({ at, result })));
   return Buffer.from(sealed).toString("base64url");
 }
 
 /** Decrypts a receipt; undefined if it belongs to another key. */
-export function openReceipt(sealed: string, key: ReceiptKey): Receipt | undefined {
+export function openReceipt(sealed: string, key: Pick<ReceiptKey, "secret">): Receipt | undefined {
   try {
     const plain = cipherOf(key).decrypt(Buffer.from(sealed, "base64url"));
     return { ...JSON.parse(new TextDecoder().decode(plain)), isStored: false };
@@ -232,6 +247,6 @@ function placeOf({ owner, secret }: ReceiptKey): { record: string; id: string } 
   return { record, id: toHex(digest).slice(0, 32) };
 }
 
-function cipherOf({ secret }: ReceiptKey) {
+function cipherOf({ secret }: Pick<ReceiptKey, "secret">) {
   return managedNonce(xchacha20poly1305)(sha256Text(`receipt key\n${secret}`));
 }

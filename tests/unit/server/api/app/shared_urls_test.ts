@@ -4,6 +4,7 @@ import { originsFor } from "../../../../../server/api/app/shared_urls.ts";
 import { linkIn, sharedLinkIn } from "../../../../../server/command/command.ts";
 import { createFixture, now } from "../../../../http/app_fixture.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
+import { stamped } from "../../../../http/html_forms.ts";
 
 const poolCa = Array(32).fill("AB").join(":");
 const host = "192.168.1.2:8080";
@@ -25,8 +26,11 @@ async function start(config = {}, headers = {}) {
     });
   const post = async (path: string, body = {}) =>
     await (await send(path, JSON.stringify(body), "json")).json();
-  const submit = async (path: string, body: string) =>
-    await (await send(path, body, "x-www-form-urlencoded")).text();
+  const submit = async (path: string, body: string) => {
+    const answer = await send(path, body, "x-www-form-urlencoded");
+    const next = answer.headers.get("location");
+    return await (next ? await ask(next, { headers }) : answer).text();
+  };
   await post("/api/users", { name: "anna" });
   return { askAsStranger, post, submit };
 }
@@ -37,7 +41,8 @@ Deno.test("links and invitations use HTTP if HTTPS would need the pool CA", asyn
   for (const [config, headers] of [[lan, overTls], [{}, viaGateway]]) {
     const { post, submit } = await start(config, headers);
     assert.ok((await submit("/ui/share", "name=a.txt&days=1")).includes(`http://${host}/s/`));
-    assert.ok((await submit("/ui/person/invite", "name=anna")).includes(`http://${host}/invit`));
+    const invite = `${stamped({ _page: "/ui/person?name=anna", name: "anna" })}`;
+    assert.ok((await submit("/ui/forms/users/invite", invite)).includes(`http://${host}/invit`));
     const [invitation, client] = [await post("/api/users/anna/invitation"), { url: word.origin }];
     assert.equal(sharedLinkIn(invitation, atTerminal), `http://${host}${invitation.url}`);
     for (
