@@ -118,6 +118,7 @@ Deno.test("a member meets no CID, key ID or grant syntax outside Details", () =>
       restorePage,
       restorePage.replace("undo-job", "job"),
       `/ui/undo?folder=dora/&at=${at}`,
+      "/ui/account/second-factor",
     ]);
     for (const [path, verb] of [["/ui/account", "create"], ["/ui/devices", "device"]]) {
       const form = { page: path, action: `/ui/forms/user-keys/${verb}` };
