@@ -104,7 +104,7 @@ async function limitGuesses(site: Site): Promise<void> {
 async function approve({ pool, gateway }: Site): Promise<void> {
   const post = async (url: string, path: string, body: object) =>
     (await asking(url, {})(`POST /api/device-logins${path}`, { body })).json;
-  const { url, userCode, deviceCode } = await post(pool.node(0).url, "", { computer: "desk" });
+  const { userCode, deviceCode } = await post(pool.node(0).url, "", { computer: "desk" });
   const poll = (at: string) => post(at, "/poll", { deviceCode });
   for (const at of [gateway, pool.node(2).url]) assert.equal((await poll(at)).state, "pending");
   const { headers } = await logIn(pool.node(1).url, { name: "ben", password });

@@ -10,7 +10,7 @@ import { Command, CopyField, Details, Picture, Section } from "../base/picture.t
 import { ReachNote } from "../base/reach_note.tsx";
 import { Computers, SyncSteps, type SyncView } from "./sync_setup.tsx";
 import { TrustSteps } from "./trust_steps.tsx";
-import { required, trimmed } from "../base/field_shapes.ts";
+import { required } from "../base/field_shapes.ts";
 import { bindForm, Form, FormNotice } from "../base/form.tsx";
 import { type FormSpec, resultType } from "../base/form_spec.ts";
 

@@ -11,7 +11,7 @@ import { secondFactorRuleWords, secondFactorText } from "../../../shared/words/p
 import { Checkbox, InputField, SelectField } from "../base/fields.tsx";
 import { Section } from "../base/picture.tsx";
 import { FormSheet } from "../base/sheet.tsx";
-import { required, wholeNumber } from "../base/field_shapes.ts";
+import { wholeNumber } from "../base/field_shapes.ts";
 import { ActionButton, bindForm, buttonForm, Form } from "../base/form.tsx";
 import type { FormSpec, Shown } from "../base/form_spec.ts";
 import type { FrameView } from "../base/frame.tsx";
