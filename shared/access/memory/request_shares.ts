@@ -4,7 +4,7 @@
 // its share without waiting, or is refused. So a wrong guess here costs a retry, and no memory.
 
 import { assert } from "../../base/assert.ts";
-import { GiB, httpConnectionsMax, httpJsonBytesMax, KiB, MiB } from "../../base/limits.ts";
+import { httpConnectionsMax, httpJsonBytesMax, KiB, MiB } from "../../base/limits.ts";
 import { networkOf } from "../../base/places.ts";
 import type { Caller } from "../people/rights.ts";
 import type { BudgetLimits, Requester } from "./memory_budget.ts";
@@ -24,7 +24,8 @@ const wholeBodyBytesMax = 8 * MiB;
 
 /** What a node needs for itself: its code, caches, threads and the traffic of other nodes. */
 const ownBytes = 320 * MiB;
-const budgetBytes = { least: 64 * MiB, most: 1 * GiB } as const;
+/** A larger budget would serve no faster, since one thread moves all bytes. */
+const budgetBytes = { least: 64 * MiB, most: 640 * MiB } as const;
 /** The HTTP parser reads ahead of a waiting request. This allows for thrice what it buffers. */
 const budgetBytesPerWaiting = 384 * KiB;
 const requestsMax = { clients: 800, pages: 160 } as const;

@@ -3,11 +3,11 @@ import { budgetLimitsOf, needOf } from "../../../../../shared/access/memory/requ
 import { MiB } from "../../../../../shared/base/limits.ts";
 
 Deno.test("budgetLimitsOf() gives the sizes that docs/limits.md lists", () => {
-  const sizes = [512 * MiB, 1024 * MiB, 2048 * MiB, Infinity].map((bytes) => {
+  const sizes = [512 * MiB, 1024 * MiB, Infinity].map((bytes) => {
     const { clients } = budgetLimitsOf(bytes);
     return [clients.bytes / MiB, clients.waitingMax];
   });
-  assert.deepEqual(sizes, [[96, 256], [352, 938], [864, 2304], [1024, 2730]]);
+  assert.deepEqual(sizes, [[96, 256], [352, 938], [640, 1706]]);
 });
 
 Deno.test("needOf() keeps checks, long polls and pages from waiting behind transfers", () => {
