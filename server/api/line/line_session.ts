@@ -10,6 +10,7 @@ import { requesterOf, transferNeedOf } from "../../../shared/access/memory/reque
 import { tokenHolder } from "../../../shared/access/people/rights.ts";
 import { hasCode, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { lineAuthMs, lineIdleMs } from "../../../shared/base/limits.ts";
+import { orAborted } from "../../../shared/peer/wait.ts";
 import { type LineCommand, LineReader, parseLine } from "./line_command.ts";
 import { adminTokens } from "../http/auth.ts";
 import { MemoryShare, type RequestMemory } from "../http/request_memory.ts";
@@ -136,8 +137,10 @@ async function transfer(
   const bodyBytes = isPush ? command.size : 0;
   const need = transferNeedOf({ method: isPush ? "PUT" : "GET", bodyBytes, contentType: "" });
   try {
-    await share?.take(requesterOf(tokenHolder), need);
+    const waiting = share?.take(requesterOf(tokenHolder), need);
+    if (waiting !== undefined) await orAborted(waiting, socket.signal);
   } catch (error) {
+    share?.release();
     await refuse(session, messageOf(error), "next");
     // Every download ends its connection.
     return command.kind === "file_pull" ? "end" : await drain(session, bodyBytes);
