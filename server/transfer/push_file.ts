@@ -159,15 +159,6 @@ export async function pushFile(
   return stored;
 }
 
-/** The flag of the commands that upload large files; its value is in bytes. */
-export const partSizeFlags = {
-  "--part-size SIZE": {
-    help: "uploads large files in parts of this size (default 16MiB)",
-    read: (text: string) => Number(/^([1-9]\d{0,3}) ?MiB$/i.exec(text)?.[1]) * MiB || undefined,
-    expected: "a whole number of MiB, such as 8MiB",
-  },
-};
-
 /**
  * The CID of a large file whose first block the pool has. Mostly it has the others, too, and to
  * hash them takes a tenth of the time that sending takes.

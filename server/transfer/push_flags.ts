@@ -2,7 +2,16 @@
 
 import type { FlagsOf } from "../command/verb_flags.ts";
 import { excludeFlags } from "./local/ignore_rules.ts";
-import { partSizeFlags } from "./push_file.ts";
+import { MiB } from "../../shared/base/limits.ts";
+
+/** The flag of the commands that upload large files; its value is in bytes. */
+export const partSizeFlags = {
+  "--part-size SIZE": {
+    help: "uploads large files in parts of this size (default 16MiB)",
+    read: (text: string) => Number(/^([1-9]\d{0,3}) ?MiB$/i.exec(text)?.[1]) * MiB || undefined,
+    expected: "a whole number of MiB, such as 8MiB",
+  },
+};
 
 /** The flags of `upload`. */
 export const pushFlags = {

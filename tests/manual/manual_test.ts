@@ -11,6 +11,7 @@ import { settingFlags } from "../../server/apps/launch/config.ts";
 import { isProgramName } from "../../server/platform/program/program.ts";
 import { anchorsOf, codeSpansOf, commandsOf, linksOf, readPages, root } from "./pages.ts";
 import { helpOf, makeReferencePages, programsWithFlags } from "./reference_pages.ts";
+import { flagKinds } from "../../server/command/verb_flags.ts";
 
 const pages = readPages();
 const textOf = (path: string) => pages.find((page) => page.path === path)?.text ?? "";
@@ -28,7 +29,7 @@ Deno.test("the reference names every flag, in the section of its command", () =>
   const places = [
     ...withoutAliases(verbs).map(([name, verb]) => ({
       name,
-      flags: flagsOf(verb),
+      flags: flagKinds(verb.flags),
       text: sectionOf(name),
     })),
     {

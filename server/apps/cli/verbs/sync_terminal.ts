@@ -13,7 +13,7 @@ import type { Transfer } from "../../../sync/sync_summary.ts";
 import { excludesOf, ignoreFileName, patternsIn } from "../../../transfer/local/ignore_rules.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
-import { partSizeFlags } from "../../../transfer/push_file.ts";
+import { partSizeFlags } from "../../../transfer/push_flags.ts";
 
 /** The flags of `sync`. */
 export const syncFlags = {
