@@ -83,7 +83,8 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
 };
 
 const workerTasks: Readonly<Record<string, string>> = {
-  "old records": "deletes expired links, audit entries, and records of renames and restores",
+  "old records":
+    "deletes expired links, audit entries, form receipts, and records of renames and restores",
   "access keys": "updates keys, links and sessions after the pool secret changes",
   "accounts": "disconnects browser peers whose tickets were revoked",
   "buckets": "creates the buckets listed in the settings",

@@ -10,15 +10,16 @@ import { freePort } from "../e2e/free_port.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { totpCode } from "../http/authenticator.ts";
-import { asking } from "../http/team.ts";
+import { asking, teamAt } from "../http/team.ts";
 import { logInto } from "../http/test_logs.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { assertBoundsStrangers } from "./large_bodies.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
-import { sendForm } from "../http/html_forms.ts";
+import { postForm, sendForm } from "../http/html_forms.ts";
 
 const password = "correct horse battery";
+const keyForm = "/ui/forms/user-keys/device";
 
 interface Site {
   readonly pool: LocalPool;
@@ -68,7 +69,15 @@ Deno.test({
       await test.step("no route reads or returns much without a credential", async () => {
         for (const url of [pool.node(0).url, gateway.http]) await assertBoundsStrangers(url);
       });
-      const steps = [limitGuesses, useCodesOnce, logAddresses, useUrlsOnce, approve, loseQuorum];
+      const steps = [
+        limitGuesses,
+        useCodesOnce,
+        logAddresses,
+        useUrlsOnce,
+        approve,
+        repeatForms,
+        loseQuorum,
+      ];
       for (const step of steps) {
         await test.step(step.name, () => step(site));
       }
@@ -118,6 +127,22 @@ async function approve({ pool, gateway }: Site): Promise<void> {
   const secret = await until("the key", async () => (await poll(pool.node(2).url)).secret);
   const computer = asking(pool.node(2).url, { authorization: `Bearer ${secret}` });
   assert.equal((await computer("GET /api/me")).json.name, "ben");
+}
+
+/** Copies of one form reach every node at once. */
+async function repeatForms({ pool, gateway }: Site): Promise<void> {
+  const { headers } = await logIn(gateway, { name: "ben", password });
+  const cookie = headers.getSetCookie().map((line) => line.split(";")[0]).join("; ");
+  const browsers = [gateway, ...pool.nodes.map(({ url }) => url)]
+    .map((url) => asking(url, { cookie, "sec-fetch-site": "same-origin" }));
+  const form = { page: (await browsers[0]("GET /ui/devices")).text, action: keyForm };
+  const pages = await Promise.all(
+    browsers.map((ask) => sendForm(ask, { ...form, edits: { label: "nas" } })),
+  );
+  const secrets = pages.map(({ text }) => /sky_\w{36}/.exec(text)?.[0] ?? assert.fail(text));
+  assert.equal(new Set(secrets).size, 1);
+  const { items } = await pool.node(0).json("/api/users/ben/keys");
+  assert.equal(items.filter(({ label }) => label === "nas").length, 1);
 }
 
 async function useCodesOnce(site: Site): Promise<void> {
@@ -206,6 +231,9 @@ async function loseQuorum({ pool, gateway, codes }: Site): Promise<void> {
   assert.equal((await logIn(url, { ...anna, code: "wrong" })).status, 503);
   const page = await logIn(gateway, anna, { accept: "text/html" });
   assert.match(`${page.status} ${page.text}`, /^503 .*cannot check this login right now/s);
+  const link = { _page: "/ui/links", name: "ben/", kind: "upload", days: 1, password: "kept" };
+  const refused = await postForm(teamAt(url).admin, "/ui/forms/links/create", { ...link, size: 9 });
+  assert.match(`${refused.status} ${refused.text}`, /^503 .*value="kept"/s);
   await Promise.all(others.map((node) => node.start()));
   await pool.settled({ membersOnly: true });
   assert.equal((await logIn(url, anna)).status, 303, "the refused attempt used up no code");
