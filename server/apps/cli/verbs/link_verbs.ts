@@ -4,6 +4,7 @@
 import { folderApi } from "../../../../shared/api/endpoints/folder_endpoints.ts";
 import { linkApi } from "../../../../shared/api/endpoints/link_endpoints.ts";
 import { sharingApi } from "../../../../shared/api/endpoints/sharing_endpoints.ts";
+import { loginAnswer } from "../../../../shared/api/node_answers.ts";
 import { encodeName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import {
@@ -14,6 +15,7 @@ import {
   sizeAdvice,
 } from "../../../../shared/base/units.ts";
 import { crowdFileBytesMin } from "../../../../shared/base/crowd_limits.ts";
+import { checkAnswer } from "../../../../web/client/answer_shape.ts";
 import { callApi, requestFor } from "../../../../web/client/api_call.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
@@ -97,11 +99,12 @@ async function share(command: Command<ShareFlags>): Promise<void> {
   const json = { names, ...live, password, crowd, expires: await client.now() + ms };
   // A node of 0.10.0 reports the CID only under the route's other name, which takes no options.
   const isPlain = live === undefined && password === undefined && !crowd;
-  const endpoint = isPlain ? linkApi.createShare : linkApi.createLink;
-  const answer = await callApi(client, endpoint, { json }).catch(async (error) => {
+  const request = requestFor(isPlain ? linkApi.createShare : linkApi.createLink, { json });
+  const answer = await client.json(...request).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
-  const link = sharedLinkIn(answer, command);
+  // Its response there also lacks most fields of a link.
+  const link = sharedLinkIn(checkAnswer(loginAnswer, answer), command);
   remarkOnExpiry(terminal, { asked: json.expires, got: answer.expires });
   if (crowd && live === undefined && Number(answer.bytes) < crowdFileBytesMin) {
     terminal.remark("--crowd has no effect here: files below 4 MiB are always downloaded directly");

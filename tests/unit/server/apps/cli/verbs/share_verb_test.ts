@@ -2,8 +2,6 @@
 
 import assert from "node:assert/strict";
 import { linkIn } from "../../../../../../server/command/command.ts";
-import { linkAnswer } from "../../../../../../shared/api/link_answers.ts";
-import { exampleOf } from "../../../../../answer_example.ts";
 import { withVerbs } from "../verb_bench.ts";
 
 Deno.test("share asks for a link to one or several files, for the time given", async () => {
@@ -23,7 +21,8 @@ Deno.test("share asks for a link to one or several files, for the time given", a
     await assert.rejects(run("share", "a.txt", "--for", "long"), /Cannot use --for long/);
   }, async (request) => {
     bodies.push(await request.json());
-    return Response.json(exampleOf(linkAnswer, { url: "/s/x" }), { status: 201 });
+    // A node of 0.10.0 omits most fields of a link.
+    return Response.json({ url: "/s/x" }, { status: 201 });
   });
 });
 
