@@ -271,8 +271,8 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "the fixture fakes the management of nodes":
     /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|jobs?)\b/,
   "the fixture has no node that could save switches or a secret":
-    /^POST \/ui\/network\/(change|secret)$|\/ui\/part\/network$/,
-  "the fixture fakes the pool's settings": /\/api\/settings\b|\/settings\/storage$/,
+    /^POST \/ui\/forms\/network\/|\/ui\/part\/network$/,
+  "the fixture fakes the pool's settings": /\/api\/settings\b|\/forms\/settings\//,
   "the fixture fakes revocations": /\/revocation\b|\/ui\/revoke$/,
   "the fixture fakes this store": /\/(policies|sets?|kv|entries|backup)\b|\/ui\/key\b/,
   "it changes every user, and would revoke the sessions of this test": /^DELETE \/api\/logins$/,

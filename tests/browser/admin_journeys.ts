@@ -13,6 +13,7 @@ import { filesIn } from "../pool/backup_fixture.ts";
 import { runVerb } from "../pool/local_verbs.ts";
 import { shoot } from "./chromium.ts";
 import { faults, follow, put, seen } from "./journey.ts";
+import { stamped } from "../http/html_forms.ts";
 
 /** A bucket's URL and its access key. */
 export type Store = Readonly<Record<"target" | "id" | "secret", string>>;
@@ -191,8 +192,9 @@ export async function restartWithSetting(page: Page, pool: NodePool): Promise<vo
   await page.getByLabel("Containing").fill("AWAY saved");
   await press(page, "Filter");
   await seen(page, "the filter", "main", /No lines match/);
-  const body = new URLSearchParams({ flag: "away", value: "9d" });
-  await (await pool.node(1).request("/ui/node/settings", { method: "POST", body })).text();
+  const body = stamped({ flag: "away", value: "9d" });
+  await (await pool.node(1).request("/ui/forms/nodes/save-setting", { method: "POST", body }))
+    .text();
   await seen(page, "a new line", ".log-lines", /flag=away value=9d/);
 }
 

@@ -10,6 +10,8 @@ import { inFolder } from "../temp_folder.ts";
 import { skyringCommand } from "./built_command.ts";
 import { freePort } from "./free_port.ts";
 import { until } from "./until.ts";
+import { postForm } from "../http/html_forms.ts";
+import { startBackup, testTarget } from "../pool/backup_setup.ts";
 
 Deno.test("a node backs up to its backup folder, but not into a backup or a data folder", () =>
   inFolder(async (folder) => {
@@ -47,33 +49,17 @@ async function backUpAndRestore(url: string): Promise<void> {
     return text;
   };
   await until("a ready node", async () => (await ask("GET /ready")).status === 200);
-  const node = JSON.parse(await get("/api/status")).id;
-  const post = async (path: string, fields: Record<string, string>): Promise<string> => {
-    const body = new URLSearchParams({
-      node,
-      kind: "disk",
-      everyMs: "86400000",
-      keep: "7d",
-      ...fields,
-    });
-    return (await ask(`POST /ui/backup/${path}`, { body })).text;
-  };
   await ask("PUT /api/files/docs/a", { body: "content" });
-  const pages = [await post("new", { target: "pool" }), await post("new", { target: "pool" })];
-  const replies = await Promise.all(pages.map((page) =>
-    post("create", {
-      draft: /name="draft" value="(.*?)"/.exec(page)?.[1] ?? assert.fail(page),
-      key: /(\w{8}-){7}\w{8}/.exec(page)?.[0] ?? "",
-    })
-  ));
-  assert.equal(replies.filter((text) => text.includes("already backs up there")).length, 1);
+  const pages = await Array.fromAsync([0, 1], () => testTarget(ask, { target: "pool" }));
+  const replies = await Promise.all(pages.map((page) => startBackup(ask, page)));
+  assert.equal(replies.filter(({ text }) => text.includes("already backs up there")).length, 1);
   await see("/ui/part/backup", /The last backup succeeded.*Back up now/s);
-  assert.match(await post("new", { target: "pool/index/inner" }), /inside the backup/);
+  assert.match(await testTarget(ask, { target: "pool/index/inner" }), /inside the backup/);
 
   const [{ id }] = JSON.parse(await get("/api/backups")).items;
   const [, at = ""] = /at=(\d+)/.exec(await see(`/ui/backup/browse?id=${id}`, /at=\d+/)) ?? [];
   await ask("DELETE /api/files/docs/a");
-  await post("restore", { id, at, name: "" });
+  await postForm(ask, "/ui/forms/backup/restore", { id, at, name: "" });
   await see("/ui/part/backup", /The restore of all files succeeded/);
   assert.equal(await get("/api/files/docs/a"), "content");
 }

@@ -8,6 +8,7 @@ import { freeBasePort, freePort } from "./free_port.ts";
 import { until } from "./until.ts";
 import { holderOf, lockFolder } from "../../server/platform/disk/folder_lock.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
+import { stamped } from "../http/html_forms.ts";
 
 /** A user whose `http_proxy` leads nowhere. */
 function userIn(home: string) {
@@ -149,7 +150,7 @@ Deno.test("a killed node returns to its own folder, by itself or from the dashbo
   const ask = async (path: string, init = {}) =>
     await (await fetchWithToken(`http://127.0.0.1:${port}${path}`, init)).text();
   const startFromPage = (node: string) =>
-    ask("/ui/node/start", { method: "POST", body: new URLSearchParams({ node }) });
+    ask("/ui/forms/nodes/start", { method: "POST", body: stamped({ node }) });
   const untilListening = () =>
     until(
       "the node in node-2",

@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { encodeInvite } from "../../shared/peer/invite.ts";
 import { createFixture } from "./app_fixture.ts";
+import { askBy, sendForm } from "./html_forms.ts";
 
 async function submit(body: string, address = "/ip4/192.168.1.2/tcp/10090"): Promise<string> {
   const token = encodeInvite({ group: "home", addresses: [address], secret: "sesame" });
   const { ask } = createFixture({}, { invite: () => Promise.resolve(token) });
-  const headers = { "content-type": "application/x-www-form-urlencoded" };
-  return await (await ask("/ui/invite", { method: "POST", body, headers })).text();
+  const edits = Object.fromEntries(new URLSearchParams(body));
+  const form = { page: "/ui/node/add", action: "/ui/forms/nodes/invite", edits };
+  return (await sendForm(askBy(ask), form)).text;
 }
 
 Deno.test("Add a machine asks for a forwarded port before it invites another home", async () => {
@@ -28,7 +30,7 @@ Deno.test("Add a machine starts a Windows node at boot, and opens its ports", as
 
 Deno.test("Add a machine offers --stale-reads for a pool's second machine", async () => {
   const form = await (await createFixture().ask("/ui/node/add")).text();
-  assert.match(form, /<input type="checkbox" name="stale-reads"/);
-  assert.match(await submit("system=linux&stale-reads=on"), /service install --stale-reads --host/);
+  assert.match(form, /<input type="checkbox" name="staleReads"/);
+  assert.match(await submit("system=linux&staleReads=on"), /service install --stale-reads --host/);
   assert.doesNotMatch(await submit("system=linux"), /--stale-reads/);
 });

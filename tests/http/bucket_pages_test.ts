@@ -140,8 +140,8 @@ Deno.test("forms refuse a size that is probably a slip", () =>
     const forms = [
       ["/ui/person?name=anna", "/ui/forms/users/change", { name: "anna" }, "quota"],
       ["/ui/people", "/ui/forms/users/create", { name: "dora", role: "member" }, "quota"],
-      ["/ui/node/add", "/ui/invite", {}, "capacity"],
-      ["/ui/settings", "/ui/settings/repair", {}, "rate"],
+      ["/ui/node/add", "/ui/forms/nodes/invite", {}, "capacity"],
+      ["/ui/settings", "/ui/forms/settings/repair", {}, "rate"],
     ] as const;
     for (const [page, action, others, field] of forms) {
       const { text: html } = await admin(`GET ${page}`);

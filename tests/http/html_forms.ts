@@ -99,6 +99,17 @@ export function stamped(fields: Edits = {}): URLSearchParams {
   return edited(new URLSearchParams(stamp), fields);
 }
 
+/** Makes an Ask of a node's or a fixture's fetch function. */
+export function askBy(send: (path: string, init: RequestInit) => Promise<Response>): Ask {
+  return async (request, { headers = {}, body } = {}) => {
+    const [method = "", path = ""] = request.split(" ");
+    const init = { method, headers, body: body as BodyInit, redirect: "manual" } as const;
+    const answer = await send(path, init);
+    const { status } = answer;
+    return { status, text: await answer.text(), json: undefined, headers: answer.headers };
+  };
+}
+
 /** The value of a refused form's "Do it anyway". */
 export function consentIn(page: string): string | undefined {
   return /name="_consent" value="([^"]+)"/.exec(page)?.[1];

@@ -128,7 +128,11 @@ for (const [how, visit] of Object.entries(visits)) {
           expected: links,
           note: notes[reach],
         },
-        { path: "/ui/invite", form: "system=linux", expected: machines },
+        {
+          path: "/ui/forms/nodes/invite",
+          form: stamped({ _page: "/ui/node/add", system: "linux" }),
+          expected: machines,
+        },
         { path: "/ui/devices", token: secret, expected: devices, note: notes[deviceReach] },
       ]
     ) {
@@ -207,13 +211,8 @@ Deno.test("Network access shows each way's steps, and accepts only a public name
       way,
     );
   }
-  const reopened = await ask("/ui/network/address?way=lan");
-  assert.equal(reopened.headers.get("location"), "/ui/network?way=lan");
   const use = (name) =>
-    ask("/ui/network/address", {
-      method: "POST",
-      body: new URLSearchParams({ way: "proxy", name }),
-    });
+    ask("/ui/forms/network/use-name", { method: "POST", body: stamped({ name }) });
   for (const bad of ["", "nas.local", "203.0.113.9", `${name}/files`, `${name}:8443`, "a;b.org"]) {
     assert.match(await (await use(bad)).text(), /Cannot use that name/, bad);
   }
@@ -236,8 +235,8 @@ Deno.test("Network access has untried recipes for two tunnel services", async ()
     assert.match(page, /not been tried[^]*tailscale funnel --bg http:/);
     assert.doesNotMatch(page, /--https=|--proxy-protocol|reverse_proxy/);
   }
-  const body = new URLSearchParams({ way: "proxy", name: funnel });
-  await ask("/ui/network/address", { method: "POST", body });
+  const body = stamped({ name: funnel });
+  await ask("/ui/forms/network/use-name", { method: "POST", body });
   assert.equal(services.address.status().customUrl, `https://${funnel}`);
 });
 

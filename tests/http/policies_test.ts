@@ -15,6 +15,7 @@ import { createTestPool, pieces } from "../unit/server/engine/blocks/test_pool.t
 import { MiB, withPolicyPool } from "../unit/server/engine/upkeep/policies/policy_pool.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { s3Client } from "./s3_client.ts";
+import { stamped } from "./html_forms.ts";
 
 Deno.test("routes and pages plan, refuse and set a policy, and files say their code", () =>
   withPolicyPool(async ({ pool, own, policies }) => {
@@ -50,8 +51,10 @@ Deno.test("routes and pages plan, refuse and set a policy, and files say their c
     const plan = await (await ask("/ui/policies/plan?folder=in&form=2")).text();
     assert.match(plan, /Only 1 node failure would be tolerated, instead of 2.*name="force"/);
     assert.match(plan, /in\/ has no files yet/);
-    const body = new URLSearchParams({ folder: "in", form: "4+2" });
-    assert.equal((await ask("/ui/policies", { method: "POST", body })).status, 303);
+    const tooWide = await (await ask("/ui/policies/plan?folder=in&form=8%2B3")).text();
+    assert.match(tooWide, /name="folder" value="in".*name="form" value="8\+3" aria-invalid/s);
+    const body = stamped({ folder: "in", form: "4+2" });
+    assert.equal((await ask("/ui/forms/policies/set", { method: "POST", body })).status, 303);
 
     const put = await ask("/api/files/in/a", { method: "PUT", body: bytesOf(1, MiB) });
     const { cid, need, replicas } = await put.json();

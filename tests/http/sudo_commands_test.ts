@@ -14,6 +14,7 @@ import {
 import { encodeInvite } from "../../shared/peer/invite.ts";
 import { accessWays } from "../../shared/upkeep/admin/access_recipes.ts";
 import { createFixture } from "./app_fixture.ts";
+import { askBy, postForm } from "./html_forms.ts";
 
 const secret = "hush".repeat(5);
 const invitation = encodeInvite({ group: "home", addresses: ["/dns4/a.example/tcp/1"], secret });
@@ -59,8 +60,8 @@ Deno.test("no sudo command of Add a machine carries a secret", async () => {
   const { ask } = createFixture({}, { invite: () => Promise.resolve(invitation) });
   for (const system of ["linux", "macos"]) {
     for (const site of ["local", "remote"]) {
-      const body = new URLSearchParams({ system, site });
-      const page = await (await ask("/ui/invite", { method: "POST", body })).text();
+      const fields = { _page: "/ui/node/add", system, site };
+      const { text: page } = await postForm(askBy(ask), "/ui/forms/nodes/invite", fields);
       assert.ok(page.includes(`<code>${invitation}</code>`));
       assertNoLeak(sudoCommandsIn(page.replace(/ data-copy="[^"]*"/g, "")));
     }

@@ -25,6 +25,7 @@ import { renameRecords } from "../../server/engine/jobs/folders/rename_records.t
 import { applyRevocation } from "../../server/engine/access/revocation/key_changes.ts";
 import { isBarred, seederRecords } from "../../server/engine/access/people/seeders.ts";
 import { tabLoginRecords } from "../../server/engine/access/people/tab_logins.ts";
+import { stamped } from "./html_forms.ts";
 
 /** The GET routes without parameters, by path: those that work, and those with a server error. */
 async function requestAll({ app, admin }: Office): Promise<Record<"ok" | "failed", string[]>> {
@@ -158,7 +159,7 @@ Deno.test("a reset keeps object lock, and the guard refuses while a bucket may h
     const value = { versioning: "on", lock: { retention: { mode: "COMPLIANCE", days: 0 } } };
     await storeUnchecked(own, { kind: bucketRecords, id: "team", edit: () => value });
     await assert.rejects(assertNoLock(own, "invite"), /has object lock/);
-    await admin("POST /ui/records/reset", { body: new URLSearchParams({ id }) });
+    await admin("POST /ui/forms/records/reset", { body: stamped({ id }) });
     const { lock, versioning, isUnreadable } = await order("GET /api/buckets/team");
     assert.deepEqual([lock, versioning, isUnreadable], [{}, "Enabled", undefined]);
   }));

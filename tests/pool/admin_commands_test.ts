@@ -221,8 +221,8 @@ simulatedTest(
     await using pool = await LocalPool.start({ nodes: 1 });
     const node = pool.node(0);
     const submit = async (path: string, fields: Record<string, string>) => {
-      const body = new URLSearchParams({ flag: "keep-versions", ...fields });
-      return await (await node.fetch(`/ui/${path}`, { method: "POST", body })).text();
+      const body = stamped({ flag: "keep-versions", ...fields });
+      return await (await node.fetch(`/ui/forms/${path}`, { method: "POST", body })).text();
     };
     for (const content of ["one", "two", "three"]) await store(node, "edited", content);
     await store(node, "deleted", "four");
@@ -236,22 +236,28 @@ simulatedTest(
     await run(node, "settings set versions-share 0", /from off to 0%.*about 15 B, and about 0 B/);
     await run(node, "settings set versions-share 12.5%", /a whole number/);
     const long = "1".repeat(3_000);
-    for (const path of ["settings/storage", "node/settings"]) {
+    for (const path of ["settings/save", "nodes/save-setting"]) {
       for (const fields of [{ value: "6m" }, { value: "6", unit: "minutes" }]) {
         const page = await submit(path, fields);
         assert.match(page, loss);
-        assert.match(page, /Lower it to 6 minutes/);
+        assert.match(page, /Do it anyway/);
         assert.doesNotMatch(page, /Cannot lower/);
       }
-      assert.match(await submit(path, { value: long }), /3,000 characters; the limit is 128/);
+      assert.match(await submit(path, { value: long }), /Enter a shorter value/);
     }
-    await submit("settings/storage", { value: "6", unit: "months" });
+    await submit("settings/save", { value: "6", unit: "months" });
     assert.match(await run(node, "settings"), /keep-versions +180d \(180 days\).*at most 30 days/s);
     assert.deepEqual(await readVersions(node, "edited"), ["three", "two", "one"]);
     await run(node, "settings set grace 1h");
     assert.match(await run(node, "settings set grace automatic"), /grace +automatic/);
-    assert.match(await submit("settings/address", { address: `https://a${long}` }), /than 300/);
-    assert.match(await submit("settings/notify", { url: `http://127.0.0.1/${long}` }), /than 2048/);
+    assert.match(
+      await submit("settings/address", { address: `https://a${long}` }),
+      /shorter address/,
+    );
+    assert.match(
+      await submit("settings/notify", { url: `http://127.0.0.1/${long}` }),
+      /shorter address/,
+    );
     await run(node, "user add anna");
     await run(node, "user add anna");
     const body = stamped({ name: "anna", subject: long });

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
-import { fieldsOfForm } from "../http/html_forms.ts";
+import { type Edits, formsIn, postForm, sendForm, stamped, submit } from "../http/html_forms.ts";
 import { type Ask, asking } from "../http/team.ts";
-import { testToken } from "../http/token_fetch.ts";
+import { testSession, testToken } from "../http/token_fetch.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 
@@ -28,8 +28,8 @@ function at({ url }: LocalNode, token = testToken): Ask {
   return asking(url, { authorization: `Bearer ${token}` });
 }
 
-function post(ask: Ask, path: string, fields: Record<string, string> = {}): ReturnType<Ask> {
-  return ask(`POST ${path}`, { body: new URLSearchParams(fields) });
+function post(ask: Ask, action: string, fields: Edits = {}): ReturnType<Ask> {
+  return ask(`POST /ui/forms/${action}`, { body: stamped({ _page: "/ui/settings", ...fields }) });
 }
 
 async function settings(pool: LocalPool): Promise<void> {
@@ -41,32 +41,18 @@ async function settings(pool: LocalPool): Promise<void> {
   for (const secret of [testToken, readToken]) assert.ok(!text.includes(secret));
 }
 
-/** The fields of each form that posts to `action`, as a browser sends them without an edit. */
-function formsIn(html: string, action: string): URLSearchParams[] {
-  return html.split("<form ").filter((form) => form.startsWith(`method="post" action="${action}"`))
-    .map((form) => {
-      const fields = fieldsOfForm(form, action);
-      for (const [, name, value] of form.matchAll(/name="(value)"[^>]* value="([^"]*)"/g)) {
-        fields.set(name, value);
-      }
-      const [, name, choice] = /<select [^>]*name="(\w+)".*?value="(\w+)" selected/s.exec(form) ??
-        [];
-      if (name !== undefined) fields.set(name, choice);
-      return fields;
-    });
-}
-
 async function untouchedForms(pool: LocalPool): Promise<void> {
   const admin = at(pool.node(0));
   const formsAt = async (path: string, action: string) =>
-    formsIn((await admin(`GET ${path}`)).text, action);
-  const [storage, own] = ["/ui/settings/storage", "/ui/node/settings"];
+    formsIn((await admin(`GET ${path}`)).text).filter((one) => one.action === `/ui/forms/${action}`)
+      .map(({ fields }) => fields);
+  const [storage, own, ownPage] = ["settings/save", "nodes/save-setting", "/ui/node/settings"];
   const shown = (forms: URLSearchParams[]) =>
     forms.map((form) => `${form.get("value")} ${form.get("unit") ?? ""}`.trim());
   const defaults = ["30 days", "off", "3", "days", "7 days"];
   assert.deepEqual(shown(await formsAt("/ui/settings", storage)), defaults);
   assert.deepEqual(
-    shown(await formsAt(own, own)).sort(),
+    shown(await formsAt(ownPage, own)).sort(),
     [...defaults.with(1, ""), "1 days", "", "false", "info"].sort(),
   );
 
@@ -78,16 +64,16 @@ async function untouchedForms(pool: LocalPool): Promise<void> {
         (await admin(`GET /api/${path}`)).json
       ),
     ),
-    (await admin(`GET ${own}`)).text.includes("Reset<"),
+    (await admin(`GET ${ownPage}`)).text.includes("Reset<"),
   ];
   const before = await state();
-  for (const action of [storage, "/ui/settings/repair", "/ui/settings/address", own]) {
-    const forms = await formsAt(action === own ? own : "/ui/settings", action);
+  for (const action of [storage, "settings/repair", "settings/address", own]) {
+    const forms = await formsAt(action === own ? ownPage : "/ui/settings", action);
     // The other forms of these sections are the buttons that remove a value.
     const filled = action === storage || action === own ? forms : [forms[0]];
     for (const body of filled) {
-      const { headers } = await admin(`POST ${action}`, { body });
-      assert.match(headers.get("location") ?? "", /done=unchanged/, String(body));
+      const { text } = await postForm(admin, `/ui/forms/${action}`, Object.fromEntries(body));
+      assert.match(text, /Nothing was changed/, String(body));
     }
   }
   assert.deepEqual(await state(), before);
@@ -95,24 +81,27 @@ async function untouchedForms(pool: LocalPool): Promise<void> {
   await admin("PUT /api/address", { body: { address: null } });
 
   const [retention] = await formsAt("/ui/settings", storage);
-  const saved = async (edits: Record<string, string>) => {
-    await post(admin, storage, { ...Object.fromEntries(retention), ...edits });
+  const saved = async (action: string, edits: Edits, accepts = false) => {
+    const fields = { ...Object.fromEntries(retention), _once: crypto.randomUUID(), ...edits };
+    const { status } = await postForm(admin, `/ui/forms/settings/${action}`, fields, { accepts });
     const { value, source } = (await admin("GET /api/settings")).json.items[0];
-    return `${value} from ${source}`;
+    return `${status}: ${value} from ${source}`;
   };
-  assert.equal(await saved({ pin: "1" }), "30d from pool");
-  assert.equal(await saved({ reset: "1" }), "30d from node");
-  assert.equal(await saved({ unit: "weeks" }), "210d from pool");
-  assert.equal(await saved({}), "210d from pool", "a stale page overwrites nothing");
-  assert.equal(await saved({ reset: "1" }), "210d from pool", "a lower value needs confirmation");
-  assert.equal(await saved({ value: "", confirmed: "1" }), "30d from node");
+  const reset = { _shown: undefined };
+  assert.equal(await saved("save", { pin: "1" }), "200: 30d from pool");
+  assert.equal(await saved("reset", reset), "200: 30d from node");
+  assert.equal(await saved("save", { unit: "weeks" }), "200: 210d from pool");
+  assert.equal(await saved("save", {}), "200: 210d from pool", "a stale page overwrites nothing");
+  assert.equal(await saved("save", { value: 300 }), "409: 210d from pool", "the unit has changed");
+  assert.equal(await saved("reset", reset), "409: 210d from pool", "a lower value needs consent");
+  assert.equal(await saved("reset", reset, true), "200: 30d from node");
 }
 
 async function savedSettings(pool: LocalPool): Promise<void> {
   const [admin, other] = [at(pool.node(0)), pool.node(1)];
   const node = other.running.id;
   const save = async (flag: string, value: string) =>
-    (await post(admin, "/ui/node/settings", { node, flag, value })).text;
+    (await post(admin, "nodes/save-setting", { node, flag, value })).text;
   const page = async (name: string) =>
     (await admin(`GET /ui/node/${name}?node=${node}&level=debug`)).text;
   const restart = async (flags: readonly string[]) => {
@@ -127,10 +116,10 @@ async function savedSettings(pool: LocalPool): Promise<void> {
   for (const [flag, value] of Object.entries({ "keep-versions": "1d", "versions-share": "5" })) {
     assert.match(
       await save(flag, value),
-      /about to lower .* from .*permanently deleted.*Lower it to/s,
+      /about to lower .* from .*permanently deleted.*Do it anyway/s,
     );
     assert.doesNotMatch(await page("settings"), /to apply/);
-    await post(admin, "/ui/node/settings", { node, flag, value, confirmed: "1" });
+    await postForm(admin, "/ui/forms/nodes/save-setting", { node, flag, value }, { accepts: true });
     assert.match(await page("settings"), new RegExp(`to apply ${flag}`));
     assert.equal(await save(flag, ""), "");
   }
@@ -145,7 +134,7 @@ async function savedSettings(pool: LocalPool): Promise<void> {
   assert.match(await page("settings"), /8 days<\/b> is in effect, from the command line/);
   assert.match((await admin("GET /ui/settings")).text, /n1 uses 8d/);
   assert.match(await save("keep", ""), /--control self/);
-  assert.match((await post(admin, "/ui/node/restart", { node: "all" })).text, /--control self/);
+  assert.match((await post(admin, "nodes/restart", { node: "all" })).text, /--control self/);
   await Deno.writeTextFile(`${other.folder}/settings.json`, '{"away": "soon"}');
   await restart([]);
   assert.match(await page("log"), /saved_settings_ignored/);
@@ -155,7 +144,7 @@ async function maintenance(pool: LocalPool): Promise<void> {
   const admin = at(pool.node(0));
   const { text } = await admin("GET /ui/maintenance");
   assert.match(text, new RegExp(`Reach n1.*${pool.node(1).url} responds`));
-  assert.equal((await post(admin, "/ui/maintenance/collect")).headers.get("location"), "/ui/jobs");
+  assert.equal((await post(admin, "maintenance/collect")).status, 303);
   const { items } = (await admin("GET /api/jobs")).json;
   assert.deepEqual(items.map(({ kind }: { kind: string }) => kind), ["collect"]);
 }
@@ -174,17 +163,17 @@ async function notifications(pool: LocalPool): Promise<void> {
   );
   const [first, second] = [at(pool.node(0)), at(pool.node(1))];
   const host = `127.0.0.1:${receiver.addr.port}`;
-  assert.match((await post(first, "/ui/settings/notify/test")).text, /no address is set/);
-  assert.equal((await post(first, "/ui/settings/notify", { url: "ntfy.sh/topic" })).status, 422);
-  const saved = await post(first, "/ui/settings/notify", { url: `http://${host}/hidden-topic` });
+  assert.match((await post(first, "settings/test-notify")).text, /no address is set/);
+  assert.equal((await post(first, "settings/notify", { url: "ntfy.sh/topic" })).status, 422);
+  const saved = await post(first, "settings/notify", { url: `http://${host}/hidden-topic` });
   assert.equal(saved.status, 303, saved.text);
   // Wait until the second node shows the saved address. A busy node may learn of a new setting only
   // after the request that saved it has returned.
   await until("the address", async () => (await second("GET /ui/settings")).text.includes(host));
-  const failed = await post(second, "/ui/settings/notify/test");
+  const failed = await post(second, "settings/test-notify");
   assert.match(`${failed.status} ${failed.text}`, /^422 .*Cannot .*500/s);
   status = 204;
-  assert.equal((await post(second, "/ui/settings/notify/test")).status, 303);
+  assert.equal((await post(second, "settings/test-notify")).status, 303);
   assert.equal(posts.find(({ event }) => event === "test")?.sender, "n1");
   assert.match((await second("GET /ui/settings")).text, new RegExp(`posted to ${host}\\.`));
   for (const path of ["/ui/settings", "/api/audit"]) {
@@ -196,19 +185,25 @@ async function notifications(pool: LocalPool): Promise<void> {
   await until("a problem", () => posts.some(({ event }) => event === "problem"));
   await pool.node(0).start();
   await pool.settled({ membersOnly: true });
-  await post(second, "/ui/settings/notify/remove");
+  await post(second, "settings/remove-notify");
   assert.match((await second("GET /ui/settings")).text, /Notifications are off/);
 }
 
 async function newToken(pool: LocalPool): Promise<void> {
   const node = pool.node(0);
-  const offer = await post(at(node), "/ui/settings/token");
+  const form = { page: "/ui/settings", action: "/ui/forms/token/offer" };
+  const { name, value } = testSession();
+  const browser = asking(node.url, { cookie: `${name}=${value}`, origin: node.url });
+  const offer = await sendForm(browser, form);
   const token = /name="token" value="(.+?)"/.exec(offer.text)?.[1] ?? assert.fail(offer.text);
   assert.equal((await at(node, token)("GET /api/files")).status, 401, "it is only offered");
-  const changed = await post(at(node), "/ui/token", { token });
-  assert.match(changed.text, /The pool has the new token/);
-  const cookie = changed.headers.get("set-cookie")?.split(";")[0] ?? "";
-  assert.equal((await asking(node.url, { cookie })("GET /ui/settings")).status, 200);
+  const { headers } = await submit(browser, offer.text, "/ui/forms/token/use");
+  const cookie = [`${name}=${value}`, ...headers.getSetCookie()].map((one) => one.split(";")[0])
+    .join("; ");
+  const next = await asking(node.url, { cookie, origin: node.url })(
+    `GET ${headers.get("location")}`,
+  );
+  assert.match(next.text, /The pool has the new token/);
   for (const each of pool.nodes) {
     assert.equal((await at(each, token)("GET /api/files")).status, 200);
     assert.equal((await at(each)("GET /api/files")).status, 401);

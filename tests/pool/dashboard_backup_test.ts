@@ -14,6 +14,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { destroy, problemsOf } from "./backup_fixture.ts";
 import { assertHidden, create, remove, type Scene, withScene } from "./dashboard_backups.ts";
+import { startBackup } from "./backup_setup.ts";
 
 const dayMs = 86_400_000;
 
@@ -46,7 +47,7 @@ simulatedTest(
         world.epochMs += 2.9 * dayMs;
         await untilRuns(count);
       }
-      await post("backup/start", { id: scene.id });
+      await post("backup/task", { id: scene.id, task: "run" });
       await untilRuns(5);
       await post("backup/edit", { id: scene.id, keep: "1d" });
       for (const { machine } of pool.nodes) machine.skewMs = 10 * dayMs;
@@ -86,12 +87,12 @@ async function reminder(scene: Scene): Promise<void> {
 }
 
 async function setUp(scene: Scene): Promise<void> {
-  const { page, draft } = await create(scene, { kind: "disk", target: "pool" });
+  const page = await create(scene, { kind: "disk", target: "pool" });
   assert.match(page, /on the same disk/);
   await scene.see(/The last backup succeeded/);
   await until("a notification", () => /was set up/.test(scene.notices.join()));
   await assertHidden(scene, scene.key.slice(0, 8));
-  const again = await scene.post("backup/create", { draft });
+  const again = (await startBackup(scene.ask, page, "another")).text;
   assert.ok(again.includes("already complete") && !again.includes(scene.key));
   assert.equal(Deno.statSync(join(scene.pool.node(1).folder, "backups/plans.json")).mode, 0o100600);
 }
@@ -99,7 +100,7 @@ async function setUp(scene: Scene): Promise<void> {
 async function retention(scene: Scene): Promise<void> {
   const { post, see, id } = scene;
   scene.isReceiverDown = true;
-  await post("settings/notify/remove");
+  await post("settings/remove-notify");
   await post("backup/edit", { id, keep: "1d" });
   await see(/keeps 7 daily, 4 weekly and 12 monthly runs.*drops to 1 daily runs in 7 days/);
   await scene.send(`DELETE /api/backups/${id}`);
@@ -132,18 +133,18 @@ async function interrupt(scene: Scene): Promise<void> {
   const { post, see, id } = scene;
   await scene.send("PUT /api/files/large", randomBytes(3_000_000).toString("hex"));
   await post("backup/edit", { id, rate: "16KiB/s" });
-  await post("backup/start", { id });
+  await post("backup/task", { id, task: "run" });
   await see(/The backup is running.* · [\d.]+/);
-  assert.match(await post("backup/start", { id }), /is in use/);
+  assert.match(await post("backup/task", { id, task: "run" }), /is in use/);
   const lastRunAt = (): number =>
     JSON.parse(Deno.readTextFileSync(join(scene.pool.node(1).folder, "backups/plans.json")))
       .plans[id].lastRunAt;
   const before = lastRunAt();
-  await post("backup/cancel", { id });
+  await post("backup/task", { id, task: "cancel" });
   assert.equal(lastRunAt(), before, "the next scheduled run is not postponed");
   await see(/A backup has failed.*It was cancelled/);
   await until("a warning", async () => (await problemsOf(scene)).includes("backup_failed"));
-  await post("backup/start", { id });
+  await post("backup/task", { id, task: "run" });
   await post("backup/edit", { id, rate: "" });
   await restartAfter(scene, 0);
   await see(/The last backup succeeded.*Back up now/);
@@ -154,7 +155,7 @@ async function turnOff(scene: Scene): Promise<void> {
   const disk = { kind: "disk", target: "pool", keep: "1d" };
   await remove(scene);
   await until("a notification", () => /turned off/.test(scene.notices.join()));
-  assert.match(await scene.post("backup/new", disk), /Enter its recovery key/);
+  assert.match(await scene.tryTarget(disk), /Enter its recovery key/);
   await create(scene, { ...disk, key: scene.key });
   await scene.see(/keeps all runs.*drops to 1 daily/);
   await remove(scene);

@@ -7,11 +7,11 @@ import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { operate } from "./backup_fixture.ts";
 import { LocalPool } from "./local_pool.ts";
+import { stamped } from "../http/html_forms.ts";
+import { recoveryKeyIn, startBackup, testTarget } from "./backup_setup.ts";
 
 export type Fields = Record<string, string>;
 export type Scene = ReturnType<typeof sceneOf>;
-
-const schedule = { everyMs: "86400000", keep: "7d,4w,12mo" };
 
 /** Runs `use` with two nodes, and a receiver that collects their notices about backups. */
 export async function withScene(use: (scene: Scene) => Promise<void>): Promise<void> {
@@ -36,38 +36,35 @@ export async function withScene(use: (scene: Scene) => Promise<void>): Promise<v
 function sceneOf(pool: LocalPool) {
   const ask = asking(pool.node(0).url, { authorization: `Bearer ${testToken}` });
   const get = async (path: string): Promise<string> => (await ask(`GET ${path}`)).text;
-  const post = async (path: string, fields: Fields = {}): Promise<string> => {
-    const body = new URLSearchParams({ node: pool.node(1).running.id, ...schedule, ...fields });
-    return (await ask(`POST /ui/${path}`, { body })).text;
+  /** Posts a form. @returns its refusal; "" if it was taken */
+  const post = async (action: string, fields: Fields = {}): Promise<string> => {
+    const body = stamped({ _page: "/ui/backup", ...fields });
+    return (await ask(`POST /ui/forms/${action}`, { body })).text;
   };
+  const tryTarget = (fields: Fields) =>
+    testTarget(ask, { kind: "disk", node: pool.node(1).running.id, ...fields });
   const see = (pattern: RegExp): Promise<true> => {
     let text = "";
     const read = async () => text = (await get("/ui/part/backup")).replace(/<[^>]*>/g, "");
     return until(String(pattern), async () => pattern.test(await read()), { detail: () => text });
   };
   const state = { id: "", key: "", notices: [] as string[], isReceiverDown: false };
-  return { ...operate(pool), ...state, pool, get, post, see };
+  return { ...operate(pool), ...state, pool, ask, get, post, tryTarget, see };
 }
 
 /** Creates a backup through the two-step form, and stores its ID and recovery key in `scene`. */
-export async function create(
-  scene: Scene,
-  fields: Fields,
-): Promise<{ page: string; draft: string }> {
-  const page = await scene.post("backup/new", fields);
-  const [, draft = ""] = /name="draft" value="(.*?)"/.exec(page) ?? assert.fail(page);
-  scene.key = /(\w{8}-){7}\w{8}/.exec(page)?.[0] ?? "";
-  assert.match(
-    await scene.post("backup/create", { draft, key: "0".repeat(64) }),
-    /not its recovery/,
-  );
+export async function create(scene: Scene, fields: Fields): Promise<string> {
+  const page = await scene.tryTarget(fields);
+  scene.key = recoveryKeyIn(page);
+  const { text: again } = await startBackup(scene.ask, page, "0".repeat(64));
+  assert.match(again, /not its recovery/);
   assert.deepEqual(await reportsOf(scene), []);
-  assert.equal(await scene.post("backup/create", { draft, key: scene.key.toUpperCase() }), "");
+  assert.equal((await startBackup(scene.ask, again, scene.key.toUpperCase())).status, 200);
   // Node n1 waits at most a second for n0 to receive the backup's report.
   scene.id = await until("the report", async () => (await reportsOf(scene))[0]?.id);
   await Deno.writeTextFile(join(scene.pool.folder, "key"), scene.key);
   await scene.see(/Back up now/);
-  return { page, draft };
+  return page;
 }
 
 export async function remove(scene: Scene): Promise<void> {

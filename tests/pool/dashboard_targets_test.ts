@@ -6,6 +6,7 @@ import { until } from "../e2e/until.ts";
 import { operate } from "./backup_fixture.ts";
 import { assertHidden, create, type Fields, type Scene, withScene } from "./dashboard_backups.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
+import { stamped } from "../http/html_forms.ts";
 
 Deno.test({
   ...inProcess,
@@ -17,7 +18,7 @@ Deno.test({
     }),
 });
 
-async function badTargets({ post, pool, url }: Scene): Promise<void> {
+async function badTargets({ tryTarget, pool, url }: Scene): Promise<void> {
   await Deno.mkdir(join(pool.folder, "usb-other"));
   await Deno.symlink(join(pool.folder, "usb-other"), join(pool.folder, "usb/link"));
   const { run } = operate(pool);
@@ -28,11 +29,11 @@ async function badTargets({ post, pool, url }: Scene): Promise<void> {
     [{ node: pool.node(0).running.id }, /without --backup-folder/],
     [{ kind: "s3", target: join(pool.folder, "usb-other") }, /write https:/],
     [{ kind: "s3", target: `${alias}/bucket`, credentials }, /part of this pool/],
-    [{ keep: "3" }, /keep.* is not valid/],
+    [{ keep: "3" }, /Choose one of the offered values/],
     [{ rate: "fast" }, /such as 2MB/],
   ];
   for (const [fields, why] of cases) {
-    assert.match(await post("backup/new", { kind: "disk", target: "pool", ...fields }), why);
+    assert.match(await tryTarget({ target: "pool", ...fields }), why);
   }
   assert.deepEqual([...Deno.readDirSync(join(pool.folder, "usb-other"))], []);
   await Deno.writeTextFile(join(pool.folder, "login"), credentials);
@@ -56,10 +57,13 @@ async function friend(scene: Scene): Promise<void> {
   ) {
     credentials = await run(line);
   }
-  const body = new URLSearchParams({ flag: "keep", value: "0s" });
-  const refused = await other.node(0).fetch("/ui/node/settings", { method: "POST", body });
+  const body = stamped({ flag: "keep", value: "0s" });
+  const refused = await other.node(0).fetch("/ui/forms/nodes/save-setting", {
+    method: "POST",
+    body,
+  });
   assert.match(await refused.text(), /Cannot change keep: bucket backup has object lock/);
-  const { page } = await create(scene, {
+  const page = await create(scene, {
     kind: "friend",
     target: `${url}/backup/pool`,
     credentials,

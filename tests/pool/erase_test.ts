@@ -16,6 +16,7 @@ import { simulatedTest } from "../sim/world/simulate.ts";
 import { inFolder } from "../temp_folder.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { stamped } from "../http/html_forms.ts";
 
 async function createFiles(folder: string, names: readonly string[]) {
   for (const name of names) {
@@ -35,8 +36,12 @@ simulatedTest("leave --erase hands over, erases, and prevents rejoining", async 
   }
 
   // The dashboard's request survives a crash during the handover.
-  const body = new URLSearchParams({ node: crashed.running.id, erase: "1" });
-  const posted = await node.fetch("/ui/node/leave", { method: "POST", body, redirect: "manual" });
+  const body = stamped({ node: crashed.running.id, erase: "1" });
+  const posted = await node.fetch("/ui/forms/nodes/leave", {
+    method: "POST",
+    body,
+    redirect: "manual",
+  });
   assert.equal(posted.status, 303, await posted.text());
   crashed.kill();
   assert.equal(await isMarkedForErasure(crashed.folder), false);

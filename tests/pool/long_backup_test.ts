@@ -13,6 +13,8 @@ import { textsOf } from "../unit/server/sync/synced_folders.ts";
 import { destroy, filesIn, operate, problemsOf } from "./backup_fixture.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { askBy } from "../http/html_forms.ts";
+import { startBackup, testTarget } from "./backup_setup.ts";
 
 const MiB = 2 ** 20;
 const minuteMs = 60_000;
@@ -35,20 +37,9 @@ async function setUpInDashboard(pool: LocalPool, fields: Record<string, string>)
   await node.stop();
   await node.start();
   await pool.settled({ membersOnly: true });
-  const post = async (form: string, fields: Record<string, string>) => {
-    const body = new URLSearchParams({ node: node.running.id, ...fields });
-    return await (await node.fetch(`/ui/backup/${form}`, { method: "POST", body })).text();
-  };
-  const page = await post("new", {
-    kind: "disk",
-    target: "vault",
-    everyMs: "86400000",
-    keep: "all",
-    ...fields,
-  });
-  const [, draft, key] = /name="draft" value="(.*?)".*?recovery-key">(\S+)/s.exec(page) ??
-    assert.fail(page);
-  await post("create", { draft, key });
+  const ask = askBy((path, init) => node.fetch(path, init));
+  const page = await testTarget(ask, { target: "vault", keep: "all", ...fields });
+  const { key } = await startBackup(ask, page);
   Deno.writeTextFileSync(join(pool.folder, "key"), key);
   return post;
 }

@@ -7,6 +7,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
+import { stamped } from "../http/html_forms.ts";
 
 const numbers = Array.from({ length: 30 }, (_, at) => at);
 
@@ -111,8 +112,8 @@ simulatedTest(
       await pool.settled();
       await votersAt(first, 5);
       await healthSays(first, /Any two nodes can be offline/);
-      const form = { method: "POST", body: new URLSearchParams({ count: "3" }) };
-      const answer = await first.fetch("/ui/voters", { ...form, redirect: "manual" });
+      const form = { method: "POST", body: stamped({ count: "3" }) };
+      const answer = await first.fetch("/ui/forms/voters/set", { ...form, redirect: "manual" });
       assert.equal(answer.status, 303, await answer.text());
       assert.ok(first.look().isReady, "a load balancer must find a node meanwhile");
       assert.equal((await votersAt(first, 3)).count, 3);

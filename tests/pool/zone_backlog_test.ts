@@ -6,6 +6,7 @@ import { until } from "../e2e/until.ts";
 import { LocalPool } from "./local_pool.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { randomBytes } from "../../server/platform/work/random.ts";
+import { stamped } from "../http/html_forms.ts";
 
 simulatedTest(
   "the zone backlog is shown while repair is limited, and clears once the limit is removed",
@@ -16,7 +17,7 @@ simulatedTest(
     const text = async (path: string, init?: RequestInit) =>
       (await office.fetch(path, init)).text();
     const submit = (rate: string) =>
-      text("/ui/settings/repair", { method: "POST", body: new URLSearchParams({ rate }) });
+      text("/ui/forms/settings/repair", { method: "POST", body: stamped({ rate }) });
     const backlog = async () => (await office.json("/api/health")).zoneBacklog?.bytes;
 
     assert.match(await submit("5Mb"), /bits or bytes/);

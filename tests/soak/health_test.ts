@@ -11,6 +11,7 @@ import { agreed, cli, keepsPromise, reported } from "../e2e/verdicts.ts";
 import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";
 import { lastRelease, programOf, succeed } from "../release/releases.ts";
+import { stamped } from "../http/html_forms.ts";
 
 const MiB = 2 ** 20;
 
@@ -58,8 +59,8 @@ Deno.test("two of five die: red beyond the grace, until the page forgets them", 
       assert.ok((await (await asked.request("/")).text()).includes(`Forget ${name}…`));
       const plan = await (await asked.request(`/ui/node?node=${id}&order=forget`)).text();
       assert.match(plan, new RegExp(`Forget ${name}\\?.*No block is lost`, "s"));
-      const body = new URLSearchParams({ node: id });
-      const done = await asked.request("/ui/node/forget", {
+      const body = stamped({ node: id });
+      const done = await asked.request("/ui/forms/nodes/forget", {
         method: "POST",
         body,
         redirect: "manual",

@@ -94,8 +94,8 @@ Deno.test(
 /** Clicks "Use this name" on a loopback node, and forwards its port for the test's own requests. */
 async function useName(server, detail) {
   const post =
-    `curl -fs -H 'Authorization: Bearer ${testToken}' -d 'way=proxy&name=${publicName}' ` +
-    "http://127.0.0.1:8080/ui/network/address";
+    `curl -fs -H 'Authorization: Bearer ${testToken}' -d '_page=/&_once=a&name=${publicName}' ` +
+    "http://127.0.0.1:8080/ui/forms/network/use-name";
   await until("the address", async () => (await server.run(post)).code === 0, {
     detail,
     everyMs: 1_000,
@@ -120,10 +120,9 @@ async function useFromOutside(lab, { server, front, ca, output: detail, altersTa
   await until("the pool", isReady, { detail, everyMs: 1_000 });
 
   await browse("/login", { token: testToken });
-  const checked = await browse("/ui/network/address", {
-    way: "proxy",
+  const checked = await browse("/ui/forms/network/check-name", {
+    _page: `/ui/network?way=proxy&name=${publicName}`,
     name: publicName,
-    check: "1",
   });
   const [, findings] = checked.split("Check now");
   assert.equal(findings.match(/Passed:/g)?.length, 4, findings);

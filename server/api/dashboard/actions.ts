@@ -39,13 +39,6 @@ export function routeActions(app: App, ui: Ui): void {
   });
   routeFileForms(app, ui);
   routeShareForm(app, ui);
-  const { workers } = services;
-  app.post("/ui/workers/:verb{pause|resume}", async ({ req }) => {
-    const name = (await readForm(req.raw)).get("worker") ?? "";
-    const known = workers.setPaused(name, req.param("verb") === "pause");
-    if (!known) throw new SkyringError("not_found", "Cannot find that worker");
-    return seeOther("/ui/peers#workers");
-  });
 }
 
 function routeFileForms(app: App, ui: Ui): void {

@@ -15,6 +15,7 @@ import type { ClusterWord } from "../../api/app/gateway_word.ts";
 import { seeOther } from "../../api/app/page_answer.ts";
 import { readForm } from "../../api/app/form_fields.ts";
 import type { ClusterOrders } from "./cluster.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
 
 const root = "/api/cluster/nodes";
 const rootSegments = 3;
@@ -56,7 +57,7 @@ const operations: readonly Endpoint[] = [
   })),
 ];
 
-const forms = "/ui/cluster/";
+const forms = "/ui/forms/cluster/";
 const pages = /^\/(ui\/(part\/)?(overview|nodes?(\/[^/]+)?|ring|cluster|(files\/)?share))?$/;
 /** The dashboard shows a refusal only for this time. */
 const refusalMs = 30_000;
@@ -68,14 +69,18 @@ interface Refusal {
   readonly at: number;
 }
 
+/** The latest submissions with their nodes' names, so that a double click adds only one node. */
+type SentForms = RecentMap<string, Promise<string>>;
+
 /** The routes of a cluster that may still be starting. @throws never */
 export function clusterRoutes(running: () => ClusterOrders | undefined): OwnRoutes {
   let refusal: Refusal | undefined;
+  const sent: SentForms = new RecentMap(100);
   return {
     operations,
     answer: (request, url) =>
       url.pathname.startsWith(forms) && request.method === "POST"
-        ? answerForm(request, { url, running, refused: (told) => refusal = told })
+        ? answerForm(request, { url, running, sent, refused: (told) => refusal = told })
         : answer(request, { url, running }),
     clusterAt(url): ClusterWord | null {
       const cluster = running();
@@ -91,19 +96,24 @@ export function clusterRoutes(running: () => ClusterOrders | undefined): OwnRout
 /** Runs the order of a form. If it is refused, the order's page shows the reason. */
 async function answerForm(
   request: Request,
-  { url, running, refused }: {
+  { url, running, sent, refused }: {
+    readonly sent: SentForms;
     readonly url: URL;
     readonly running: () => ClusterOrders | undefined;
     readonly refused: (told: Refusal | undefined) => void;
   },
 ): Promise<Response> {
   const order = url.pathname.slice(forms.length);
-  const name = (await readForm(request)).get("node") ?? "";
+  const fields = await readForm(request);
+  const [name, key] = [fields.get("node") ?? "", `${order} ${fields}`];
   refused(undefined);
   try {
-    const node = await carryOut(started(running), { order, name });
+    const result = sent.get(key) ?? carryOut(started(running), { order, name });
+    if (fields.has("_once")) sent.set(key, result);
+    const node = await result;
     return seeOther(`/ui/nodes?${new URLSearchParams({ told: order, node })}`);
   } catch (error) {
+    sent.delete(key);
     if (!isRefusal(error)) throw error;
     const page = `/ui/cluster?${new URLSearchParams({ order, node: name })}`;
     refused({ page, message: `${error.message}.`, at: Date.now() });

@@ -16,9 +16,8 @@ import {
   visitorAddress,
 } from "../../api/app/gateway_word.ts";
 import { ownPoolCa } from "../../api/app/shared_urls.ts";
-import { tokenFormPath } from "../../api/rest/pool/token.ts";
 import type { NodeSet } from "./node_set.ts";
-import { passTokenOrder } from "./token_order.ts";
+import { passTokenOrder, tokenOrders } from "./token_order.ts";
 
 export interface EntranceOptions {
   readonly desk: LoginDesk;
@@ -72,10 +71,7 @@ export async function answerAtEntrance(
   const { publicUrl } = desk.config;
   const httpsOrigin = publicUrl?.startsWith("https:") ? new URL(publicUrl).origin : undefined;
   const word = () => sealWord({ origin, httpsOrigin, poolCa, client, cluster }, desk.config.token);
-  const isTokenOrder = ["PUT /api/token", `POST ${tokenFormPath}`].includes(
-    `${method} ${url.pathname}`,
-  );
-  if (isTokenOrder && !isMember(caller)) {
+  if (tokenOrders.includes(`${method} ${url.pathname}`) && !isMember(caller)) {
     return await passTokenOrder(request, { nodes, pass: (order) => pass(word(), order) });
   }
   return await pass(word(), request);

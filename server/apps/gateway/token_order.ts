@@ -6,6 +6,13 @@ import { readForm } from "../../api/app/form_fields.ts";
 import { readJson } from "../../api/http/requests.ts";
 import type { NodeSet } from "./node_set.ts";
 
+/** The API's route, the dashboard's form with its field `token`, and the form of 0.10.0. */
+export const tokenOrders: readonly string[] = [
+  "PUT /api/token",
+  "POST /ui/forms/token/use",
+  "POST /ui/token",
+];
+
 /** Passes `PUT /api/token` on, or the dashboard's form. @throws as `pass`; bad_request */
 export async function passTokenOrder(
   request: Request,
@@ -15,12 +22,10 @@ export async function passTokenOrder(
   },
 ): Promise<Response> {
   const { url, method, signal } = request;
-  const isForm = method === "POST";
-  const token = isForm
-    ? (await readForm(request)).get("token")?.trim() ?? ""
-    : (await readJson(request, tokenBody)).token;
+  const form = method === "POST" ? await readForm(request) : undefined;
+  const token = form ? form.get("token")?.trim() ?? "" : (await readJson(request, tokenBody)).token;
   const take = () => nodes.takeToken(token).then(() => nodes.poll());
-  const body = isForm ? String(new URLSearchParams({ token })) : JSON.stringify({ token });
+  const body = form ? String(form) : JSON.stringify({ token });
   const headers = new Headers(request.headers);
   headers.set("content-length", String(new TextEncoder().encode(body).length));
   if (await nodes.isNewToken(token)) {
@@ -28,6 +33,6 @@ export async function passTokenOrder(
     headers.set("authorization", `Bearer ${token}`);
   }
   const answer = await pass(new Request(url, { method, headers, body, signal }));
-  if (answer.ok) await take();
+  if (answer.ok || answer.status === 303) await take();
   return answer;
 }

@@ -14,6 +14,7 @@ import { simulate, simulatedTest } from "../../sim/world/simulate.ts";
 import { type LocalNode, LocalPool } from "../local_pool.ts";
 import { addPeople, bearer, makeAll, must, working } from "../revocation/credentials.ts";
 import { restartingOnRequest, untilWhole } from "./local_nodes.ts";
+import { askBy, type Edits, stamped, submit } from "../../http/html_forms.ts";
 
 const open = "network=on&https=on";
 
@@ -27,24 +28,20 @@ async function readmePool(nodes: number): Promise<LocalPool> {
   return pool;
 }
 
-async function textOf(node: LocalNode, path: string, form?: string): Promise<string> {
-  const init = form === undefined ? {} : { method: "POST", body: new URLSearchParams(form) };
-  return await textIn(await node.fetch(path, init));
+async function textOf(node: LocalNode, path: string, form?: Edits): Promise<string> {
+  return await textIn(await node.fetch(path, form && { method: "POST", body: stamped(form) }));
 }
 
 async function textIn(page: Response): Promise<string> {
   return (await page.text()).replace(/<[^>]+>/g, " ").replace(/\s+/g, " ");
 }
 
-async function begin(node: LocalNode, form: string): Promise<string> {
-  const body = new URLSearchParams(form);
-  const answer = await node.fetch("/ui/network/change", {
-    method: "POST",
-    body,
-    redirect: "manual",
-  });
-  assert.equal(answer.status, 303, await answer.text());
-  return answer.headers.get("location")?.split("=")[1] ?? "";
+async function begin(node: LocalNode, query: string): Promise<string> {
+  const ask = askBy((path, init) => node.fetch(path, init));
+  const { text } = await ask(`GET /ui/network/change?${query}`);
+  const answer = await submit(ask, text, "/ui/forms/network/change");
+  assert.equal(answer.status, 303, answer.text);
+  return /job=([^&]*)/.exec(answer.headers.get("location") ?? "")?.[1] ?? "";
 }
 
 function untilEnded(node: LocalNode, id: string) {
@@ -89,14 +86,15 @@ simulatedTest("one confirmation opens a pool, and its undo keeps the secret", as
     { network: "true", "https-lan": "true" },
   );
   assert.deepEqual(await working(all, node.url), Object.keys(all));
-  const [, token = ""] =
-    /--https-lan --join (\w+)/.exec(await textOf(node, "/ui/network/invite", "")) ?? [];
+  const [, token = ""] = /--https-lan --join (\w+)/.exec(
+    await textOf(node, "/ui/forms/network/invite", { _page: "/ui/network/job" }),
+  ) ?? [];
   const read = decodeInvite(token);
   assert.ok(secret && read.ok && read.invite.secret === secret);
   assert.match(joinCommand(node.running), / --https-lan --join sky1/);
 
   await must(admin, "PUT /api/buckets/vault", { lock: {} });
-  const locked = await textOf(node, "/ui/network/invite", "");
+  const locked = await textOf(node, "/ui/forms/network/invite", { _page: "/ui/network/job" });
   assert.match(locked, /Address for other devices.*Cannot create an invite/);
   assert.doesNotMatch(locked, /sky1/);
 
@@ -118,7 +116,10 @@ simulatedTest("a flag wins over the switches, and an offline node stops the chan
   const [node, pinned] = [pool.node(0), pool.node(1)];
   await pinned.stop();
   await until("the absence", () => node.look().nodes.some(({ state }) => state !== "alive"));
-  assert.match(await textOf(node, "/ui/network/change", open), /Cannot open .*: n1 is offline/);
+  assert.match(
+    await textOf(node, "/ui/forms/network/change", { network: true }),
+    /Cannot open .*: n1 is offline/,
+  );
   await pinned.start(["--host=127.0.0.1"]);
   await pool.settled();
   const because = "because --host is set by the command line";

@@ -6,7 +6,7 @@ import { linkPath } from "../../../server/engine/access/links/link_grant.ts";
 import { passOf } from "../../../server/engine/access/links/link_passwords.ts";
 import { until } from "../../e2e/until.ts";
 import { asking } from "../../http/team.ts";
-import { testToken } from "../../http/token_fetch.ts";
+import { testSession, testToken } from "../../http/token_fetch.ts";
 import { simulatedTest } from "../../sim/world/simulate.ts";
 import { poolWithoutSecret } from "../growth/old_pool.ts";
 import { LocalPool } from "../local_pool.ts";
@@ -22,6 +22,7 @@ import {
   signs,
   working,
 } from "./credentials.ts";
+import { stamped, submit } from "../../http/html_forms.ts";
 
 const token = "the-token-after-the-revocation";
 
@@ -113,16 +114,19 @@ simulatedTest("the dialogue revokes, and health warns until everything is decide
   const { text } = await admin("GET /ui/revoke");
   assert.match(text, /Paused until.*key script \(anna\).*Kept, even/s);
   const [, shown] = /name="token" value="([^"]+)"/.exec(text);
-  for (const bad of ["", "short", testToken]) {
-    assert.equal(
-      (await admin("POST /ui/revoke", { body: new URLSearchParams({ token: bad }) })).status,
-      400,
-    );
+  const action = "/ui/forms/revocation/revoke";
+  for (const token of ["", "short", testToken]) {
+    assert.equal((await admin(`POST ${action}`, { body: stamped({ token }) })).status, 400);
   }
-  const result = await admin("POST /ui/revoke", { body: new URLSearchParams({ token: shown }) });
-  assert.match(result.text, /new secret and admin token.*Keep anyway/s);
-  const cookie = result.headers.getSetCookie()[0].split(";")[0];
-  assert.ok(await isAllowed(asking(url, { cookie, "sec-fetch-site": "same-origin" })));
+  const old = Object.values(testSession()).join("=");
+  const { headers } = await submit(asking(url, { cookie: old, origin: url }), text, action);
+  const cookie = [old, ...headers.getSetCookie()].map((one) => one.split(";")[0]).join("; ");
+  const browser = asking(url, { cookie, "sec-fetch-site": "same-origin" });
+  assert.ok(await isAllowed(browser));
+  for (const visit of ["first", "reload"]) {
+    const result = await browser(`GET ${headers.get("location")}`);
+    assert.match(result.text, /new secret and admin token.*Keep anyway/s, visit);
+  }
 
   const member = bearer(url, all.computer.value);
   const own = await must(member, "GET /api/revocation");
@@ -134,8 +138,8 @@ simulatedTest("the dialogue revokes, and health warns until everything is decide
   }
   await must(
     member,
-    "POST /ui/revocation",
-    new URLSearchParams({ id: own.paused[0].id, decision: "keep" }),
+    "POST /ui/forms/revocation/decide",
+    stamped({ id: own.paused[0].id, decision: "keep" }),
   );
 
   const run = (...words) =>

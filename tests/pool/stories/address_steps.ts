@@ -27,7 +27,7 @@ export const setAddress: Step = {
         const answer = actor.way === "cli"
           ? await visitor.cli("address", address ?? "--unset")
           : actor.way === "dashboard"
-          ? await visitor.form("/ui/settings/address", { address: address ?? "" })
+          ? await visitor.form("/ui/forms/settings/address", { address: address ?? "" })
           : await visitor.json("PUT", "/api/address", { address });
         const after = await read();
         if (after === (answer.ok ? address : before)) return answer;

@@ -97,21 +97,13 @@ const backUpInDashboard: Step = {
       says: "sets up a backup in the dashboard, and turns it off after one run",
       async perform(visitor) {
         const node = visitor.stage.pool.node(0).running.id;
-        const headers = { "content-type": "application/x-www-form-urlencoded" };
-        const post = (form: string, fields: Record<string, string>) =>
-          visitor.api("POST", `/ui/backup/${form}`, {
-            headers,
-            body: String(new URLSearchParams({ node, ...fields })),
-          });
-        const { text } = await post("new", {
-          kind: "disk",
-          target,
-          everyMs: "86400000",
-          keep: "all",
-        });
+        const post = (form: string, fields: Record<string, string>, done?: RegExp) =>
+          visitor.form(`/ui/forms/backup/${form}`, { _page: "/ui/backup/new", ...fields }, done);
+        const plan = { node, kind: "disk", target, everyMs: "86400000", keep: "all" };
+        const { text } = await post("test", plan, /recovery key/);
         const [, draft = "", key = ""] =
           /name="draft" value="(.*?)".*?recovery-key">(\S+)/s.exec(text) ?? [];
-        if ((await post("create", { draft, key })).status !== 303) return { ok: false };
+        if ((await post("create", { node, draft, key })).status !== 303) return { ok: false };
         const { id } = await until(
           "the first run",
           async () =>

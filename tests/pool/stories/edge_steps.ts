@@ -16,7 +16,11 @@ export const createEdgeKey: Step = {
         const count = async () => (await visitor.admin.get("/api/edge-keys")).items.length;
         const before = await count();
         const answer = actor.way === "dashboard"
-          ? await visitor.form("/ui/edge/keys", { label: "cdn" }, /The new key/)
+          ? await visitor.form(
+            "/ui/forms/edge/create-key",
+            { _page: "/ui/edge", label: "cdn" },
+            /The new key/,
+          )
           : await visitor.json("POST", "/api/edge-keys", { name: "cdn" });
         const added = await count() - before;
         if (added === Number(answer.ok)) return answer;

@@ -159,7 +159,7 @@ const setVoters: Step = {
           ? visitor.cli("voters", String(count))
           : admin.way === "api"
           ? visitor.json("PUT", "/api/voters", { count })
-          : visitor.form("/ui/voters", { count }),
+          : visitor.form("/ui/forms/voters/set", { count }),
       apply() {},
     };
   },
@@ -190,7 +190,7 @@ const changeSetting: Step = {
           : admin.way === "api"
           ? visitor.json("PUT", `/api/settings/${flag}`, { value })
           : visitor.form(
-            "/ui/settings/storage",
+            "/ui/forms/settings/save",
             value === "6m" ? { flag, value: "6", unit: "minutes" } : { flag, value },
           ),
       apply() {},

@@ -21,11 +21,13 @@ const exemptions: Exemptions = {
     /\/(health|undo|voters|users\/reinstate|computers\/(pause|folder|rate)|backup\/start|notify\/test)\b/,
   "it repairs a record, and the office has no unreadable one": /\/records\/reset$/,
   "it stops the node, or replaces its credentials":
-    /\/node\/(kill|leave|start|stop)$|\/(token|revocation)$/,
+    /\/nodes\/(kill|leave|start|stop)$|\/(token|revocation)\//,
   "it needs a provider, a CA, a device or a one-time code":
     /\/(sso|network|connect|second-factor)\b/,
-  "it needs a backup target": /\/backup\/(new|create|edit|restore)$/,
-  "it confirms a plan, with the same fields as its REST route": /\/(policies|node\/resize)$/,
+  "it needs a backup target": /\/backup\/(test|create|edit|restore|task)$/,
+  "it confirms a plan, with the same fields as its REST route":
+    /\/(policies\/set|nodes\/(plan-)?resize)$/,
+  "it is a button beside another form": /\/(reset|reset-setting|\w+-notify|cancel-job|revoke-key)$/,
   "dav_writers.ts covers it": /^\/dav\//,
   "its field is for a button that does the same as /ui/share": /\/files\/move \(days\)$/,
   "it only refers to something that exists": /\/links\/revoke-address$/,
@@ -136,7 +138,6 @@ function formWriter(
         if (name === "_shown") return [name, "{}"];
         return [name, optional.test(name) ? value : exampleOf(control)];
       });
-      if (flag !== undefined) fields.push(["confirmed", "1"]);
       return { method: "POST", target: action, body: new URLSearchParams(fields) };
     },
   };

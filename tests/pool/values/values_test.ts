@@ -24,6 +24,7 @@ import { type Read, readAll, readsOf, readsOfNewFiles } from "./readers.ts";
 import { restWriters } from "./rest_writers.ts";
 import { s3Writers } from "./s3_writers.ts";
 import type { Change, Writer } from "./writer.ts";
+import { consentIn } from "../../http/html_forms.ts";
 
 const sampleSize = 16;
 
@@ -113,6 +114,11 @@ async function send(office: Office, { writer, call, isOrdinary }: Case): Promise
     // Refused cases share a pool, so their wrong passwords add up to a lockout.
     await waitFor(Number(/Try again in (\d+) s/.exec(text)?.[1] ?? 60) * 1_000 + 1_000);
     ({ status, text } = await office.send(writer.role, call));
+  }
+  const consent = consentIn(text);
+  if (consent !== undefined && call.body instanceof URLSearchParams) {
+    const body = new URLSearchParams([...call.body, ["_consent", consent]]);
+    ({ status, text } = await office.send(writer.role, { ...call, body }));
   }
   const reply = `${status} ${/Cannot[^<"]{0,200}/.exec(text) ?? ""}`;
   // S3 refuses with 501 what it does not implement, and 507 means that a quota is exhausted.

@@ -8,6 +8,8 @@ import { testToken } from "../../http/token_fetch.ts";
 import type { World } from "../../sim/world/world.ts";
 import { type LocalNode, LocalPool } from "../local_pool.ts";
 import { runVerb } from "../local_verbs.ts";
+import { askBy } from "../../http/html_forms.ts";
+import { startBackup, testTarget } from "../backup_setup.ts";
 
 export const dayMs = 86_400_000;
 export const copies = 3;
@@ -187,15 +189,9 @@ export class Office {
   }
 
   async #scheduleBackup(): Promise<void> {
-    const post = async (form: string, fields: Record<string, string>) => {
-      const body = new URLSearchParams({ node: this.server.running.id, ...fields });
-      return await (await this.server.fetch(`/ui/backup/${form}`, { method: "POST", body })).text();
-    };
-    const plan = { kind: "disk", target: "vault", everyMs: `${7 * dayMs}`, keep: "7d,4w,12mo" };
-    const page = await post("new", plan);
-    const [, draft, key] = /name="draft" value="(.*?)".*?recovery-key">(\S+)/s.exec(page) ??
-      assert.fail(page);
-    await post("create", { draft, key });
+    const ask = askBy((path, init) => this.server.fetch(path, init));
+    const page = await testTarget(ask, { target: "vault", everyMs: 7 * dayMs });
+    const { key } = await startBackup(ask, page);
     await Deno.writeTextFile(join(this.pool.folder, "key"), key);
   }
 }

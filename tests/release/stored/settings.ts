@@ -5,6 +5,7 @@ import { until } from "../../e2e/until.ts";
 import { waitingSync } from "../../http/computer_bench.ts";
 import { type AnyNode, ask, get, withJson } from "../requests.ts";
 import type { Kind } from "./kind.ts";
+import { formsIn } from "../../http/html_forms.ts";
 
 const address = "https://files.example.test";
 
@@ -18,8 +19,12 @@ export const dashboardSetting: Kind = {
   since: "0.7.0",
   async store({ pool }) {
     const { id } = await get(pool.node(0), "/api/status");
-    const body = new URLSearchParams({ node: id, flag: "away", value: "97d" });
-    await ask(pool.node(0), "/ui/node/settings", { method: "POST", body });
+    // The form's address and fields depend on the release.
+    const page = await (await ask(pool.node(0), `/ui/node/settings?node=${id}`)).text();
+    const { action, fields: body } =
+      formsIn(page).find(({ fields }) => fields.get("flag") === "away") ?? assert.fail(page);
+    body.set("value", body.has("unit") ? "97" : "97d");
+    await ask(pool.node(0), action, { method: "POST", body });
     return id;
   },
   async check({ pool }, id) {

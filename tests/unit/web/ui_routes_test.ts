@@ -155,10 +155,11 @@ Deno.test("every page has the strict policy, and pages in the navigation exist",
 Deno.test("an unchanged part answers 304 without a body, a changed one 200", async () => {
   const fixture = createFixture();
   for (const path of ["/ui/part/overview", "/ui/part/nodes", "/ui/part/files", "/ui/part/ring"]) {
-    const first = await fixture.ask(path);
+    const stamp = { "skyring-form-stamp": `${"a".repeat(22)} /` };
+    const first = await fixture.ask(path, { headers: stamp });
     const etag = first.headers.get("etag") ?? "";
     assert.match(etag, /^W\/".+"$/);
-    const headers = { "if-none-match": etag };
+    const headers = { ...stamp, "if-none-match": etag };
     const again = await fixture.ask(path, { headers });
     assert.equal(again.status, 304, path);
     assert.equal(again.body, null);

@@ -112,11 +112,12 @@ Deno.test("one dialogue leads to stop, leave or forget, as the node's state allo
   const offers: string[][] = [];
   for (const { id } of services.nodes()) {
     const question = await page(`node=${id}`);
-    assert.doesNotMatch(question, /action="\/ui\/node/, "nothing is chosen yet");
+    assert.doesNotMatch(question, /action="\/ui\/forms\/nodes/, "nothing is chosen yet");
     const kinds = question.match(/(?<=order=)\w+/g) ?? [];
     offers.push([...kinds]);
     for (const kind of kinds) {
-      const chosen = `<h1>What happened.*=${kind}" aria-current="page".*action="/ui/node/${kind}"`;
+      const chosen =
+        `<h1>What happened.*=${kind}" aria-current="page".*action="/ui/forms/nodes/${kind}"`;
       assert.match(await page(`node=${id}&order=${kind}`), RegExp(chosen, "s"));
     }
   }
@@ -228,7 +229,7 @@ Deno.test("a resize names its node, and leads with its effect or its refusal", a
     return html.replace(/.*id="plan"[^>]*>/s, "").replace(/<[^>]*>/g, "");
   };
   assert.match(await planOf("100 GB"), /^node-1 grows to 100 GB, and /);
-  assert.match(await planOf("50"), /^Cannot use 50: the unit is missing.* Choose another size\./);
+  assert.match(await planOf("50"), /^Cannot use size: the unit is missing.* Choose another size\./);
   assert.match(
     await planOf("50 B"),
     /^Cannot give node-1 only 50 B: a node needs at least 1.05 MB/,

@@ -39,6 +39,16 @@ export function InputField(
   );
 }
 
+/** The attributes of a field whose value was refused. */
+export function refusalAttributes(reason: string) {
+  return {
+    "aria-invalid": "true",
+    "aria-describedby": refusalId,
+    "data-refusal": reason,
+    autofocus: true,
+  } as const;
+}
+
 /** The reason why a field's value was refused. It follows the field's label. */
 export function FieldRefusal({ "data-refusal": text }: Refusable) {
   if (text === undefined) return null;

@@ -5,7 +5,7 @@
 
 import { raw } from "hono/html";
 import type { Child, JSX } from "hono/jsx";
-import { Checkbox, Hidden } from "./fields.tsx";
+import { Checkbox, Hidden, refusalAttributes } from "./fields.tsx";
 import {
   type FormSpec,
   isEdited,
@@ -79,12 +79,7 @@ export function bindForm<Spec extends FormSpec>(
   const attributesOf = (name: string): FieldAttributes => ({
     name,
     ...refused?.field === name && refused.consent === undefined &&
-      {
-        "aria-invalid": "true",
-        "aria-describedby": refusalId,
-        "data-refusal": refused.message,
-        autofocus: true,
-      },
+      refusalAttributes(refused.message),
   });
   const hidden = { ...subject, ...spec.edits && { _shown: JSON.stringify(compared) } };
   return {

@@ -10,6 +10,8 @@ import { Table } from "../base/table.tsx";
 import { listed } from "../base/words.ts";
 import type { DiskUsage, SpaceView } from "./space_view.ts";
 import { trashHref } from "./trash.tsx";
+import { collectForm } from "../base/collect_form.ts";
+import { ActionButton } from "../base/form.tsx";
 
 /** The table. For the whole pool, its last column adds up to the overview's used space. */
 export function UsageTable({ view }: { readonly view: SpaceView }) {
@@ -86,9 +88,7 @@ function DiskRows({ disks, view }: { readonly disks: DiskUsage; readonly view: S
     <>
       <Row name="Blocks awaiting deletion" sizes={[undefined, unusedBytes]} note={note}>
         {(unusedBytes > 0 || isEstimate || uncountedNodes.length > 0) && (
-          <form method="post" action="/ui/maintenance/collect">
-            <button type="submit" class="btn">Delete now</button>
-          </form>
+          <ActionButton spec={collectForm} given={{}}>Delete now</ActionButton>
         )}
       </Row>
       <Row

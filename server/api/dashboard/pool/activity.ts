@@ -2,13 +2,12 @@
 
 import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
 import { ActivityPage } from "../../../../web/pages/pool/status/activity.tsx";
-import { JobsPart, type JobsView } from "../../../../web/pages/pool/status/jobs.tsx";
+import { cancelJobForm, JobsPart, type JobsView } from "../../../../web/pages/pool/status/jobs.tsx";
 import { within } from "../../../platform/work/until_aborted.ts";
-import { seeOther } from "../../app/page_answer.ts";
-import { readForm } from "../../app/form_fields.ts";
 import type { App } from "../../app/routes.ts";
 import { page, part, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { recentView } from "../files/recent.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 /** Jobs matter most during an outage, so their page does not wait long for the file changes. */
 const recentMsMax = 1_000;
@@ -37,8 +36,9 @@ export function routeActivity(app: App, ui: Ui): void {
     return page(ui, req.raw, (frame) => ActivityPage({ view: { jobs: jobs(), recent }, frame }));
   });
   app.get("/ui/part/jobs", ({ req }) => part(req.raw, JobsPart({ view: jobs() })));
-  app.post("/ui/jobs/cancel", async ({ req }) => {
-    await services.nodeActions.cancel((await readForm(req.raw)).get("id") ?? "");
-    return seeOther("/ui/jobs");
+  serveForm(app, {
+    ui,
+    spec: cancelJobForm,
+    run: ({ subject }) => services.nodeActions.cancel(subject.id).then(() => ({})),
   });
 }

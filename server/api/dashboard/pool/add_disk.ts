@@ -9,7 +9,6 @@ import { AddDiskPage, type DiskPlan } from "../../../../web/pages/pool/nodes/add
 import { capacityMin } from "../../../engine/upkeep/admin/resize.ts";
 import type { App } from "../../app/routes.ts";
 import { page, refusalText, type Ui } from "../base/page_routes.ts";
-import { refuseSizeSlip } from "../base/form_page.ts";
 import { bytesOf } from "./sizes.ts";
 
 /** Adds the page. */
@@ -47,7 +46,6 @@ async function planDisk(
   if (node === undefined) {
     throw new SkyringError("not_found", "Cannot find that node among the online ones");
   }
-  refuseSizeSlip(size);
   const bytes = bytesOf(size, node);
   if (bytes < capacityMin) {
     throw new SkyringError(

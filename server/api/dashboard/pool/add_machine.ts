@@ -1,13 +1,11 @@
 // The routes of "Add a machine".
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
-import { parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
 import { decodeInvite } from "../../../../shared/peer/invite.ts";
 import {
   AddMachinePage,
   Arrivals,
-  type Invitation,
+  machineForm,
 } from "../../../../web/pages/pool/nodes/add_machine.tsx";
 import { urlAddress } from "../../../platform/net/address.ts";
 import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
@@ -16,54 +14,43 @@ import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
 import { packagePath } from "../access/devices.ts";
-import { fieldOf, formPage } from "../base/form_page.ts";
-import { part, type Ui } from "../base/page_routes.ts";
-
-const fieldNames = ["system", "name", "data", "capacity", "site"];
+import { page, part, type Ui } from "../base/page_routes.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 /** Adds the routes of the "Add a machine" page, including its live list of newly joined nodes. */
 export function routeAddMachine(app: App, ui: Ui): void {
   const { services, views } = ui;
-  const { form, show } = formPage<Invitation>(app, {
-    ui,
-    path: "/ui/node/add",
-    render({ frame, outcome, fields, secret: invitation }) {
-      const [system = "", name = "", data = "", capacity = "", site = ""] = fieldNames
-        .map((field) => fieldOf({ fields }, field));
-      const isSecond = new Set(services.nodes().map(({ zone }) => zone)).size === 1;
-      const staleReads = isSecond ? fieldOf({ fields }, "stale-reads") !== "" : null;
-      const view = { ...outcome, system, name, data, capacity, site, staleReads, invitation };
-      return AddMachinePage({ frame, view });
-    },
+  app.get("/ui/node/add", ({ req }) => {
+    const isSecond = new Set(services.nodes().map(({ zone }) => zone)).size === 1;
+    return page(ui, req.raw, (frame) => AddMachinePage({ frame, view: { isSecond } }));
   });
-  form("/ui/invite", async (asked) => {
-    const capacity = fieldOf(asked, "capacity");
-    // Reject capacities below 1 MiB, which usually mean that the admin forgot the unit.
-    if (capacity !== "" && (parseSize(capacity) ?? 0) < 2 ** 20) {
-      throw new SkyringError(
-        "bad_setting",
-        `Cannot use the size ${capacity}: ${sizeAdvice(capacity)}, at least 1MiB`,
-      );
-    }
-    const { server } = originsFor(asked.request, services.config);
-    // If the admin is browsing on localhost, give the new machine this node's LAN address instead.
-    // Only the WebSocket addresses are those of the HTTP port, which a router may not forward.
-    const host = services.status().addresses.filter((address) => /\/wss?(\/|$)/.test(address))
-      .map((address) => address.split("/")[2] ?? "").find((one) => !isLoopback(one));
-    const url = new URL(packagePath(services), server.url);
-    if (server.reach === "machine" && host) {
-      url.host = `${host.includes(":") ? `[${host}]` : host}:${services.config.port}`;
-    }
-    const token = await services.invite();
-    return await show(asked, {
-      token,
-      hasPublicAddress: hasPublicAddress(token),
-      packageUrl: url.href,
-      known: knownNodes(services),
-      isLocal: host === undefined && services.config.publicUrl === undefined,
-      hasLanHttps: (server.fingerprint ?? services.config.poolCaFor?.(url.hostname)) !== undefined,
-      ca: poolCaOf({ ...server, url: url.origin }),
-    });
+  serveForm(app, {
+    ui,
+    spec: machineForm,
+    async run({ values, request }) {
+      const { server } = originsFor(request, services.config);
+      // If the admin is browsing on localhost, give the new machine this node's LAN address instead.
+      // Only the WebSocket addresses are those of the HTTP port, which a router may not forward.
+      const host = services.status().addresses.filter((address) => /\/wss?(\/|$)/.test(address))
+        .map((address) => address.split("/")[2] ?? "").find((one) => !isLoopback(one));
+      const url = new URL(packagePath(services), server.url);
+      if (server.reach === "machine" && host) {
+        url.host = `${host.includes(":") ? `[${host}]` : host}:${services.config.port}`;
+      }
+      const token = await services.invite();
+      const result = {
+        ...values,
+        token,
+        hasPublicAddress: hasPublicAddress(token),
+        packageUrl: url.href,
+        known: knownNodes(services),
+        isLocal: host === undefined && services.config.publicUrl === undefined,
+        hasLanHttps:
+          (server.fingerprint ?? services.config.poolCaFor?.(url.hostname)) !== undefined,
+        ca: poolCaOf({ ...server, url: url.origin }),
+      };
+      return { result };
+    },
   });
   app.get("/ui/part/node/arrivals", ({ req }) => {
     const [view, known] = [views.pool(req.raw), req.query("known")?.split(",") ?? []];

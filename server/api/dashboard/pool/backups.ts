@@ -1,12 +1,7 @@
 // The Backup page and its forms. Each backup runs on one node, which is recorded in the backup's
 // status report. The forms forward their requests to that node.
 
-import type {
-  CallInput,
-  CallName,
-  CallOutput,
-} from "../../../../shared/upkeep/admin/node_calls.ts";
-import type { Schedule } from "../../../../shared/backup/backup_plan.ts";
+import type { CallInput, CallName } from "../../../../shared/upkeep/admin/node_calls.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   BackupPage,
@@ -16,6 +11,7 @@ import {
 import { BrowsePage, RestorePage } from "../../../../web/pages/pool/backups/backup_browse.tsx";
 import {
   EditPlanPage,
+  planValues,
   RecoveryKeyPage,
   SetupPage,
 } from "../../../../web/pages/pool/backups/backup_forms.tsx";
@@ -26,53 +22,59 @@ import {
   removeBackupReport,
 } from "../../../engine/files/own/backup_reports.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
-import { pastedOrUploaded } from "../../app/form_fields.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { queryTime } from "../../http/requests.ts";
-import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
-import { page, part, refusalText, type Ui, unlessRefused } from "../base/page_routes.ts";
-
-type Form = Pick<Asked, "fields">;
+import { page, refusalText, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
+import {
+  backupTaskForm,
+  createBackupForm,
+  dismissBackupForm,
+  editBackupForm,
+  forgetBackupForm,
+  removeBackupForm,
+  restoreBackupForm,
+  setupBackupForm,
+} from "../../../../web/pages/pool/backups/backup_specs.ts";
+import { type PlanStatus } from "../../../../web/pages/pool/backups/backup_status.tsx";
+import { resultOf } from "../../../../web/pages/base/form_spec.ts";
+import { atField } from "../base/form_values.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 const path = "/ui/backup";
-const done = {
-  changed: "The backup's settings were saved.",
-  removed: "The backup was turned off. Its runs are still at the target.",
-};
 
 /** Adds the routes that list, set up, edit and restore backups. */
 export function routeBackupPages(app: App, ui: Ui): void {
   const { services } = ui;
   const { own, callNode } = services;
-  const { form } = formPage(app, {
+  routeLive(app, ui, {
+    path: "backup",
+    read: () => readView(services),
+    Page: BackupPage,
+    Part: BackupPart,
+  });
+  serveForm(app, {
     ui,
-    path,
-    done,
-    render: async ({ frame, outcome }) =>
-      BackupPage({ view: await readView(services), frame, outcome }),
+    spec: forgetBackupForm,
+    run: ({ subject }) => removeBackupReport(own, subject.id).then(() => ({})),
   });
-  app.get(
-    "/ui/part/backup",
-    async ({ req }) => part(req.raw, BackupPart({ view: await readView(services) })),
-  );
-  form(`${path}/forget`, (asked) => removeBackupReport(own, fieldOf(asked, "id")).then(() => path));
-  form(`${path}/dismiss`, () => dismissBackupReminder(own).then(() => "/"));
-  form(`${path}/start`, async (asked) => {
-    const { id, node } = await locate(services, asked);
-    const kind = fieldOf(asked, "task") === "verify" ? "verify" : "run";
-    await callNode(node, "backup.start", { id, task: { kind } });
-    return path;
+  serveForm(app, {
+    ui,
+    spec: dismissBackupForm,
+    run: () => dismissBackupReminder(own).then(() => ({})),
   });
-  form(
-    `${path}/cancel`,
-    (asked) => changePlan(services, { asked, name: "backup.cancel", input: {} }),
-  );
-  form(
-    `${path}/remove`,
-    async (asked) =>
-      `${await changePlan(services, { asked, name: "backup.remove", input: {} })}?done=removed`,
-  );
+  serveForm(app, {
+    ui,
+    spec: backupTaskForm,
+    async run({ subject: { id }, values: { task: kind } }) {
+      if (kind === "cancel") await changePlan(services, { name: "backup.cancel", input: { id } });
+      else {await callNode((await locate(services, id)).node, "backup.start", {
+          id,
+          task: { kind },
+        });}
+      return {};
+    },
+  });
   routeSetup(app, ui);
   routeEdit(app, ui);
   routeRestore(app, ui);
@@ -95,17 +97,13 @@ async function readView({ own, nodes, now, callNode, notifyUrl }: Services): Pro
 function routeSetup(app: App, ui: Ui): void {
   const { services } = ui;
   const { callNode } = services;
-  const { form, show } = formPage<CallOutput<"backup.draft">>(app, {
-    ui,
-    path: `${path}/new`,
-    async render({ frame, outcome, fields, request, secret }) {
-      // Accept field values only from a POST, so that a crafted link cannot set the backup target.
-      const entered = request.method === "POST" ? Object.fromEntries(fields) : {};
-      const { node = "", draft: id } = entered;
-      const draft = secret ??
-        (id && await unlessRefused(callNode(node, "backup.draft", { draft: id })));
-      if (draft) return RecoveryKeyPage({ frame, view: { ...outcome, ...draft, node } });
-      const kind = (["friend", "disk"] as const).find((one) => one === fields.get("kind")) ?? "s3";
+  app.get(`${path}/new`, ({ req }) =>
+    page(ui, req.raw, async (frame) => {
+      const { node = "", draft: id } = resultOf(frame, setupBackupForm) ??
+        frame.forms.refused?.subject ?? {};
+      const draft = id && await unlessRefused(callNode(node, "backup.draft", { draft: id }));
+      if (draft) return RecoveryKeyPage({ frame, view: { ...draft, node } });
+      const kind = (["friend", "disk"] as const).find((one) => one === req.query("kind")) ?? "s3";
       const nodes = await Promise.all(
         services.nodes().map(async ({ id, name }) => {
           const status = await unlessRefused(callNode(id, "backup.status", {}));
@@ -114,118 +112,107 @@ function routeSetup(app: App, ui: Ui): void {
           return label ? [[id, label] as const] : [];
         }),
       );
-      return SetupPage({ frame, view: { ...outcome, kind, entered, nodes: nodes.flat() } });
+      return SetupPage({ frame, view: { kind, nodes: nodes.flat() } });
+    }));
+  serveForm(app, {
+    ui,
+    spec: setupBackupForm,
+    async run({ subject: { kind }, values: { node, everyMs, ...values } }) {
+      const form = { ...values, everyMs: Number(everyMs), isDisk: kind === "disk" };
+      return { result: { node, draft: (await callNode(node, "backup.test", form)).draft } };
     },
   });
-  form(`${path}/new`, async (asked) => {
-    const draft = await callNode(fieldOf(asked, "node"), "backup.test", {
-      ...settingsIn(asked),
-      isDisk: fieldOf(asked, "kind") === "disk",
-      target: fieldOf(asked, "target"),
-      region: fieldOf(asked, "region"),
-      key: pastedOrUploaded(asked.fields, "key"),
-    });
-    return await show(asked, draft);
-  });
-  form(`${path}/create`, async (asked) => {
-    const [node, draft] = [fieldOf(asked, "node"), fieldOf(asked, "draft")];
-    const key = pastedOrUploaded(asked.fields, "key");
-    const { target: subject } = await callNode(node, "backup.draft", { draft });
-    await withAudit(
-      services,
-      { action: "backup.create", subject },
-      () => callNode(node, "backup.create", { draft, key }),
-    );
-    return path;
+  serveForm(app, {
+    ui,
+    spec: createBackupForm,
+    async run({ subject: { node, draft }, values: { key } }) {
+      const { target: subject } = await callNode(node, "backup.draft", { draft });
+      const create = () => callNode(node, "backup.create", { draft, key });
+      await atField("key", withAudit(services, { action: "backup.create", subject }, create));
+      return { next: path };
+    },
   });
 }
 
 function routeEdit(app: App, ui: Ui): void {
   const { services } = ui;
-  formPage(app, {
+  const readPlan = async (id: string): Promise<PlanStatus> => {
+    const { node } = await locate(services, id);
+    const { plans } = await services.callNode(node, "backup.status", {});
+    const plan = plans.find((one) => one.id === id);
+    if (plan === undefined) throw new SkyringError("not_found", "Cannot find that backup");
+    return plan;
+  };
+  app.get(`${path}/edit`, async ({ req }) => {
+    const view = await readPlan(req.query("id") ?? "");
+    return page(ui, req.raw, (frame) => EditPlanPage({ frame, view }));
+  });
+  serveForm(app, {
     ui,
-    path: `${path}/edit`,
-    async render({ frame, outcome, fields, request }) {
-      const { id, node } = await locate(services, { fields });
-      const plan = (await services.callNode(node, "backup.status", {})).plans.find((one) =>
-        one.id === id
-      );
-      if (plan === undefined) throw new SkyringError("not_found", "Cannot find that backup");
-      const entered = request.method === "POST" ? Object.fromEntries(fields) : {};
-      return EditPlanPage({ frame, view: { ...outcome, plan, entered } });
+    spec: editBackupForm,
+    stored: async ({ id }) => planValues(await readPlan(id)),
+    async run({ subject: { id }, values, stored }) {
+      const merged = { ...stored, ...values };
+      const input = { ...merged, id, everyMs: Number(merged.everyMs) };
+      await changePlan(services, { name: "backup.change", input });
+      return { told: "The backup's settings were saved.", next: path };
     },
-  }).form(`${path}/edit`, async (asked) => {
-    await changePlan(services, { asked, name: "backup.change", input: settingsIn(asked) });
-    return `${path}?done=changed`;
+  });
+  serveForm(app, {
+    ui,
+    spec: removeBackupForm,
+    async run({ subject: input }) {
+      await changePlan(services, { name: "backup.remove", input });
+      return { told: "The backup was turned off. Its runs are still at the target.", next: path };
+    },
   });
 }
 
 function routeRestore(app: App, ui: Ui): void {
   const { services } = ui;
-  const timeIn = (form: Form): number => queryTime(fieldOf(form, "at"), "at");
   app.get(`${path}/browse`, async ({ req }) => {
-    const fields = new URL(req.url).searchParams;
-    const { id, node, target } = await locate(services, { fields });
-    const [prefix, after] = [fields.get("prefix") ?? "", fields.get("after") ?? ""];
-    const at = fields.has("at") ? timeIn({ fields }) : undefined;
+    const { id = "", prefix = "", after = "", at: time } = req.query();
+    const { node, target } = await locate(services, id);
+    const at = time === undefined ? undefined : queryTime(time, "at");
     const read = await services.callNode(node, "backup.browse", { id, at, prefix, after }).then(
       (listing) => ({ listing, error: null }),
       (error) => ({ listing: null, error: refusalText(error) }),
     );
-    return page(
-      ui,
-      req.raw,
-      (frame) => BrowsePage({ frame, view: { ...read, id, prefix, target } }),
-    );
+    const view = { ...read, id, prefix, after, target };
+    return page(ui, req.raw, (frame) => BrowsePage({ frame, view }));
   });
-  const placeIn = (form: Form) => ({ at: timeIn(form), name: form.fields.get("name") ?? "" });
-  formPage(app, {
+  app.get(`${path}/restore`, async ({ req }) => {
+    const { id = "", prefix = "", after = "", at = "", name = "" } = req.query();
+    await locate(services, id);
+    const view = { id, prefix, after, name, at: queryTime(at, "at") };
+    return page(ui, req.raw, (frame) => RestorePage({ frame, view }));
+  });
+  serveForm(app, {
     ui,
-    path: `${path}/restore`,
-    async render({ frame, outcome, fields }) {
-      const { id } = await locate(services, { fields });
-      return RestorePage({ frame, view: { ...outcome, ...placeIn({ fields }), id } });
+    spec: restoreBackupForm,
+    async run({ subject: { id, at, name }, values: { replaces } }) {
+      const { node, target } = await locate(services, id);
+      const task = { kind: "restore", at: queryTime(at, "at"), name, replaces } as const;
+      const deed = { action: "backup.restore", subject: target, detail: name };
+      await withAudit(services, deed, () => services.callNode(node, "backup.start", { id, task }));
+      return { next: path };
     },
-  }).form(`${path}/restore`, async (asked) => {
-    const { id, node, target } = await locate(services, asked);
-    const task = {
-      ...placeIn(asked),
-      kind: "restore",
-      replaces: asked.fields.has("replaces"),
-    } as const;
-    const deed = { action: "backup.restore", subject: target, detail: task.name };
-    await withAudit(services, deed, () => services.callNode(node, "backup.start", { id, task }));
-    return path;
   });
 }
 
-/** Finds the node that runs the backup named in a form. @throws {SkyringError} not_found */
-async function locate(
-  { own }: Services,
-  form: Form,
-): Promise<Record<"id" | "node" | "target", string>> {
-  const report = (await listBackups(own)).find(({ id }) => id === fieldOf(form, "id"));
+/** Finds the node that runs a backup. @throws {SkyringError} not_found */
+async function locate({ own }: Services, id: string): Promise<Record<"node" | "target", string>> {
+  const report = (await listBackups(own)).find((one) => one.id === id);
   if (report?.node === undefined) throw new SkyringError("not_found", "Cannot find that backup");
-  return { ...report, node: report.node };
+  return { node: report.node, target: report.target };
 }
 
-/** Sends an audited request to the node that runs a backup. @returns the path to redirect to */
+/** Sends an audited request to the node that runs a backup. */
 async function changePlan<Name extends CallName>(
   services: Services,
-  { asked, name, input }: { asked: Form; name: Name; input: Omit<CallInput<Name>, "id"> },
-): Promise<string> {
-  const { id, node, target } = await locate(services, asked);
-  const call = () => services.callNode(node, name, { ...input, id } as CallInput<Name>);
+  { name, input }: { name: Name; input: CallInput<Name> & { readonly id: string } },
+): Promise<void> {
+  const { node, target } = await locate(services, input.id);
+  const call = () => services.callNode(node, name, input);
   await withAudit(services, { action: name, subject: target }, call);
-  return path;
-}
-
-function settingsIn(form: Form): Schedule & Record<"keyId" | "credentials", string> {
-  return {
-    everyMs: Number(fieldOf(form, "everyMs")),
-    keep: fieldOf(form, "keep"),
-    rate: fieldOf(form, "rate"),
-    keyId: fieldOf(form, "keyId"),
-    credentials: pastedOrUploaded(form.fields, "credentials"),
-  };
 }

@@ -1,35 +1,27 @@
 // The page of maintenance: the checks of `doctor`, and the forms that start `collect` and the
 // reading of all blocks.
 
-import { MaintenancePage } from "../../../../web/pages/pool/status/maintenance.tsx";
+import { MaintenancePage, readAllForm } from "../../../../web/pages/pool/status/maintenance.tsx";
 import { examinePool } from "../../../engine/upkeep/health/findings.ts";
 import type { App } from "../../app/routes.ts";
-import { fieldOf, formPage } from "../base/form_page.ts";
-import type { Ui } from "../base/page_routes.ts";
-
-const path = "/ui/maintenance";
+import { page, type Ui } from "../base/page_routes.ts";
+import { collectForm } from "../../../../web/pages/base/collect_form.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 /** Adds the page. */
 export function routeMaintenancePage(app: App, ui: Ui): void {
   const { health, nodes, nodeActions, peers, status } = ui.services;
-  const page = formPage(app, {
+  app.get("/ui/maintenance", ({ req }) =>
+    page(ui, req.raw, async (frame) => {
+      const seen = { members: nodes(), peers: peers(), self: status().id };
+      const findings = await examinePool(health.report(), seen);
+      return MaintenancePage({ view: { findings }, frame });
+    }));
+  const toJobs = () => ({ next: "/ui/jobs" });
+  serveForm(app, {
     ui,
-    path,
-    async render({ frame, outcome }) {
-      const findings = await examinePool(health.report(), {
-        members: nodes(),
-        peers: peers(),
-        self: status().id,
-      });
-      return MaintenancePage({ view: { findings, outcome }, frame });
-    },
+    spec: collectForm,
+    run: ({ values }) => nodeActions.collect(values).then(toJobs),
   });
-  page.form(`${path}/collect`, async (asked) => {
-    await nodeActions.collect({ force: fieldOf(asked, "force") === "1" });
-    return "/ui/jobs";
-  });
-  page.form(`${path}/read`, async () => {
-    await nodeActions.checkAll();
-    return "/ui/jobs";
-  });
+  serveForm(app, { ui, spec: readAllForm, run: () => nodeActions.checkAll().then(toJobs) });
 }

@@ -8,71 +8,77 @@ import {
   flagsFor,
   isFunnelName,
 } from "../../../../shared/upkeep/admin/access_recipes.ts";
-import type { AddressFinding } from "../../../../shared/api/address_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { NetworkAccessPage } from "../../../../web/pages/pool/network/network_access.tsx";
+import {
+  checkNameForm,
+  NetworkAccessPage,
+  useNameForm,
+} from "../../../../web/pages/pool/network/network_access.tsx";
 import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
 import type { LocalNetworkView } from "../../../../web/pages/pool/network/local_network.tsx";
 import type { NodeSetup } from "../../../../web/pages/pool/network/network_steps.tsx";
 import { checkPublicName } from "../../../engine/access/https/address_check.ts";
-import { seeOther } from "../../app/page_answer.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
 import { changeAddress } from "../../rest/pool/address.ts";
-import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
-import { type Ui, unlessRefused } from "../base/page_routes.ts";
+import { page, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { lanUrlOf, noPlan, routeOpenNetwork } from "./open_network.ts";
+import { serveForm } from "../base/serve_form.ts";
 
-const path = "/ui/network";
 const badName = "Cannot use that name: enter a public DNS name such as files.example.org, " +
   "without a port or path";
 
 /** Adds the page and its forms. */
 export function routeNetworkAccess(app: App, ui: Ui): void {
   const { services } = ui;
-  const { form, show } = formPage<readonly AddressFinding[]>(app, {
-    ui,
-    path,
-    done: {
-      address: "Links, invitations and device setup now use this name.",
-    },
-    async render({ frame, outcome, secret: findings, ...asked }) {
-      const { request } = asked;
-      const origins = originsFor(request, services.config);
+  app.get("/ui/network", ({ req }) =>
+    page(ui, req.raw, async (frame) => {
       const nodes = services.nodes().filter(({ state }) => !isGone(state)).sort((one, other) =>
         one.name.localeCompare(other.name)
       );
       const chosen = accessWays.filter((one) => one !== "lan")
-        .find((one) => one === fieldOf(asked, "way"));
-      const name = publicNameIn(asked);
+        .find((one) => one === req.query("way"));
+      const typed = req.query("name")?.trim() ?? "";
+      const name = publicNameIn(typed);
       const way = chosen && isFunnelName(name ?? "") ? "tunnel" : chosen;
-      const node = fieldOf(asked, "node") || services.status().id;
+      const node = req.query("node") || services.status().id;
       const entry = nodes.find(({ id }) => id === node);
       const view = {
-        ...outcome,
-        ...way !== undefined && name === undefined && { refusal: `${badName}.` },
-        origins,
-        lan: await readLocalNetwork(services, request),
-        choice: { way, node, name: name ?? fieldOf(asked, "name") },
+        refusal: way !== undefined && name === undefined ? `${badName}.` : undefined,
+        origins: originsFor(req.raw, services.config),
+        lan: await readLocalNetwork(services, req.raw),
+        choice: { way, node, name: name ?? typed },
         nodes,
         setup: way && name && entry ? await readSetup(entry, { services, way, name }) : undefined,
-        findings,
         customUrl: services.address.status().customUrl,
       };
       return NetworkAccessPage({ frame, view });
+    }));
+  routeOpenNetwork(app, ui);
+  serveForm(app, {
+    ui,
+    spec: useNameForm,
+    async run({ subject }) {
+      await changeAddress(services, `https://${requirePublicName(subject.name)}`);
+      return { told: "Links, invitations and device setup now use this name.", next: "#check" };
     },
   });
-  routeOpenNetwork(app, ui);
-  app.get(`${path}/address`, ({ req }) => seeOther(path + new URL(req.url).search));
-  form(`${path}/address`, async (asked) => {
-    const name = publicNameIn(asked);
-    if (name === undefined) throw new SkyringError("bad_setting", badName);
-    if (asked.fields.has("check")) return await show(asked, await checkPublicName(name, services));
-    await changeAddress(services, `https://${name}`);
-    return `${path}?${asked.fields}&done=address`;
+  serveForm(app, {
+    ui,
+    spec: checkNameForm,
+    async run({ subject }) {
+      const result = await checkPublicName(requirePublicName(subject.name), services);
+      return { result, next: "#check" };
+    },
   });
+}
+
+function requirePublicName(text: string): string {
+  const name = publicNameIn(text);
+  if (name === undefined) throw new SkyringError("bad_setting", badName);
+  return name;
 }
 
 async function readLocalNetwork(services: Services, request: Request): Promise<LocalNetworkView> {
@@ -100,8 +106,8 @@ async function readLocalNetwork(services: Services, request: Request): Promise<L
 }
 
 /** The name goes into commands and configuration files, so only a plain DNS name is accepted. */
-function publicNameIn(asked: Asked): string | undefined {
-  const typed = fieldOf(asked, "name").replace(/^https?:\/\//i, "");
+function publicNameIn(text: string): string | undefined {
+  const typed = text.replace(/^https?:\/\//i, "");
   const url = URL.parse(`https://${typed}`);
   if (url === null || url.href !== `https://${url.hostname}/`) return undefined;
   const name = url.hostname.replace(/\.$/, "");

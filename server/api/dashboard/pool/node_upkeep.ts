@@ -3,22 +3,26 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { LogPage, LogPart, type LogView } from "../../../../web/pages/pool/nodes/node_log.tsx";
-import { EditSettingsPage } from "../../../../web/pages/pool/nodes/node_settings.tsx";
-import { RestartPage } from "../../../../web/pages/pool/orders/restart.tsx";
+import {
+  EditSettingsPage,
+  nodeSettingForm,
+  resetNodeSettingForm,
+} from "../../../../web/pages/pool/nodes/node_settings.tsx";
+import { restartForm, RestartPage } from "../../../../web/pages/pool/orders/restart.tsx";
 import { isOnlyRelay } from "../../../../shared/upkeep/health/link_problems.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { logLevels } from "../../../platform/work/log.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { wordsOf } from "../../rest/files/file_views.ts";
-import { formPage } from "../base/form_page.ts";
-import { refusalText, routeLive, type Ui } from "../base/page_routes.ts";
+import { page, refusalText, routeLive, type Ui } from "../base/page_routes.ts";
 import {
-  isUntouched,
-  readSettingForm,
-  unchangedWords,
-  unconfirmedSetting,
-} from "./setting_forms.ts";
+  settingValues,
+  typedSetting,
+} from "../../../../web/pages/pool/settings/setting_fields.tsx";
+import { type CallInput } from "../../../../shared/upkeep/admin/node_calls.ts";
+import { atField } from "../base/form_values.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 /** Adds the routes for a node's log, settings and restart. */
 export function routeNodeUpkeep(app: App, ui: Ui): void {
@@ -26,57 +30,72 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
   const { callNode } = services;
   const read = (request: Request): Promise<LogView> => readLog(services, request);
   routeLive(app, ui, { path: "node/log", read, Page: LogPage, Part: LogPart });
-  formPage(app, {
-    ui,
-    path: "/ui/node/settings",
-    done: { saved: "The setting was saved.", unchanged: unchangedWords },
-    async render({ frame, outcome, fields, error }) {
-      const node = nodeIn(services, fields);
-      const settings = await callNode(node.id, "settings.read", {});
-      const unconfirmed = unconfirmedSetting({ fields, error });
-      return EditSettingsPage({ frame, view: { ...outcome, node, settings, unconfirmed } });
-    },
-  }).form("/ui/node/settings", async (asked) => {
-    const { id, name } = nodeIn(services, asked.fields);
-    if (isUntouched(asked)) return `/ui/node/settings?node=${id}&done=unchanged`;
-    const { flag, value } = readSettingForm(asked);
-    const change = { flag, value, isConfirmed: asked.fields.has("confirmed") };
-    const deed = { action: "node.setting", subject: name, detail: `${flag} ${value || "unset"}` };
-    await withAudit(services, deed, () => callNode(id, "settings.save", change));
-    return `/ui/node/settings?node=${id}&done=saved`;
-  });
-  const chosenIn = (fields: URLSearchParams): NodeSnapshot | undefined =>
-    fields.get("node") === "all" ? undefined : nodeIn(services, fields);
-  formPage(app, {
-    ui,
-    path: "/ui/node/restart",
-    render({ frame, outcome, fields }) {
-      const [node, nodes, health] = [chosenIn(fields), services.nodes(), services.health.report()];
+  routeNodeSettings(app, ui);
+  const chosen = (id: string | undefined) => id === "all" ? undefined : nodeAt(services, id);
+  app.get("/ui/node/restart", ({ req }) =>
+    page(ui, req.raw, (frame) => {
+      const [node, nodes] = [chosen(req.query("node")), services.nodes()];
+      const health = services.health.report();
       const relay = (node ? [node] : nodes).find(({ id }) => isOnlyRelay(health, id))?.name;
-      return RestartPage({ frame, view: { ...outcome, node, nodes, relay } });
+      return RestartPage({ frame, view: { node, nodes, relay } });
+    }));
+  serveForm(app, {
+    ui,
+    spec: restartForm,
+    async run({ subject }) {
+      const node = chosen(subject.node);
+      const start = () => callNode(services.status().id, "restart.job", { node: node?.id });
+      const deed = { action: "node.restart", subject: node?.name ?? "all nodes" };
+      await withAudit(services, deed, start);
+      return { next: "/ui/jobs" };
     },
-  }).form("/ui/node/restart", async ({ fields }) => {
-    const node = chosenIn(fields);
-    const start = () => callNode(services.status().id, "restart.job", { node: node?.id });
-    await withAudit(
-      services,
-      { action: "node.restart", subject: node?.name ?? "all nodes" },
-      start,
-    );
-    return "/ui/jobs";
   });
 }
 
-/** The node that a form or query names; by default the one that serves the page. */
-function nodeIn({ nodes, status }: Services, fields: URLSearchParams): NodeSnapshot {
-  const node = fields.has("node") ? nodes().find(({ id }) => id === fields.get("node")) : status();
+function routeNodeSettings(app: App, ui: Ui): void {
+  const { services } = ui;
+  const { callNode } = services;
+  app.get("/ui/node/settings", ({ req }) =>
+    page(ui, req.raw, async (frame) => {
+      const node = nodeAt(services, req.query("node"));
+      const settings = await callNode(node.id, "settings.read", {});
+      return EditSettingsPage({ frame, view: { node, settings } });
+    }));
+  const save = async (node: string, change: CallInput<"settings.save">) => {
+    const [{ id, name }, { flag, value }] = [nodeAt(services, node), change];
+    const deed = { action: "node.setting", subject: name, detail: `${flag} ${value || "unset"}` };
+    await atField("value", withAudit(services, deed, () => callNode(id, "settings.save", change)));
+    return { told: `The setting was ${value === "" ? "reset" : "saved"}.` };
+  };
+  serveForm(app, {
+    ui,
+    spec: nodeSettingForm,
+    async stored({ node, flag }) {
+      const settings = await callNode(nodeAt(services, node).id, "settings.read", {});
+      const value = settings.find((one) => one.flag === flag)?.configured ?? "";
+      return settingValues({ flag, value });
+    },
+    run: ({ subject: { node, flag }, typed, force }) =>
+      save(node, { flag, value: typedSetting(flag, typed), isConfirmed: force }),
+  });
+  serveForm(app, {
+    ui,
+    spec: resetNodeSettingForm,
+    run: ({ subject: { node, flag }, force }) =>
+      save(node, { flag, value: "", isConfirmed: force }),
+  });
+}
+
+/** The node with this ID; by default the one that serves the page. */
+function nodeAt({ nodes, status }: Services, id: string | null | undefined): NodeSnapshot {
+  const node = id ? nodes().find((one) => one.id === id) : status();
   if (node === undefined) throw new SkyringError("not_found", "Cannot find that node");
   return node;
 }
 
 async function readLog(services: Services, { url }: Request): Promise<LogView> {
   const query = new URL(url).searchParams;
-  const node = nodeIn(services, query);
+  const node = nodeAt(services, query.get("node"));
   const level = logLevels.find((one) => one === query.get("level")) ?? "info";
   const filter = { level, words: [...wordsOf(url, "q")] };
   const log = await services.callNode(node.id, "log.read", filter).catch(refusalText);

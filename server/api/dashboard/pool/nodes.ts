@@ -15,6 +15,8 @@ import type { PoolView } from "../../../../web/pages/base/pool_view.ts";
 import type { App } from "../../app/routes.ts";
 import { createSharedAnswers } from "../views/shared_answers.ts";
 import { page, part, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { workerForm } from "../../../../web/pages/pool/status/workers.tsx";
+import { serveForm } from "../base/serve_form.ts";
 
 /** Adds the routes. @throws never */
 export function routeNodePages(app: App, ui: Ui): void {
@@ -63,6 +65,15 @@ export function routeNodePages(app: App, ui: Ui): void {
     workers: services.workers.snapshot(),
   });
   routeLive(app, ui, { path: "peers", read, Page: PeersAndWorkersPage, Part: PeersAndWorkersPart });
+  serveForm(app, {
+    ui,
+    spec: workerForm,
+    run({ subject: { worker, verb } }) {
+      const isKnown = services.workers.setPaused(worker, verb === "pause");
+      if (!isKnown) throw new SkyringError("not_found", "Cannot find that worker");
+      return Promise.resolve({ next: "#workers" });
+    },
+  });
 }
 
 /** By id first: a name may be another node's id. */

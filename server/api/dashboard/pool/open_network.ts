@@ -6,20 +6,22 @@ import type { NetworkSwitches } from "../../../../shared/upkeep/admin/node_calls
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   NetworkChangePage,
+  networkForm,
   NetworkJobPage,
   NetworkOpenedPage,
   type NetworkPlan,
   NetworkProgress,
+  openedForm,
 } from "../../../../web/pages/pool/network/open_network.tsx";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { bucketViews } from "../../../engine/files/buckets/bucket_changes.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
-import { seeOther } from "../../app/page_answer.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { formPage } from "../base/form_page.ts";
 import { page, part, refusalText, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { knownNodes } from "./add_machine.ts";
+import { resultOf } from "../../../../web/pages/base/form_spec.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 const path = "/ui/network";
 /** The plan of a node that cannot answer yet. */
@@ -28,11 +30,9 @@ export const noPlan: NetworkPlan = { nodes: [], refusal: "this node has not join
 /** Adds the pages and their forms. */
 export function routeOpenNetwork(app: App, ui: Ui): void {
   const { services } = ui;
-  formPage(app, {
-    ui,
-    path: `${path}/change`,
-    async render({ frame, outcome, fields, request }) {
-      const wish = wishIn(fields);
+  app.get(`${path}/change`, ({ req: { raw: request } }) =>
+    page(ui, request, async (frame) => {
+      const wish = wishIn(new URL(request.url).searchParams);
       const plan = await unlessRefused(
         services.callNode(services.status().id, "network.plan", wish),
       ) ?? noPlan;
@@ -40,7 +40,6 @@ export function routeOpenNetwork(app: App, ui: Ui): void {
       const publicBuckets = buckets.filter((bucket) => bucket.public !== "none");
       const own = plan.nodes.find(({ id }) => id === services.status().id);
       const view = {
-        ...outcome,
         wish,
         plan,
         publicBuckets,
@@ -53,21 +52,30 @@ export function routeOpenNetwork(app: App, ui: Ui): void {
           : undefined,
       };
       return NetworkChangePage({ frame, view });
+    }));
+  serveForm(app, {
+    ui,
+    spec: networkForm,
+    async run({ values: { network, httpsLan } }) {
+      const wish = { network, httpsLan: network && httpsLan };
+      const subject = network ? `this network${httpsLan ? ", with HTTPS" : ""}` : "this machine";
+      const { id } = await withAudit(
+        services,
+        { action: "network.set", subject },
+        () => services.callNode(services.status().id, "network.job", wish),
+      );
+      return { next: `${path}/job?job=${id}` };
     },
-  }).form(`${path}/change`, async ({ fields }) => {
-    const wish = wishIn(fields);
-    const subject = wish.network
-      ? `this network${wish.httpsLan ? ", with HTTPS" : ""}`
-      : "this machine";
-    const { id } = await withAudit(
-      services,
-      { action: "network.set", subject },
-      () => services.callNode(services.status().id, "network.job", wish),
-    );
-    return `${path}/job?job=${id}`;
   });
+  routeJob(app, ui);
+}
+
+function routeJob(app: App, ui: Ui): void {
+  const { services } = ui;
   app.get(`${path}/job`, ({ req }) =>
     page(ui, req.raw, async (frame) => {
+      const opened = resultOf(frame, openedForm);
+      if (opened !== undefined) return NetworkOpenedPage({ frame, view: opened });
       const id = req.query("job") ?? "";
       return NetworkJobPage({ frame, view: { id, ...await progressOf(services, id) } });
     }));
@@ -76,17 +84,17 @@ export function routeOpenNetwork(app: App, ui: Ui): void {
     async ({ req }) =>
       await part(req.raw, NetworkProgress(await progressOf(services, req.query("job") ?? ""))),
   );
-  app.get(`${path}/invite`, () => seeOther(path));
-  app.post(`${path}/invite`, ({ req }) => {
-    const url = lanUrlOf(services);
-    if (url === undefined) return seeOther(path);
-    return page(ui, req.raw, async (frame) => {
+  serveForm(app, {
+    ui,
+    spec: openedForm,
+    async run() {
+      const url = lanUrlOf(services);
+      if (url === undefined) return { next: path };
       const invitation = await services.invite()
         .then((token) => ({ token }), (error) => ({ refusal: refusalText(error) }));
       const hasHttps = services.config.hasLanHttps === true;
-      const view = { url, hasHttps, invitation, known: knownNodes(services) };
-      return NetworkOpenedPage({ frame: { ...frame, here: path }, view });
-    });
+      return { result: { url, hasHttps, invitation, known: knownNodes(services) } };
+    },
   });
 }
 

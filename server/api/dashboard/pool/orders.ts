@@ -13,7 +13,6 @@ import type { PoolView } from "../../../../web/pages/base/pool_view.ts";
 import {
   MachinePage,
   orderHref,
-  type OrderKind,
   OrderPage,
   type OrderView,
   type SharesAfter,
@@ -23,17 +22,20 @@ import { assertPlan } from "../../../engine/upkeep/admin/move_plan.ts";
 import { assertFits } from "../../../engine/upkeep/admin/resize.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { App } from "../../app/routes.ts";
-import { seeOther, uiResponse } from "../../app/page_answer.ts";
-import { readForm } from "../../app/form_fields.ts";
 import { page, refusalText, type Ui } from "../base/page_routes.ts";
 import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
-import { drillBody } from "../../../../shared/upkeep/admin/drill.ts";
-import { checkForm } from "../../http/requests.ts";
-import { StartPage, startPath } from "../../../../web/pages/pool/nodes/start_help.tsx";
-import { formPage, refuseSizeSlip } from "../base/form_page.ts";
+import { startForm, StartPage, startPath } from "../../../../web/pages/pool/nodes/start_help.tsx";
+import {
+  orderForm,
+  type OrderKind,
+  orderKinds,
+  resizePlanForm,
+} from "../../../../web/pages/pool/orders/order_forms.tsx";
+import { acceptForm } from "../../../../web/pages/pool/nodes/remedies.tsx";
+import { atField } from "../base/form_values.ts";
+import { type FormInput, serveForm } from "../base/serve_form.ts";
 
-const kinds = ["leave", "stop", "kill", "resize", "forget"] as const;
 /** How long a page waits for the job of `forget` before it shows the job's progress instead. */
 const forgetWaitMs = { preview: 2_000, order: 10_000 } as const;
 
@@ -43,11 +45,11 @@ export function routeOrders(app: App, ui: Ui): void {
   app.get("/ui/node", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const query = new URL(req.url).searchParams;
-      const kind = kinds.find((each) => each === query.get("order"));
+      const kind = orderKinds.find((each) => each === query.get("order"));
       if (kind === undefined && query.has("order")) {
         throw new SkyringError("bad_setting", "Cannot show that action");
       }
-      const size = query.get("size") ?? "";
+      const size = String(frame.forms.refused?.typed["size"] ?? query.get("size") ?? "");
       const node = nodeOf(ui, query.get("node") ?? "");
       const stopHref = stopHrefOf(node, ui.views.pool(req.raw));
       if (kind === undefined) return MachinePage({ view: { node, stopHref }, frame });
@@ -56,49 +58,35 @@ export function routeOrders(app: App, ui: Ui): void {
       const asked = { actions, kind, node, size, stopHref, isPlanOnly };
       return OrderPage({ view: await preview(ui, asked), frame });
     }));
-  for (const kind of kinds) {
-    app.post(`/ui/node/${kind}`, async ({ req }) => {
-      const fields = await readForm(req.raw);
-      const size = fields.get("size") ?? "";
-      const erase = kind === "leave" && fields.get("erase") === "1";
-      const given = { dryRun: false, force: fields.get("force") === "1", erase };
-      const id = fields.get("node") ?? "";
-      try {
-        const downtime = fields.get("downtime");
-        const timed = downtime ? checkForm(drillBody, { downtimeMs: Number(downtime) }) : {};
-        return seeOther(await carryOut(ui, { kind, id, size, given: { ...given, ...timed } }));
-      } catch (error) {
-        const refusal = refusalText(error);
-        const frame = { ...ui.views.frame(req.raw), here: "/ui/nodes" };
-        const node = nodeOf(ui, id);
-        const stopHref = stopHrefOf(node, ui.views.pool(req.raw));
-        const view = await preview(ui, { actions, kind, node, size, stopHref });
-        const html = OrderPage({ view: { ...view, refusal, erase }, frame });
-        return uiResponse(String(await html), { request: req.raw, status: 409 });
-      }
+  for (const kind of orderKinds) {
+    serveForm(app, {
+      ui,
+      spec: orderForm(kind),
+      run: async (input) => ({ next: await carryOut(ui, { kind, ...input }) }),
     });
   }
-  routeStart(app, ui);
-  for (const [verb, isOn] of [["accept", true], ["unaccept", false]] as const) {
-    app.post(`/ui/health/${verb}`, async () => {
-      await ui.services.health.accept(isOn);
-      return seeOther("/");
-    });
-  }
-}
-
-function routeStart(app: App, ui: Ui): void {
-  const start = formPage(app, {
+  serveForm(app, {
     ui,
-    path: startPath,
-    done: { started: "The node is starting, and will rejoin the pool." },
-    render: ({ frame, fields, outcome }) =>
-      StartPage({ frame, view: { node: nodeOf(ui, fields.get("node") ?? ""), outcome } }),
+    spec: resizePlanForm,
+    run: ({ values: { size } }) => Promise.resolve({ query: { size } }),
   });
-  start.form(startPath, async ({ fields }) => {
-    const { id } = nodeOf(ui, fields.get("node") ?? "");
-    await ui.services.nodeActions.start(id);
-    return `${startPath}?node=${id}&done=started`;
+  app.get(
+    startPath,
+    ({ req }) =>
+      page(ui, req.raw, (frame) => StartPage({ frame, view: nodeOf(ui, req.query("node") ?? "") })),
+  );
+  serveForm(app, {
+    ui,
+    spec: startForm,
+    async run({ subject }) {
+      await actions.start(nodeOf(ui, subject.node).id);
+      return { told: "The node is starting, and will rejoin the pool." };
+    },
+  });
+  serveForm(app, {
+    ui,
+    spec: acceptForm,
+    run: ({ values }) => ui.services.health.accept(values.accepts).then(() => ({})),
   });
 }
 
@@ -180,7 +168,6 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
     if (kind === "resize" && !isPlanOnly) {
       view = { ...base, steps: await possibleSizes(node, { nodes, actions }) };
     }
-    refuseSizeSlip(size);
     const bytes = kind === "resize" && size !== "" ? bytesOf(size, node) : node.capacity;
     if (kind === "resize" && bytes === node.capacity) return view;
     const ordered = kind === "resize"
@@ -228,21 +215,20 @@ function sharesAfter(
 /** Runs the order. @returns the next page */
 async function carryOut(
   ui: Ui,
-  order: {
+  { kind, subject: { node: id }, values }: FormInput<ReturnType<typeof orderForm>> & {
     readonly kind: OrderKind;
-    readonly id: string;
-    readonly size: string;
-    readonly given: Parameters<NodeActions["leave"]>[1];
   },
 ): Promise<string> {
-  const { kind, id, size, given } = order;
   const { nodeActions: actions } = ui.services;
+  const { size, planned, erase, downtime } = values;
+  // The user has accepted the risk of the planned size only.
+  const force = values.force && size === planned;
+  const given = { dryRun: false, force, erase, ...downtime && { downtimeMs: downtime } };
   if (kind === "forget") {
     return await within(actions.forget(id, given), forgetWaitMs.order) ? "/ui/nodes" : "/ui/jobs";
   }
-  const ordered = kind === "resize"
-    ? await actions.resize(id, bytesOf(size, nodeOf(ui, id)), given)
-    : await actions[kind](id, given);
+  const resize = async () => await actions.resize(id, bytesOf(size, nodeOf(ui, id)), given);
+  const ordered = await (kind === "resize" ? atField("size", resize()) : actions[kind](id, given));
   if (kind === "kill") return "/"; // The overview shows the repair.
   return ordered.kind === "job" ? "/ui/jobs" : "/ui/nodes";
 }

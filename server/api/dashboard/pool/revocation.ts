@@ -1,101 +1,80 @@
 // The dialogue that revokes a lost machine, and the page of what remains to be replaced afterwards.
 
-import { decisionBody, type RevokeRequest } from "../../../../shared/api/revocation_answers.ts";
-import { isRefusal } from "../../../../shared/base/errors.ts";
-import { RevocationPage, RevokePage } from "../../../../web/pages/pool/orders/revocation.tsx";
+import { decisionBody } from "../../../../shared/api/revocation_answers.ts";
+import {
+  decisionForm,
+  RevocationPage,
+  revokeForm,
+  RevokePage,
+  type RevokeView,
+} from "../../../../web/pages/pool/orders/revocation.tsx";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
-import { visitedOrigin } from "../../app/gateway_word.ts";
-import type { App } from "../../app/routes.ts";
+import { type App, openTo } from "../../app/routes.ts";
 import { checkForm } from "../../http/requests.ts";
-import { sessionCookie } from "../../http/session.ts";
 import { applyDecision, readRevocation, revokeMachines } from "../../rest/pool/revocation.ts";
-import { type Asked, fieldOf, type FormPage, formPage } from "../base/form_page.ts";
-import type { Ui } from "../base/page_routes.ts";
+import { page, refusalText, type Ui } from "../base/page_routes.ts";
+import { describeUnconfirmed } from "../../../../shared/words/revocation_words.ts";
+import { type Services } from "../../app/services.ts";
+import { serveForm } from "../base/serve_form.ts";
+import { sessionAfterChange } from "./settings.ts";
+
+const remainingPath = "/ui/revocation";
+const decided = {
+  keep: "It works again, even for whoever has the lost disk.",
+  discard: "Done. Copy a link's new URL from the Links page, or create a new key.",
+  done: "The step was marked as done.",
+};
 
 /** Adds both pages. */
 export function routeRevocationPages(app: App, ui: Ui): void {
   const { services } = ui;
-  const { config, now } = services;
-  const remaining = routeRemaining(app, ui);
-  const dialogue = formPage(app, {
+  app.get("/ui/revoke", async ({ req }) => {
+    const view = await planOf(services, new URL(req.url).searchParams);
+    return page(ui, req.raw, (frame) => RevokePage({ frame, view }));
+  });
+  serveForm(app, {
     ui,
-    path: "/ui/revoke",
-    async render({ frame, outcome, ...asked }) {
-      const request = { ...requestOf(asked), dryRun: true };
-      // After a refusal, the admin has already saved a token. A link must never supply one.
-      const token = asked.error && fieldOf(asked, "token") || randomSecret();
-      try {
-        const plan = await revokeMachines(services, request);
-        const names = plan.revoked.map(({ name }) => name);
-        return RevokePage({
-          frame,
-          view: { request, names, token, plan, refusal: outcome.refusal },
-        });
-      } catch (error) {
-        if (!isRefusal(error)) throw error;
-        const nodes = [...services.nodes(), ...services.revocations.formerNodes()];
-        const names = request.nodes.map((one) => nodes.find(({ id }) => id === one)?.name ?? one);
-        return RevokePage({
-          frame,
-          view: { request, names, token, plan: null, refusal: `${error.message}.` },
-        });
-      }
+    spec: revokeForm,
+    async run({ values, request }) {
+      const cookies = sessionAfterChange(services, { token: values.token, request });
+      // The plan has listed the machine's other nodes, so no further ones may be added.
+      const exact = { ...values, diskOnly: values.nodes.length > 0, dryRun: false };
+      const { unconfirmed } = await revokeMachines(services, exact);
+      const late = unconfirmed?.length ? ` ${describeUnconfirmed(unconfirmed)}` : "";
+      const told = `The pool has a new secret and admin token.${late}`;
+      return { told, cookies, next: remainingPath };
     },
   });
-  dialogue.form("/ui/revoke", async (asked) => {
-    const token = fieldOf(asked, "token");
-    // A gateway signs the origin with the token that is about to be revoked.
-    const secure = visitedOrigin(asked.request, config).startsWith("https:");
-    const nodes = asked.fields.getAll("confirmed");
-    const request = {
-      ...requestOf(asked),
-      token,
-      ...nodes.length > 0 && { nodes, diskOnly: true },
-    };
-    const { unconfirmed } = await revokeMachines(services, request);
-    const answer = await remaining.show(asked, unconfirmed);
-    if (services.caller.kind === "token") {
-      const options = { headers: asked.request.headers, port: config.port, secure, now: now() };
-      answer.headers.append("set-cookie", sessionCookie(token, options));
-    }
-    return answer;
+  openTo(app, "member").get(remainingPath, async ({ req }) => {
+    const view = await readRevocation(services);
+    return page(ui, req.raw, (frame) => RevocationPage({ frame, view }));
   });
-}
-
-function routeRemaining(app: App, ui: Ui): FormPage<readonly string[]> {
-  const { services } = ui;
-  const path = "/ui/revocation";
-  const page = formPage<readonly string[]>(app, {
+  serveForm(app, {
     ui,
-    path,
+    spec: decisionForm,
     access: "member",
-    done: {
-      keep: "It works again, even for whoever has the lost disk.",
-      discard: "Done. Copy a link's new URL from the Links page, or create a new key.",
-      done: "The step was marked as done.",
-    },
-    async render({ frame, outcome, secret: unconfirmed }) {
-      const status = await readRevocation(services);
-      return RevocationPage({ frame, view: { status, outcome, unconfirmed } });
+    async run({ subject: { id }, values: { decision } }) {
+      await applyDecision(services, checkForm(decisionBody, { id, action: decision }));
+      return { told: decided[decision] };
     },
   });
-  page.form(path, async (asked) => {
-    const decision = checkForm(decisionBody, {
-      id: fieldOf(asked, "id"),
-      action: fieldOf(asked, "decision"),
-    });
-    await applyDecision(services, decision);
-    return `${path}?done=${decision.action}`;
-  });
-  return page;
 }
 
-function requestOf({ fields }: Asked): RevokeRequest {
-  return {
-    nodes: fields.getAll("node"),
-    dryRun: false,
-    force: fields.has("force"),
-    diskOnly: fields.has("disk-only"),
-    keepAccess: fields.has("keep-access"),
+async function planOf(services: Services, query: URLSearchParams): Promise<RevokeView> {
+  const request = {
+    nodes: query.getAll("node"),
+    dryRun: true,
+    force: false,
+    diskOnly: query.has("disk-only"),
+    keepAccess: query.has("keep-access"),
   };
+  const token = randomSecret();
+  try {
+    const plan = await revokeMachines(services, request);
+    return { request, names: plan.revoked.map(({ name }) => name), token, plan, refusal: null };
+  } catch (error) {
+    const nodes = [...services.nodes(), ...services.revocations.formerNodes()];
+    const names = request.nodes.map((one) => nodes.find(({ id }) => id === one)?.name ?? one);
+    return { request, names, token, plan: null, refusal: refusalText(error) };
+  }
 }

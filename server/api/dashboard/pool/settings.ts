@@ -1,9 +1,8 @@
 // The pool settings page, with forms for notifications, repair bandwidth and the admin token.
 
-import * as v from "valibot";
+import { listed } from "../../../../shared/base/words.ts";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
-import { parseRate, rateDoubt } from "../../../../shared/base/units.ts";
-import { SettingsPage } from "../../../../web/pages/pool/settings/settings.tsx";
+import { SettingsPage, typedRate } from "../../../../web/pages/pool/settings/settings.tsx";
 import { poolNotifyUrl, setPoolNotifyUrl } from "../../../engine/upkeep/health/notify_address.ts";
 import { postTest } from "../../../engine/upkeep/health/webhook.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
@@ -14,134 +13,170 @@ import type { App } from "../../app/routes.ts";
 import { sessionCookie } from "../../http/session.ts";
 import { changeAddress } from "../../rest/pool/address.ts";
 import { changeRepairLimit } from "../../rest/pool/repair.ts";
-import { checkedToken, tokenFormPath } from "../../rest/pool/token.ts";
-import { fieldOf, type FormPage, formPage, isEdited } from "../base/form_page.ts";
-import type { Ui } from "../base/page_routes.ts";
+import { checkedToken } from "../../rest/pool/token.ts";
+import { page, type Ui } from "../base/page_routes.ts";
 import { changeSetting } from "../../rest/pool/settings.ts";
 import {
-  isUntouched,
-  readSettingForm,
-  unchangedWords,
-  unconfirmedSetting,
-} from "./setting_forms.ts";
-import { checkForm } from "../../http/requests.ts";
-import { addressBody } from "../../../../shared/api/address_answers.ts";
-
-const path = "/ui/settings";
-const notifyForm = v.object({ url: v.pipe(v.string(), v.maxLength(2_048)) });
-const unchangedPath = `${path}?done=unchanged`;
-const done = {
-  unchanged: unchangedWords,
-  reset: "The setting was reset, so each node uses its own value.",
-  saved: "The address was saved. Send a test message to check that it works.",
-  removed: "The address was removed.",
-  set: "The setting was saved for all nodes.",
-  address: "The pool's address was changed.",
-  limited: "The repair limit was saved.",
-  unlimited: "The repair limit was removed.",
-  tested: "The test message was delivered.",
-};
+  addressForm,
+  notifyForm,
+  offerTokenForm,
+  poolSettingForm,
+  removeNotifyForm,
+  repairLimitForm,
+  resetSettingForm,
+  testNotifyForm,
+  useTokenForm,
+} from "../../../../web/pages/pool/settings/setting_forms.ts";
+import {
+  settingValues,
+  typedSetting,
+} from "../../../../web/pages/pool/settings/setting_fields.tsx";
+import { type Services } from "../../app/services.ts";
+import { type SettingChange } from "../../../engine/upkeep/admin/setting_changes.ts";
+import { atField } from "../base/form_values.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 /** Adds the page. */
 export function routeSettingsPage(app: App, ui: Ui): void {
   const { services } = ui;
-  const { own, notifyUrl, config, now } = services;
-  const page = formPage<{ newToken?: string; unconfirmed?: readonly string[] }>(app, {
-    ui,
-    path,
-    done,
-    async render({ frame, outcome, secret, fields, error }) {
+  const { own, notifyUrl } = services;
+  app.get("/ui/settings", ({ req }) =>
+    page(ui, req.raw, async (frame) => {
       const notify = { pool: hostOf(await poolNotifyUrl(own)), own: hostOf(notifyUrl) };
-      const { newToken = null, unconfirmed = null } = secret ?? {};
-      const address = services.address.status();
       const repair = { pool: await readRepairLimit(own), own: services.repairRate };
-      const storage = {
-        settings: await services.poolSettings.list(),
-        toConfirm: unconfirmedSetting({ fields, error }),
-      };
-      return SettingsPage({
-        view: { ...storage, address, notify, repair, newToken, unconfirmed, outcome },
-        frame,
-      });
+      const [address, settings] = [services.address.status(), await services.poolSettings.list()];
+      return SettingsPage({ view: { settings, address, notify, repair }, frame });
+    }));
+  routeNotifications(app, ui);
+  routeValues(app, ui);
+  serveForm(app, {
+    ui,
+    spec: offerTokenForm,
+    run: () => Promise.resolve({ result: randomSecret(), next: "#token" }),
+  });
+  serveForm(app, {
+    ui,
+    spec: useTokenForm,
+    async run({ values, request }) {
+      const token = checkedToken(values.token, services.config);
+      const cookies = sessionAfterChange(services, { token, request });
+      return { told: changedWords(await services.changeToken(token)), cookies };
     },
   });
-  page.form(`${path}/notify`, async (asked) => {
-    const { url } = checkForm(notifyForm, { url: fieldOf(asked, "url") });
-    const deed = { action: "notify.set", subject: URL.parse(url)?.host ?? "" };
-    await withAudit(services, deed, () => setPoolNotifyUrl(own, url));
-    return `${path}?done=saved`;
+}
+
+/**
+ * The cookies that keep the token's holder logged in with a new token. Call it before the change,
+ * because a gateway signs the origin with the old token.
+ */
+export function sessionAfterChange(
+  { caller, config, now }: Services,
+  { token, request }: { readonly token: string; readonly request: Request },
+): string[] {
+  if (caller.kind !== "token") return [];
+  const secure = visitedOrigin(request, config).startsWith("https:");
+  return [
+    sessionCookie(token, { headers: request.headers, port: config.port, secure, now: now() }),
+  ];
+}
+
+function routeNotifications(app: App, ui: Ui): void {
+  const { services } = ui;
+  const { own, notifyUrl, now } = services;
+  serveForm(app, {
+    ui,
+    spec: notifyForm,
+    async run({ values: { url } }) {
+      const deed = { action: "notify.set", subject: URL.parse(url)?.host ?? "" };
+      await atField("url", withAudit(services, deed, () => setPoolNotifyUrl(own, url)));
+      return { told: "The address was saved. Send a test message to check that it works." };
+    },
   });
-  page.form(`${path}/notify/remove`, async () => {
-    const deed = { action: "notify.remove", subject: "" };
-    await withAudit(services, deed, () => setPoolNotifyUrl(own, undefined));
-    return `${path}?done=removed`;
+  serveForm(app, {
+    ui,
+    spec: removeNotifyForm,
+    async run() {
+      const deed = { action: "notify.remove", subject: "" };
+      await withAudit(services, deed, () => setPoolNotifyUrl(own, undefined));
+      return { told: "The address was removed." };
+    },
   });
-  page.form(`${path}/notify/test`, async ({ request: { signal } }) => {
-    const urls = new Set([await poolNotifyUrl(own), notifyUrl].filter((url) => url !== undefined));
-    if (urls.size === 0) {
-      throw new SkyringError("conflict", "Cannot send a notification: no address is set");
-    }
-    const { group, name: node } = services.status();
-    for (const url of urls) {
-      // With 504, a proxy would show its own page in the place of the reason.
-      await postTest(url, { sender: { group, node, now: now() }, signal }).catch((cause) => {
-        throw new SkyringError("bad_setting", messageOf(cause), { cause });
-      });
-    }
-    return `${path}?done=tested`;
-  });
-  routeValueForms(page, ui);
-  page.form(`${path}/token`, (asked) => page.show(asked, { newToken: randomSecret() }));
-  page.form(tokenFormPath, async (asked) => {
-    const token = checkedToken(fieldOf(asked, "token"), config);
-    // A gateway's word about the origin is sealed with the token that is about to end.
-    const secure = visitedOrigin(asked.request, config).startsWith("https:");
-    const answer = await page.show(asked, { unconfirmed: await services.changeToken(token) });
-    if (services.caller.kind === "token") {
-      const options = { headers: asked.request.headers, port: config.port, secure, now: now() };
-      answer.headers.append("set-cookie", sessionCookie(token, options));
-    }
-    return answer;
+  serveForm(app, {
+    ui,
+    spec: testNotifyForm,
+    async run({ request: { signal } }) {
+      const urls = new Set(
+        [await poolNotifyUrl(own), notifyUrl].filter((url) => url !== undefined),
+      );
+      if (urls.size === 0) {
+        throw new SkyringError("conflict", "Cannot send a notification: no address is set");
+      }
+      const { group, name: node } = services.status();
+      for (const url of urls) {
+        // With 504, a proxy would show its own page in the place of the reason.
+        await postTest(url, { sender: { group, node, now: now() }, signal }).catch((cause) => {
+          throw new SkyringError("bad_setting", messageOf(cause), { cause });
+        });
+      }
+      return { told: "The test message was delivered." };
+    },
   });
 }
 
 /** The forms whose fields show the current value. */
-function routeValueForms(page: Pick<FormPage<never>, "form">, { services }: Ui): void {
-  page.form(`${path}/storage`, async (asked) => {
-    if (isUntouched(asked)) return unchangedPath;
-    const { flag, value } = readSettingForm(asked);
-    await changeSetting(services, {
-      flag,
-      value: value || null,
-      force: asked.fields.has("confirmed"),
-    });
-    return `${path}?done=${value === "" ? "reset" : "set"}`;
+function routeValues(app: App, ui: Ui): void {
+  const { services } = ui;
+  const change = async (wanted: SettingChange): Promise<{ told: string }> => {
+    await atField("value", changeSetting(services, wanted));
+    return wanted.value === null
+      ? { told: "The setting was reset, so each node uses its own value." }
+      : { told: "The setting was saved for all nodes." };
+  };
+  serveForm(app, {
+    ui,
+    spec: poolSettingForm,
+    async stored({ flag }) {
+      const setting = (await services.poolSettings.list()).find(({ name }) => name === flag);
+      return settingValues({ flag, value: setting?.value ?? "" });
+    },
+    run: ({ subject: { flag }, typed, force }) =>
+      change({ flag, value: typedSetting(flag, typed) || null, force }),
   });
-  page.form(`${path}/address`, async (asked) => {
-    if (isKept(asked.fields, "address")) return unchangedPath;
-    const { address } = checkForm(addressBody, { address: fieldOf(asked, "address") || null });
-    await changeAddress(services, address);
-    return `${path}?done=address`;
+  serveForm(app, {
+    ui,
+    spec: resetSettingForm,
+    run: ({ subject: { flag }, force }) => change({ flag, value: null, force }),
   });
-  page.form(`${path}/repair`, async (asked) => {
-    if (isKept(asked.fields, "rate")) return unchangedPath;
-    const limit = parseLimit(fieldOf(asked, "rate"));
-    await changeRepairLimit(services, limit);
-    return `${path}?done=${limit === null ? "unlimited" : "limited"}`;
+  serveForm(app, {
+    ui,
+    spec: addressForm,
+    stored() {
+      const { customUrl, lanUrl } = services.address.status();
+      return { address: customUrl ?? lanUrl ?? "" };
+    },
+    async run({ values: { address } }) {
+      await atField("address", changeAddress(services, address || null));
+      return { told: "The pool's address was changed." };
+    },
+  });
+  serveForm(app, {
+    ui,
+    spec: repairLimitForm,
+    stored: async () => ({ rate: typedRate(await readRepairLimit(services.own)) }),
+    async run({ values: { rate = null } }) {
+      await atField("rate", changeRepairLimit(services, rate));
+      return { told: `The repair limit was ${rate === null ? "removed" : "saved"}.` };
+    },
   });
 }
 
-/** A script that omits the field removes the value. */
-function isKept(fields: URLSearchParams, name: string): boolean {
-  return fields.has(name) && !isEdited(fields, name);
-}
-
-/** Returns bytes per second, or null for an empty field. @throws {SkyringError} bad_setting */
-function parseLimit(text: string): number | null {
-  const rate = text.trim() === "" ? null : parseRate(text);
-  if (rate !== undefined) return rate;
-  const advice = rateDoubt(text) ?? "expected a rate such as 5Mbit/s or 10MB/s";
-  throw new SkyringError("bad_setting", `Cannot use that repair limit: ${advice}`);
+function changedWords(unconfirmed: readonly string[]): string {
+  const late = unconfirmed.length === 0
+    ? ""
+    : ` The old token still works at ${listed(unconfirmed)}. Offline nodes get the new token ` +
+      "when they return, unless they run with --control self.";
+  return "The pool has the new token. Give it to your programs, and to other gateways and edge " +
+    `nodes.${late}`;
 }
 
 function hostOf(url: string | undefined): string | undefined {

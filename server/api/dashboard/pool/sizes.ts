@@ -4,7 +4,7 @@ import { sizeSteps } from "../../../../shared/upkeep/admin/size_steps.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
-import { formatSize, parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
+import { formatSize, parseSize, sizeAdvice, sizeSlip } from "../../../../shared/base/units.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { type Placement, placement } from "../../../../shared/cluster/ring/placement.ts";
 import type { NodeActions } from "../../../engine/upkeep/admin/node_actions.ts";
@@ -67,9 +67,10 @@ export function bytesOf(
   size: string,
   { name, capacity }: Pick<NodeSnapshot, "name" | "capacity">,
 ): number {
-  const bytes = size.trim() === formatSize(capacity) ? capacity : parseSize(size);
-  if (bytes === undefined || bytes <= 0) {
-    throw new SkyringError("bad_setting", `Cannot use size: ${sizeAdvice(size)}`);
+  if (size.trim() === formatSize(capacity)) return capacity;
+  const [bytes, slip] = [parseSize(size), sizeSlip(size)];
+  if (bytes === undefined || bytes <= 0 || slip !== undefined) {
+    throw new SkyringError("bad_setting", `Cannot use size: ${slip ?? sizeAdvice(size)}`);
   }
   if (bytes >= capacityMin) return bytes;
   const reason = `a node needs at least ${formatSize(capacityMin)}, and space for its blocks`;

@@ -7,9 +7,6 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 
-/** Where the dashboard posts the same order, in the field `token`. */
-export const tokenFormPath = "/ui/token";
-
 /** Adds the route. */
 export function routeToken(app: App, { changeToken, config }: Services): void {
   serve(app, securityApi.changeToken, async ({ body }) => {

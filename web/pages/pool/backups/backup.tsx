@@ -17,9 +17,10 @@ import { Head, Live, Page, type PageProps } from "../../base/frame.tsx";
 import { Ago, Glyph, Notice, Refusal, Section, TextNotice } from "../../base/picture.tsx";
 import { Table } from "../../base/table.tsx";
 import { asInstalled, sinceText, whole } from "../../base/words.ts";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { targetKinds } from "./backup_forms.tsx";
 import { PlanPanel, type PlanStatus } from "./backup_status.tsx";
+import { forgetBackupForm } from "./backup_specs.ts";
+import { buttonForm, Form, FormNotice } from "../../base/form.tsx";
 
 /** All reports. */
 export interface BackupView {
@@ -58,12 +59,10 @@ const marks: Readonly<Record<ReportedRun["state"] | "interrupted", readonly [Sig
 };
 
 /** The whole page. */
-export function BackupPage(
-  { view, frame, outcome }: PageProps<BackupView> & { readonly outcome: FormOutcome },
-) {
+export function BackupPage({ view, frame }: PageProps<BackupView>) {
   return (
     <Page view={frame} title="Backup" page="backup">
-      <Outcome {...outcome} />
+      <FormNotice frame={frame} />
       <Live part="/ui/part/backup">
         <BackupPart view={view} />
       </Live>
@@ -163,13 +162,12 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
         </Table>
       )}
       {!plan && (
-        <form method="post" action="/ui/backup/forget">
-          <input type="hidden" name="id" value={id} />
+        <Form {...buttonForm(forgetBackupForm, { id })} look="">
           <button type="submit" class="btn">Forget this backup</button>{" "}
           <span class="caption">
             The backup's data is not deleted, and it is listed again after its next run.
           </span>
-        </form>
+        </Form>
       )}
     </Section>
   );

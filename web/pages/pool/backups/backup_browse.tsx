@@ -4,13 +4,15 @@ import type { CallOutput } from "../../../../shared/upkeep/admin/node_calls.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { Checkbox, Hidden, SelectField } from "../../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { Refusal } from "../../base/picture.tsx";
 import { Table } from "../../base/table.tsx";
 import { counted, exactTime } from "../../base/words.ts";
+import { restoreBackupForm } from "./backup_specs.ts";
+import { bindForm, Form, FormNotice } from "../../base/form.tsx";
 
 type Listing = NonNullable<CallOutput<"backup.browse">>;
-type Place = { readonly id: string; readonly prefix: string };
+/** A page of a folder in a backup. It begins after the name `after`. */
+type Place = Readonly<Record<"id" | "prefix" | "after", string>>;
 
 /**
  * The page that lists a backup run's files. It polls until the listing or an error is available.
@@ -49,7 +51,7 @@ export function BrowsePage(
   );
 }
 
-function Folder({ id, prefix, at, runs, entries, hasMore }: Place & Listing) {
+function Folder({ id, prefix, after, at, runs, entries, hasMore }: Place & Listing) {
   const href = (page: string, query: Record<string, string>): string =>
     `/ui/backup/${page}?${new URLSearchParams({ id, at: String(at), ...query })}`;
   return (
@@ -94,7 +96,7 @@ function Folder({ id, prefix, at, runs, entries, hasMore }: Place & Listing) {
               <td class="num">
                 <a
                   class="btn btn-bare"
-                  href={href("restore", { name: prefix + name })}
+                  href={href("restore", { name: prefix + name, prefix, after })}
                   aria-label={`Restore… ${name}`}
                 >
                   Restore…
@@ -111,7 +113,7 @@ function Folder({ id, prefix, at, runs, entries, hasMore }: Place & Listing) {
           </a>
         )}
         {entries.length > 0 && (
-          <a class="btn" href={href("restore", { name: prefix })}>
+          <a class="btn" href={href("restore", { name: prefix, prefix, after })}>
             Restore {prefix ? "this folder" : "all files"}…
           </a>
         )}
@@ -122,9 +124,12 @@ function Folder({ id, prefix, at, runs, entries, hasMore }: Place & Listing) {
 
 /** The page that confirms restoring `name` from a backup, or all files if `name` is empty. */
 export function RestorePage(
-  { view, frame }: PageProps<FormOutcome & { id: string; at: number; name: string }>,
+  { view, frame }: PageProps<Place & { at: number; name: string }>,
 ) {
-  const { id, at, name } = view;
+  const { id, at, name, prefix, after } = view;
+  const subject = { id, at: String(at), name };
+  const shown = { replaces: /[^/]$/.test(name) };
+  const form = bindForm(frame, restoreBackupForm, { subject, shown });
   return (
     <Page view={frame} title="Restore from a backup" page="backup" look="narrow">
       <Head
@@ -134,10 +139,9 @@ export function RestorePage(
           exactTime(at)
         }. Files created since then are kept.`}
       />
-      <Outcome {...view} />
-      <form method="post" action="/ui/backup/restore" class="stack">
-        <Hidden id={id} at={at} name={name} />
-        <Checkbox name="replaces" checked={/[^/]$/.test(name)}>
+      <FormNotice frame={frame} />
+      <Form {...form.props} look="stack">
+        <Checkbox {...form.box("replaces")}>
           <span>
             Also replace files that have changed since. Their current content is kept as an earlier
             version.
@@ -145,11 +149,14 @@ export function RestorePage(
         </Checkbox>
         <div class="acts">
           <button type="submit" class="btn btn-main">Restore</button>
-          <a class="btn" href={`/ui/backup/browse?${new URLSearchParams({ id, at: String(at) })}`}>
+          <a
+            class="btn"
+            href={`/ui/backup/browse?${new URLSearchParams({ id, at: String(at), prefix, after })}`}
+          >
             Cancel
           </a>
         </div>
-      </form>
+      </Form>
     </Page>
   );
 }

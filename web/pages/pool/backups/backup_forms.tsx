@@ -4,12 +4,19 @@ import type { CallOutput } from "../../../../shared/upkeep/admin/node_calls.ts";
 import { describeKeep, intervals } from "../../../../shared/backup/backup_plan.ts";
 import { recoveryFileName } from "../../../../shared/backup/recovery_key.ts";
 import { urlComponent } from "../../../../shared/base/well_formed.ts";
-import { Hidden, PasteOrUpload, SelectField, SizeField, TextField } from "../../base/fields.tsx";
+import { PasteOrUpload, SelectField, TextField } from "../../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { Command, Section, TextNotice } from "../../base/picture.tsx";
 import { Confirm } from "../../base/sheet.tsx";
 import type { PlanStatus } from "./backup_status.tsx";
+import {
+  createBackupForm,
+  editBackupForm,
+  removeBackupForm,
+  setupBackupForm,
+} from "./backup_specs.ts";
+import { bindForm, type BoundForm, buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import type { Shown } from "../../base/form_spec.ts";
 
 /** The display name of each kind of backup target. */
 export const targetKinds = {
@@ -18,12 +25,11 @@ export const targetKinds = {
   disk: "a disk",
 } as const;
 
-/** The submitted field values, used to fill in the form again after an error. */
-type Entered = Readonly<Record<string, string | undefined>>;
+/** The fields that the forms of a new and an existing backup share. */
+type PlanForm = { readonly form: Pick<BoundForm<typeof editBackupForm>, "text"> };
 
-interface SetupView extends FormOutcome {
+interface SetupView {
   readonly kind: keyof typeof targetKinds;
-  readonly entered: Entered;
   /** The ID and label of each node that can run this kind of backup. */
   readonly nodes: readonly (readonly [string, string])[];
 }
@@ -32,8 +38,10 @@ const keepRules = ["7d,4w", "7d,4w,12mo", "30d,4w,12mo,10y", "all"];
 
 /** Step 1: the target and the schedule. */
 export function SetupPage({ view, frame }: PageProps<SetupView>) {
-  const { kind, nodes, entered } = view;
+  const { kind, nodes } = view;
   const keep = kind === "friend" ? "all" : "7d,4w,12mo";
+  const shown = { node: frame.node.id, everyMs: "86400000", keep };
+  const form = bindForm(frame, setupBackupForm, { subject: { kind }, shown });
   return (
     <Page view={frame} title="Set up a backup" page="backup" look="narrow">
       <Head
@@ -41,52 +49,50 @@ export function SetupPage({ view, frame }: PageProps<SetupView>) {
         title={`Back up to ${targetKinds[kind]}.`}
         says="One node encrypts the backup and runs its schedule. The key and the credentials stay on that node."
       />
-      <Outcome {...view} />
-      <form method="post" action="/ui/backup/new" class="stack">
-        <Hidden kind={kind} />
+      <FormNotice frame={frame} />
+      <Form {...form.props} look="stack">
         <Preparation kind={kind} nodes={nodes} />
         {nodes.length > 0 && (
           <>
             <SelectField
               label="Node that runs the backup"
-              name="node"
-              value={entered["node"] ?? frame.node.id}
+              {...form.text("node")}
               options={nodes}
             />
             <TextField
               label={kind === "disk"
                 ? "Folder, inside the node's backup folder"
                 : "Address of the bucket"}
-              name="target"
-              value={entered["target"]}
+              {...form.text("target")}
               placeholder={kind === "disk" ? "pool" : "https://HOST/BUCKET/PREFIX"}
               required
             />
             {kind === "s3" && (
               <TextField
                 label="Region, if the store requires one"
-                name="region"
-                value={entered["region"]}
+                {...form.text("region")}
                 placeholder="us-east-1"
               />
             )}
-            {kind !== "disk" && <CredentialFields entered={entered} />}
-            <ScheduleFields entered={{ everyMs: "86400000", keep, ...entered }} />
-            <details open={Boolean(entered["key"]) || view.refusal?.includes("recovery key")}>
+            {kind !== "disk" && <CredentialFields form={form} />}
+            <ScheduleFields form={form} />
+            <details
+              open={form.text("key").value !== "" || form.refused?.message.includes("recovery key")}
+            >
               <summary>This target already has a backup</summary>
               <div class="stack">
                 <PasteOrUpload
                   label="Its recovery key"
                   fileLabel="Or choose the key file"
-                  name="key"
-                  value={entered["key"]}
+                  {...form.text("key")}
+                  data-secret
                 />
               </div>
             </details>
             <Submit label="Test and continue" />
           </>
         )}
-      </form>
+      </Form>
     </Page>
   );
 }
@@ -117,40 +123,37 @@ function Preparation({ kind, nodes }: Pick<SetupView, "kind" | "nodes">) {
   );
 }
 
-function CredentialFields({ entered }: { readonly entered: Entered }) {
+function CredentialFields({ form }: PlanForm) {
   return (
     <>
       <TextField
         label="Access key ID, unless it is in the text or file below"
-        name="keyId"
-        value={entered["keyId"]}
+        {...form.text("keyId")}
       />
       <PasteOrUpload
         label="Secret key, or the credentials as you received them"
         fileLabel="Or choose the credentials file"
-        name="credentials"
-        value={entered["credentials"]}
+        {...form.text("credentials")}
+        data-secret
       />
     </>
   );
 }
 
-function ScheduleFields(
-  { entered: { everyMs, keep = "all", rate } }: { readonly entered: Entered },
-) {
-  const rules = new Map([...keepRules, keep].map((rule) => [rule, describeKeep(rule)]));
+function ScheduleFields({ form }: PlanForm) {
+  const keep = form.text("keep");
+  const rules = new Map([...keepRules, keep.value].map((rule) => [rule, describeKeep(rule)]));
   return (
     <>
       <div class="fields">
-        <SelectField label="Schedule" name="everyMs" value={everyMs} options={intervals} />
-        <SizeField
+        <SelectField label="Schedule" {...form.text("everyMs")} options={intervals} />
+        <TextField
           label="Bandwidth limit, such as 10Mbit/s"
-          name="rate"
-          value={rate}
+          {...form.text("rate")}
           placeholder="none"
         />
       </div>
-      <SelectField label="Keep" name="keep" value={keep} options={rules} />
+      <SelectField label="Keep" {...keep} options={rules} />
     </>
   );
 }
@@ -169,9 +172,10 @@ function Submit({ label }: { readonly label: string }) {
  * that it was saved.
  */
 export function RecoveryKeyPage(
-  { view, frame }: PageProps<FormOutcome & CallOutput<"backup.draft"> & { readonly node: string }>,
+  { view, frame }: PageProps<CallOutput<"backup.draft"> & { readonly node: string }>,
 ) {
   const { draft, node, notes, recoveryFile } = view;
+  const form = bindForm(frame, createBackupForm, { subject: { node, draft } });
   return (
     <Page view={frame} title="Save the recovery key" page="backup" look="narrow">
       <Head
@@ -179,9 +183,8 @@ export function RecoveryKeyPage(
         title="The target works. Now save the recovery key."
         says="If the pool is lost, only this key can open the backup. It is never shown again."
       />
-      <Outcome {...view} />
-      <form method="post" action="/ui/backup/create" class="stack">
-        <Hidden draft={draft} node={node} />
+      <FormNotice frame={frame} />
+      <Form {...form.props} look="stack">
         {notes.map((note) => <TextNotice sign="looking">{note}</TextNotice>)}
         <pre class="recovery-key">{recoveryFile}</pre>
         <div class="acts">
@@ -201,22 +204,32 @@ export function RecoveryKeyPage(
         <PasteOrUpload
           label="Paste or type the saved key"
           fileLabel="Or choose the saved file"
-          name="key"
+          {...form.text("key")}
+          data-secret
         />
         <Submit label="Start the backup" />
-      </form>
+      </Form>
     </Page>
   );
 }
 
+/** What the form of an existing backup shows. Its credentials never leave their node. */
+export function planValues(
+  { everyMs, keep, pending, rate }: PlanStatus,
+): Shown<typeof editBackupForm> {
+  return {
+    everyMs: String(everyMs),
+    keep: pending?.keep ?? keep,
+    rate,
+    keyId: "",
+    credentials: "",
+  };
+}
+
 /** Changes the schedule, the retention or the credentials, or turns the backup off. */
-export function EditPlanPage(
-  { view, frame }: PageProps<
-    FormOutcome & { readonly plan: PlanStatus; readonly entered: Entered }
-  >,
-) {
-  const { id, name, isDisk, everyMs, keep, pending, rate } = view.plan;
-  const entered = { everyMs: String(everyMs), keep: pending?.keep ?? keep, rate, ...view.entered };
+export function EditPlanPage({ view, frame }: PageProps<PlanStatus>) {
+  const { id, name, isDisk } = view;
+  const form = bindForm(frame, editBackupForm, { subject: { id }, shown: planValues(view) });
   return (
     <Page view={frame} title="Backup settings" page="backup" look="narrow">
       <Head
@@ -224,29 +237,28 @@ export function EditPlanPage(
         title="Change this backup."
         says="In case the admin token is stolen, a shorter retention takes effect only after a week, and every change sends a notification."
       />
-      <Outcome {...view} />
-      <form method="post" action="/ui/backup/edit" class="stack">
-        <Hidden id={id} />
-        <ScheduleFields entered={entered} />
+      <FormNotice frame={frame} />
+      <Form {...form.props} look="stack">
+        <ScheduleFields form={form} />
         {!isDisk && (
-          <details open={Boolean(view.entered["credentials"])}>
+          <details open={form.text("keyId").value + form.text("credentials").value !== ""}>
             <summary>Replace the store's credentials</summary>
             <div class="stack">
-              <CredentialFields entered={{ keyId: view.entered["keyId"] }} />
+              <CredentialFields form={form} />
             </div>
           </details>
         )}
         <Submit label="Save" />
-      </form>
+      </Form>
       <Section id="off" title="Turn off">
-        <form method="post" action="/ui/backup/remove">
+        <Form {...buttonForm(removeBackupForm, { id })} look="">
           <Confirm
             label="Turn off this backup…"
             warning="The node deletes its copy of the key and the credentials. Existing runs stay at the target, but only your saved recovery key can open them."
           >
-            <button type="submit" class="btn btn-risk" name="id" value={id}>Turn off</button>
+            <button type="submit" class="btn btn-risk">Turn off</button>
           </Confirm>
-        </form>
+        </Form>
       </Section>
     </Page>
   );

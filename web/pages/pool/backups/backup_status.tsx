@@ -3,9 +3,10 @@
 import type { CallOutput } from "../../../../shared/upkeep/admin/node_calls.ts";
 import { type BackupTask, describeKeep, intervals } from "../../../../shared/backup/backup_plan.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import { Hidden } from "../../base/fields.tsx";
 import { Ago, Notice, TextNotice, Until } from "../../base/picture.tsx";
 import { capital, sizeOf } from "../../base/words.ts";
+import { backupTaskForm } from "./backup_specs.ts";
+import { buttonForm, Form } from "../../base/form.tsx";
 
 /** The schedule and status of a backup, as reported by the node that runs it. */
 export type PlanStatus = CallOutput<"backup.status">["plans"][number];
@@ -44,11 +45,10 @@ export function PlanPanel(
       {task
         ? <TaskProgress task={task} progress={plan.progress} />
         : !isShown && <Result plan={plan} now={now} />}
-      <form method="post" action="/ui/backup/start" class="acts">
-        <Hidden id={id} />
+      <Form {...buttonForm(backupTaskForm, { id })} look="acts">
         {task
           ? (
-            <button type="submit" class="btn" id={`cancel-${id}`} formaction="/ui/backup/cancel">
+            <button type="submit" class="btn" id={`cancel-${id}`} name="task" value="cancel">
               Cancel
             </button>
           )
@@ -68,7 +68,7 @@ export function PlanPanel(
           )}
         <a class="btn" href={`/ui/backup/browse?id=${id}`}>Browse and restore…</a>
         <a class="btn" href={`/ui/backup/edit?id=${id}`}>Settings…</a>
-      </form>
+      </Form>
     </>
   );
 }

@@ -5,14 +5,32 @@ import type { AccessWay } from "../../../../shared/upkeep/admin/access_recipes.t
 import type { AddressFinding } from "../../../../shared/api/address_answers.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { qrCode } from "../../../charts/qr_code.ts";
-import { Hidden, SelectField, TextField } from "../../base/fields.tsx";
+import { refusalAttributes, SelectField, TextField } from "../../base/fields.tsx";
 import { Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { Picture, Section, TextNotice } from "../../base/picture.tsx";
 import { LocalNetwork, type LocalNetworkView } from "./local_network.tsx";
 import { type NodeSetup, PortSteps, ProxySteps, TunnelSteps } from "./network_steps.tsx";
+import { buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import { type FormSpec, resultOf, resultType } from "../../base/form_spec.ts";
 
-interface AccessView extends FormOutcome {
+/** Makes a public name the pool's address. */
+export const useNameForm = {
+  action: "/ui/forms/network/use-name",
+  subject: ["name"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** Checks whether a public name leads to the pool. */
+export const checkNameForm = {
+  action: "/ui/forms/network/check-name",
+  subject: ["name"],
+  result: resultType<readonly AddressFinding[]>(),
+  fields: {},
+} as const satisfies FormSpec;
+
+interface AccessView {
+  /** Why the chosen name cannot be used. */
+  readonly refusal: string | undefined;
   readonly origins: Origins;
   readonly lan: LocalNetworkView;
   readonly choice: {
@@ -23,7 +41,6 @@ interface AccessView extends FormOutcome {
   readonly nodes: readonly NodeSnapshot[];
   /** The node that the choice affects; undefined until it is complete. */
   readonly setup: NodeSetup | undefined;
-  readonly findings: readonly AddressFinding[] | null;
   readonly customUrl: string | null;
 }
 
@@ -53,7 +70,7 @@ export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
         title="Who should reach this pool?"
         says={`${describeAccess(origins)} They start with ${origins.link.url}.`}
       />
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       <LocalNetwork {...view.lan} />
       <Section id="internet" title="The internet" look="block stack">
         <Question {...view} />
@@ -67,7 +84,7 @@ export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
               requiring a second factor.
             </li>
             <Steps name={name} setup={setup} />
-            <FinalSteps {...view} />
+            <FinalSteps view={view} frame={frame} />
           </ol>
         </Section>
       )}
@@ -84,7 +101,7 @@ export function describeAccess({ link: { reach }, isConfigured }: Origins): stri
   return isConfigured ? "Links use a public address." : "Links use the address that you opened.";
 }
 
-function Question({ choice, nodes }: AccessView) {
+function Question({ choice, nodes, refusal }: AccessView) {
   return (
     <form action="/ui/network#steps" class="stack access-ways">
       <fieldset>
@@ -104,6 +121,7 @@ function Question({ choice, nodes }: AccessView) {
           name="name"
           value={choice.name}
           placeholder="files.example.org"
+          {...refusal !== undefined && refusalAttributes(refusal)}
         />
         <SelectField
           label="Node that serves it"
@@ -119,11 +137,8 @@ function Question({ choice, nodes }: AccessView) {
   );
 }
 
-function FinalSteps({ choice: { way = "port", node, name }, customUrl, findings }: AccessView) {
-  const url = `https://${name}`;
-  // The query lets a bookmark of the result return to these steps.
-  const action = `/ui/network/address?${new URLSearchParams({ way, node, name })}#check`;
-  const fields = <Hidden way={way} node={node} name={name} />;
+function FinalSteps({ view: { choice: { name }, customUrl }, frame }: PageProps<AccessView>) {
+  const [url, findings] = [`https://${name}`, resultOf(frame, checkNameForm)];
   return (
     <>
       <li>
@@ -133,18 +148,16 @@ function FinalSteps({ choice: { way = "port", node, name }, customUrl, findings 
         {customUrl === url
           ? <Findings findings={[{ state: "passed", text: `The pool's address is ${url}.` }]} />
           : (
-            <form method="post" action={action} class="findings">
-              {fields}
+            <Form {...buttonForm(useNameForm, { name })} look="findings">
               <button type="submit" class="btn">Use this name</button>
-            </form>
+            </Form>
           )}
       </li>
       <li id="check">
         <b>Check the result</b> from inside the pool.
-        <form method="post" action={action} class="findings">
-          {fields}
-          <button type="submit" class="btn" name="check" value="1">Check now</button>
-        </form>
+        <Form {...buttonForm(checkNameForm, { name })} look="findings">
+          <button type="submit" class="btn">Check now</button>
+        </Form>
         {findings && <Findings findings={findings} />}
       </li>
       <li>

@@ -1,21 +1,22 @@
 // The confirmation of "Open to my network" or its undo, the job's progress, and its result.
 
+import * as v from "valibot";
 import { reachOf } from "../../../../shared/access/address/reach.ts";
 import type { BucketView } from "../../../../shared/api/bucket_answers.ts";
 import { publicWords } from "../../../../shared/files/buckets/public_access.ts";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import type { CallOutput, NetworkSwitches } from "../../../../shared/upkeep/admin/node_calls.ts";
 import { capital } from "../../../../shared/base/words.ts";
-import { Hidden } from "../../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { Command, CopyField, Refusal, TextNotice, withCode } from "../../base/picture.tsx";
 import { agreeing, listed } from "../../base/words.ts";
 import { AwaitArrivals } from "../nodes/add_machine.tsx";
+import { buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import { type FormSpec, resultType } from "../../base/form_spec.ts";
 
 export type NetworkPlan = CallOutput<"network.plan">;
 
-interface ChangeView extends FormOutcome {
+interface ChangeView {
   readonly wish: NetworkSwitches;
   readonly plan: NetworkPlan;
   readonly publicBuckets: readonly Pick<BucketView, "name" | "public">[];
@@ -32,16 +33,31 @@ export interface OpenedView {
   readonly known: string;
 }
 
+/** Starts the job that applies the switches. */
+export const networkForm = {
+  action: "/ui/forms/network/change",
+  subject: [],
+  fields: { network: v.boolean(), httpsLan: v.boolean() },
+} as const satisfies FormSpec;
+
+/** Creates the invitation that ends the job's page. */
+export const openedForm = {
+  action: "/ui/forms/network/invite",
+  subject: [],
+  result: resultType<OpenedView>(),
+  fields: {},
+} as const satisfies FormSpec;
+
 const crumbs = <Crumbs href="/ui/network" group="Network access" here="This network" />;
 
-/** The form fields of a wish. */
+/** The query parameters of a wish. */
 export function switchFields({ network, httpsLan }: NetworkSwitches): Record<string, string> {
   return { ...network && { network: "on" }, ...httpsLan && { https: "on" } };
 }
 
 /** Says what will change, and asks for confirmation. */
 export function NetworkChangePage({ view, frame }: PageProps<ChangeView>) {
-  const { wish, plan, refusal } = view;
+  const { wish, plan } = view;
   const opened = plan.nodes.filter(({ takesPart, state }) => takesPart && !state?.isOpen);
   const [title, label] = !wish.network
     ? ["Close this pool to your network?", "Close it"]
@@ -53,9 +69,9 @@ export function NetworkChangePage({ view, frame }: PageProps<ChangeView>) {
   return (
     <Page view={frame} title="Network access" page="network" look="narrow">
       <Head above={crumbs} title={title} says="You can undo this under Network access." />
-      <Outcome {...view} refusal={refusal ?? (plan.refusal && `${capital(plan.refusal)}.`)} />
-      <form method="post" action="/ui/network/change" class="stack">
-        <Hidden {...switchFields(wish)} />
+      <FormNotice frame={frame} />
+      {!frame.forms.refused && <Refusal text={plan.refusal && `${capital(plan.refusal)}.`} />}
+      <Form {...buttonForm(networkForm, wish)} look="stack">
         <ul class="effects">
           {wish.network ? <Opening {...view} opened={namesOf(opened)} /> : <Closing />}
           <Restarts {...view} />
@@ -66,7 +82,7 @@ export function NetworkChangePage({ view, frame }: PageProps<ChangeView>) {
             {label}
           </button>
         </div>
-      </form>
+      </Form>
     </Page>
   );
 }
@@ -228,17 +244,17 @@ export function NetworkProgress(
   return (
     <>
       <Head above={crumbs} title="The pool is open to your network." />
-      <form
-        method="post"
-        action="/ui/network/invite"
-        hx-post="/ui/network/invite"
+      <Form
+        {...buttonForm(openedForm, {})}
+        look=""
+        hx-post={openedForm.action}
         hx-trigger="load, submit"
         hx-select="#network-job"
         hx-target="#network-job"
         hx-swap="outerHTML"
       >
         <button type="submit" class="btn btn-main">Show the address and an invitation</button>
-      </form>
+      </Form>
     </>
   );
 }

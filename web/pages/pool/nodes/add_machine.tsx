@@ -1,22 +1,26 @@
 // The "Add a machine" page. It shows the commands that install Skyring and join this pool, and
 // lists new nodes as they join.
 
+import * as v from "valibot";
 import { npmInstallCommands } from "../../../../shared/base/npm_install.ts";
 import { shellWord } from "../../../../shared/base/shell.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { Checkbox, SelectField, SizeField, TextField } from "../../base/fields.tsx";
+import { Checkbox, SelectField, TextField } from "../../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { Command, TextNotice } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { NodeCard } from "./node_card.tsx";
 import { caDownloadCommand, type PoolCaView, withPoolCa } from "../../access/trust_steps.tsx";
+import { parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
+import { bindForm, Form, FormNotice } from "../../base/form.tsx";
+import { type FormSpec, resultOf, resultType } from "../../base/form_spec.ts";
+import { sizeBy, trimmed } from "../../base/field_shapes.ts";
 
 /**
  * The values for the install and join commands. `known` has the shortened IDs of the existing
  * nodes, so that the page can recognize new ones.
  */
-export interface Invitation {
+interface Invitation {
   readonly token: string;
   readonly packageUrl: string;
   readonly ca: PoolCaView | undefined;
@@ -28,12 +32,29 @@ export interface Invitation {
   readonly hasPublicAddress: boolean;
 }
 
-interface MachineView extends FormOutcome, Record<"system" | "name" | "data" | "capacity", string> {
-  readonly site: string;
-  /** Whether the new node gets --stale-reads; null unless it is the pool's second machine. */
-  readonly staleReads: boolean | null;
-  readonly invitation: Invitation | null;
-}
+/** What the admin has said about the new machine. */
+type Machine = Record<"system" | "name" | "data" | "capacity" | "site", string> & {
+  readonly staleReads: boolean;
+};
+
+/** Its result has the pool's secret. */
+export const machineForm = {
+  action: "/ui/forms/nodes/invite",
+  subject: [],
+  result: resultType<Machine & Invitation>(),
+  fields: {
+    system: trimmed,
+    capacity: sizeBy((text) =>
+      text === "" || (parseSize(text) ?? 0) >= 2 ** 20
+        ? { value: text }
+        : { advice: `${sizeAdvice(text)}, at least 1MiB` }
+    ),
+    site: trimmed,
+    name: trimmed,
+    data: trimmed,
+    staleReads: v.boolean(),
+  },
+} as const satisfies FormSpec;
 
 const systems = { linux: "Linux", macos: "macOS", windows: "Windows" };
 const sites = { local: "On this network or VPN", remote: "In another home or office" };
@@ -41,9 +62,10 @@ const windowsFirewallRule = "netsh advfirewall firewall add rule name=Skyring di
   "action=allow protocol=TCP localport=8080,10090,10091 remoteip=localsubnet";
 
 /** Asks about the new machine, and then shows the commands to run on it. */
-export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
-  const { system, name, data, capacity, site, invitation } = view;
-  const needsForwarding = site === "remote" && invitation?.hasPublicAddress === false;
+export function AddMachinePage({ view, frame }: PageProps<{ readonly isSecond: boolean }>) {
+  const invitation = resultOf(frame, machineForm);
+  const form = bindForm(frame, machineForm, { shown: invitation ?? {} });
+  const needsForwarding = invitation?.site === "remote" && !invitation.hasPublicAddress;
   return (
     <Page view={frame} title="Add a machine" page="nodes" look="narrow">
       <Head
@@ -53,47 +75,42 @@ export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
           : "Add a machine to this pool."}
         says="Anyone who runs a node can read every file, so add only machines that you trust."
       />
-      <Outcome {...view} />
+      <FormNotice frame={frame} />
       {needsForwarding && <ForwardingSteps />}
       {invitation && !needsForwarding
-        ? <Steps {...view} {...invitation} />
+        ? <Steps {...invitation} />
         : (
-          <form method="post" action="/ui/invite" class="stack">
+          <Form {...form.props} look="stack">
             <div class="fields">
               <SelectField
                 label="Operating system"
-                name="system"
-                value={system}
+                {...form.text("system")}
                 options={Object.entries(systems)}
               />
-              <SizeField
+              <TextField
                 label="Space to use"
-                name="capacity"
-                value={capacity}
+                {...form.text("capacity")}
                 placeholder="10GiB"
               />
             </div>
             <SelectField
               label="Location"
-              name="site"
-              value={site}
+              {...form.text("site")}
               options={Object.entries(sites)}
             />
             <TextField
               label="Node name, if not the machine's name"
-              name="name"
-              value={name}
+              {...form.text("name")}
               placeholder="attic"
             />
             <TextField
               label="Data folder, if not the default"
-              name="data"
-              value={data}
+              {...form.text("data")}
               placeholder="/mnt/disk/skyring"
             />
-            {view.staleReads !== null && (
+            {view.isSecond && (
               <>
-                <Checkbox name="stale-reads" checked={view.staleReads}>
+                <Checkbox {...form.box("staleReads")}>
                   Serve the last known versions while the first machine is off
                 </Checkbox>
                 <p class="caption">
@@ -105,7 +122,7 @@ export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
             <div class="acts">
               <button type="submit" class="btn btn-main">Show the commands</button>
             </div>
-          </form>
+          </Form>
         )}
     </Page>
   );
@@ -134,7 +151,7 @@ function ForwardingSteps() {
   );
 }
 
-function Steps(view: MachineView & Invitation) {
+function Steps(view: Machine & Invitation) {
   const { system, name, data, capacity, site } = view;
   const { token, packageUrl, hasLanHttps, known, isLocal } = view;
   const isWindows = system === "windows";
@@ -195,7 +212,7 @@ function Steps(view: MachineView & Invitation) {
   );
 }
 
-function installCommands({ system, site, ca, packageUrl }: MachineView & Invitation): string[] {
+function installCommands({ system, site, ca, packageUrl }: Machine & Invitation): string[] {
   const sudo = system === "windows" ? "" : "sudo ";
   const isRemote = site === "remote";
   const { install, link } = npmInstallCommands(

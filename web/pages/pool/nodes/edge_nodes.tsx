@@ -1,25 +1,40 @@
 // How to run an edge node, and the pool's edge keys.
 
-import type { EdgeKey } from "../../../../shared/api/edge_answers.ts";
+import * as v from "valibot";
+import { type EdgeKey, edgeKeyBody } from "../../../../shared/api/edge_answers.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
 import { InputField } from "../../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { Command, CopyField, Section } from "../../base/picture.tsx";
 import { exactTime } from "../../base/words.ts";
 import { isPublicHttps } from "../../../../shared/access/address/reach.ts";
+import { bindForm, buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import { type FormSpec, resultOf, resultType } from "../../base/form_spec.ts";
+import { trimmed } from "../../base/field_shapes.ts";
 
 /** Where admins download the edge node. */
 export const edgeScriptPath = "/ui/edge/skyring-edge.js";
 /** The behavior of Workers that the script is tested with. */
 export const compatibilityDate = "2026-07-01";
 
+/** Its result is the new key. */
+export const edgeKeyForm = {
+  action: "/ui/forms/edge/create-key",
+  subject: [],
+  result: resultType<string>(),
+  fields: { label: v.pipe(trimmed, edgeKeyBody.entries.name) },
+} as const satisfies FormSpec;
+
+/** `name` is for the warning. */
+export const revokeEdgeKeyForm = {
+  action: "/ui/forms/edge/revoke-key",
+  subject: ["id", "name"],
+  fields: {},
+} as const satisfies FormSpec;
+
 interface EdgeView {
   readonly poolUrl: string;
   readonly keys: readonly EdgeKey[];
-  /** A key that the visitor has just created. */
-  readonly newKey: string | null;
-  readonly outcome: FormOutcome;
 }
 
 /** The whole page. */
@@ -33,7 +48,7 @@ export function EdgeNodesPage({ view, frame }: PageProps<EdgeView>) {
         title="Edge nodes"
         says="An edge node caches links and public files on another host, to save your pool's upload bandwidth."
       />
-      <Outcome {...view.outcome} />
+      <FormNotice frame={frame} />
       <Section id="script" title="The script">
         <p class="block-end">
           It contains no secret. Your pool still checks every request, so passwords, expiry and
@@ -64,7 +79,7 @@ export function EdgeNodesPage({ view, frame }: PageProps<EdgeView>) {
           text={shellCommand("skyring edge --host 0.0.0.0 --join", [publicUrl])}
         />
       </Section>
-      <Keys {...view} />
+      <Keys view={view} frame={frame} />
     </Page>
   );
 }
@@ -112,7 +127,8 @@ function Workers({ url }: { readonly url: string }) {
   );
 }
 
-function Keys({ keys, newKey }: EdgeView) {
+function Keys({ view: { keys }, frame }: PageProps<EdgeView>) {
+  const [form, newKey] = [bindForm(frame, edgeKeyForm, {}), resultOf(frame, edgeKeyForm)];
   return (
     <Section id="keys" title="Edge keys">
       <p class="block-end">
@@ -121,24 +137,23 @@ function Keys({ keys, newKey }: EdgeView) {
         <code>SKYRING_EDGE_KEY</code>, it can report each visitor's IP address. A key grants no
         access to files.
       </p>
-      {newKey === null
+      {newKey === undefined
         ? (
-          <form method="post" action="/ui/edge/keys#keys" class="tools">
+          <Form {...form.props} look="tools">
             <InputField
               label="Name"
-              name="label"
+              {...form.text("label")}
               placeholder="Cloudflare"
               maxlength={64}
               required
               grows
             />
             <button type="submit" class="btn">Create a key</button>
-          </form>
+          </Form>
         )
         : <CopyField label="The new key (shown only once)" value={newKey} />}
       {keys.map(({ id, name, createdAt }) => (
-        <form method="post" action="/ui/edge/keys/revoke" class="setting">
-          <input type="hidden" name="id" value={id} />
+        <Form {...buttonForm(revokeEdgeKeyForm, { id, name })} look="setting">
           <div>
             <p>
               <b>{name}</b>
@@ -150,7 +165,7 @@ function Keys({ keys, newKey }: EdgeView) {
           <button type="submit" class="btn">
             Revoke<span class="sr">: {name}</span>
           </button>
-        </form>
+        </Form>
       ))}
     </Section>
   );

@@ -5,17 +5,34 @@ import { Notice, Section } from "../../base/picture.tsx";
 import { Table } from "../../base/table.tsx";
 import { capital, counted, listed } from "../../base/words.ts";
 import type { CallOutput } from "../../../../shared/upkeep/admin/node_calls.ts";
-import { Hidden } from "../../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import {
-  ConfirmLowering,
   ResetButton,
   SaveButton,
   SettingField,
-  type UnconfirmedSetting,
+  settingFields,
+  settingValues,
 } from "../settings/setting_fields.tsx";
 import { durationFlags, spellSettingText } from "../../../../shared/words/setting_words.ts";
+import { bindForm, Form, FormNotice } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
+
+/** One of a node's own settings. */
+export const nodeSettingForm = {
+  action: "/ui/forms/nodes/save-setting",
+  subject: ["node", "flag"],
+  edits: true,
+  isOneValue: true,
+  fields: settingFields,
+} as const satisfies FormSpec;
+
+/** Its button "Reset". */
+export const resetNodeSettingForm = {
+  action: "/ui/forms/nodes/reset-setting",
+  subject: ["node", "flag"],
+  ignores: ["value", "unit"],
+  fields: {},
+} as const satisfies FormSpec;
 
 /** The section on a node's page. `settings` is null if the node does not tell them. */
 export function NodeSettings(
@@ -75,16 +92,14 @@ export function NodeSettings(
   );
 }
 
-interface EditView extends FormOutcome {
+interface EditView {
   readonly node: { readonly id: string; readonly name: string };
   readonly settings: CallOutput<"settings.read">;
-  /** A submitted setting that awaits the admin's confirmation, because it would purge data. */
-  readonly unconfirmed: UnconfirmedSetting | undefined;
 }
 
 /** One form for each editable setting. */
 export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
-  const { node: { id, name }, settings, unconfirmed } = view;
+  const { node: { id, name }, settings } = view;
   const pending = settings.filter(({ isPending }) => isPending).map(({ flag }) => flag);
   return (
     <Page view={frame} title={`Settings of ${name}`} page="nodes" look="narrow">
@@ -93,15 +108,7 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
         title={`Settings of ${name}.`}
         says="“Reset” returns to the value in skyring.json, or to the default. Addresses, credentials and paths can only be set on the node's machine."
       />
-      {!unconfirmed && <Outcome {...view} />}
-      {unconfirmed && (
-        <ConfirmLowering
-          action="/ui/node/settings"
-          back={`/ui/node/settings?node=${id}`}
-          fields={{ node: id }}
-          setting={unconfirmed}
-        />
-      )}
+      <FormNotice frame={frame} />
       {pending.length > 0 && (
         <Notice sign="suspect" tone="wanted">
           <p>Restart {name} to apply {listed(pending)}.</p>
@@ -112,41 +119,46 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
         Set retention, copies and timeouts{" "}
         <a href="/ui/settings#storage">once for the pool</a>, so that all nodes agree.
       </p>
-      {settings.map((
-        { flag, help, allowed, value, origin, saved, configured, isFixed, needsRestart },
-      ) => (
-        <form method="post" action="/ui/node/settings" class="setting" id={flag}>
-          <Hidden node={id} flag={flag} />
-          <div>
-            <p>{capital(help)}</p>
-            {!isFixed && !durationFlags.includes(flag) && <p class="caption">Allowed: {allowed}.
-            </p>}
-            <p class="caption said">
-              {value === null ? "The default is in effect." : (
-                <>
-                  <b>{spellSettingText(flag, value)}</b> is in effect, from {origin}.
-                </>
-              )} {isFixed
-                ? "Remove it there to edit it here."
-                : needsRestart
-                ? "A change needs a restart."
-                : "A change applies at once."} Setting name: <code>{flag}</code>
-            </p>
-          </div>
-          {!isFixed && (
-            <>
-              <SettingField flag={flag} value={configured} />
-              <span class="acts">
-                <SaveButton flag={flag} />
-                {saved !== "" && <ResetButton flag={flag} />}
-              </span>
-            </>
-          )}
-        </form>
-      ))}
+      {settings.map((one) => <Setting node={id} view={one} frame={frame} />)}
       <p class="caption">
         To change the capacity, <a href={`/ui/node?node=${id}&order=resize`}>resize the node</a>.
       </p>
     </Page>
+  );
+}
+
+function Setting(
+  { node, view, frame }: PageProps<EditView["settings"][number]> & { readonly node: string },
+) {
+  const { flag, help, allowed, value, origin, saved, configured, isFixed, needsRestart } = view;
+  const shown = settingValues({ flag, value: configured });
+  const form = bindForm(frame, nodeSettingForm, { subject: { node, flag }, shown });
+  return (
+    <Form {...form.props} look="setting" id={flag}>
+      <div>
+        <p>{capital(help)}</p>
+        {!isFixed && !durationFlags.includes(flag) && <p class="caption">Allowed: {allowed}.</p>}
+        <p class="caption said">
+          {value === null ? "The default is in effect." : (
+            <>
+              <b>{spellSettingText(flag, value)}</b> is in effect, from {origin}.
+            </>
+          )} {isFixed
+            ? "Remove it there to edit it here."
+            : needsRestart
+            ? "A change needs a restart."
+            : "A change applies at once."} Setting name: <code>{flag}</code>
+        </p>
+      </div>
+      {!isFixed && (
+        <>
+          <SettingField flag={flag} form={form} />
+          <span class="acts">
+            <SaveButton flag={flag} />
+            {saved !== "" && <ResetButton flag={flag} action={resetNodeSettingForm.action} />}
+          </span>
+        </>
+      )}
+    </Form>
   );
 }

@@ -1,5 +1,6 @@
 // The buttons that resolve a problem of the health report. The first one is the remedy.
 
+import * as v from "valibot";
 import {
   isAcceptable,
   isCalmChange,
@@ -15,6 +16,16 @@ import type { PoolView } from "../../base/pool_view.ts";
 import { fileHref } from "../../base/words.ts";
 import { startPath } from "./start_help.tsx";
 import { recordsPath } from "../../base/unreadable_notice.tsx";
+import { clusterForm } from "../orders/cluster.tsx";
+import { ActionButton, buttonForm, Form } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
+
+/** Accepts the pool's design as it is, or asks for its warnings again. */
+export const acceptForm = {
+  action: "/ui/forms/health/accept",
+  subject: [],
+  fields: { accepts: v.boolean() },
+} as const satisfies FormSpec;
 
 /** The label and address of a button. */
 export type Remedy = readonly [label: string, href: string];
@@ -138,9 +149,9 @@ export function RemedyButton(
 export function AcceptButton() {
   const label = "Accept the pool as it is";
   return (
-    <form method="post" action="/ui/health/accept">
+    <Form {...buttonForm(acceptForm, { accepts: true })} look="">
       <button type="submit" class="btn btn-bare" aria-label={label} title={label}>Accept</button>
-    </form>
+    </Form>
   );
 }
 
@@ -164,9 +175,9 @@ export function StartButton({ node, view }: { readonly node: NamedNode; readonly
     return <RemedyButton remedy={[`Start ${node.name}…`, `${startPath}?node=${node.id}`]} />;
   }
   return (
-    <form method="post" action="/ui/cluster/start">
-      <button type="submit" class="btn" name="node" value={node.name}>Start {node.name}</button>
-    </form>
+    <ActionButton spec={clusterForm("start")} given={{ node: node.name }}>
+      Start {node.name}
+    </ActionButton>
   );
 }
 

@@ -2,12 +2,19 @@
 
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { Command, Section } from "../../base/picture.tsx";
-import { Hidden } from "../../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
+import { buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
 
-/** The page, and the target of its form. */
+/** The page's address. */
 export const startPath = "/ui/node/start";
+
+/** Ends a failure drill. */
+export const startForm = {
+  action: "/ui/forms/nodes/start",
+  subject: ["node"],
+  fields: {},
+} as const satisfies FormSpec;
 
 const ways = [
   [
@@ -22,17 +29,13 @@ const ways = [
 ] as const;
 
 /** A page of its own, because a node that the pool has removed has no other. */
-export function StartPage(
-  { view: { node, outcome }, frame }: PageProps<
-    { readonly node: NodeSnapshot; readonly outcome: FormOutcome }
-  >,
-) {
+export function StartPage({ view: node, frame }: PageProps<NodeSnapshot>) {
   const title = `Start ${node.name}`;
   return (
     <Page view={frame} title={title} page="nodes" look="order">
       <Head above={<Crumbs href="/ui/nodes" group="Nodes" here={node.name} />} title={title} />
-      <Outcome {...outcome} />
-      {outcome.told === null
+      <FormNotice frame={frame} />
+      {frame.forms.sent?.action !== startForm.action
         ? <StartHelp node={node} />
         : <a class="btn" href="/ui/nodes">Back to Nodes</a>}
     </Page>
@@ -47,14 +50,13 @@ export function StartHelp({ node }: { readonly node: NodeSnapshot }) {
   return (
     <Section id="start" title="Start it again">
       {mayBeKilled && (
-        <form method="post" action={startPath} class="block-end">
-          <Hidden node={node.id} />
+        <Form {...buttonForm(startForm, { node: node.id })} look="block-end">
           <p class="block-end">
             If you killed it for a limited time or in a container, you can end the failure drill
             now.
           </p>
           <button type="submit" class="btn btn-main">Start {node.name}</button>
-        </form>
+        </Form>
       )}
       <p class="block-end">
         {mayBeKilled ? "Otherwise, start" : "Start"} {node.name}{" "}

@@ -11,6 +11,7 @@ import { NowAndThen, OrderFrame, type OrderWords, Plan } from "./order.tsx";
 import { Glyph, Section, TextNotice } from "../../base/picture.tsx";
 import type { ClusterProcess, PoolView } from "../../base/pool_view.ts";
 import { capital } from "../../base/words.ts";
+import { buttonForm } from "../../base/form.tsx";
 
 export const clusterOrders = ["add", "start", "stop", "pause", "resume", "remove"] as const;
 export type ClusterOrder = (typeof clusterOrders)[number];
@@ -143,6 +144,7 @@ export function ClusterOrderPage({ view, frame }: PageProps<ClusterOrderView>) {
   const said = words[order](name);
   return (
     <OrderFrame
+      form={buttonForm(clusterForm(order), { node: name })}
       frame={frame}
       words={said}
       about={order === "add" ? "the cluster" : name}
@@ -163,17 +165,19 @@ export function ClusterOrderPage({ view, frame }: PageProps<ClusterOrderView>) {
           plan={plan}
         />
       )}
-      <form method="post" action={`/ui/cluster/${order}`} class="deed">
-        <input type="hidden" name="node" value={name} />
-        <div class="sheet-foot">
-          <a class="btn" href="/ui/nodes">Cancel</a>
-          <button type="submit" class={`btn ${said.risky ? "btn-risk" : "btn-main"}`}>
-            {said.deed}
-          </button>
-        </div>
-      </form>
+      <div class="sheet-foot">
+        <a class="btn" href="/ui/nodes">Cancel</a>
+        <button type="submit" class={`btn ${said.risky ? "btn-risk" : "btn-main"}`}>
+          {said.deed}
+        </button>
+      </div>
     </OrderFrame>
   );
+}
+
+/** The form of an order. The cluster's gateway serves it, since no node can start a process. */
+export function clusterForm(order: ClusterOrder) {
+  return { action: `/ui/forms/cluster/${order}`, subject: ["node"], fields: {} } as const;
 }
 
 interface Words extends OrderWords {

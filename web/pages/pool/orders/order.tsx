@@ -7,19 +7,18 @@ import { ring } from "../../../charts/ring.ts";
 import type { RingArc } from "../../../charts/ring_layout.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
-import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { Checkbox, Hidden, SelectField } from "../../base/fields.tsx";
+import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import { Hidden } from "../../base/fields.tsx";
 import { Crumbs, type FrameView, Head, Page, type PageProps } from "../../base/frame.tsx";
 import { Picture, Refusal, Section, Term, TextNotice } from "../../base/picture.tsx";
 import type { RingSummary } from "../../base/pool_view.ts";
 import { gainedBytes, ResizeEffect } from "./resize_effect.tsx";
-import { SizeForm } from "./size_form.tsx";
+import { Deed, orderForm, type OrderKind } from "./order_forms.tsx";
+import { SizeChoice } from "./size_choice.tsx";
 import { agreeing, counted, listed, percent } from "../../base/words.ts";
-import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
 import { ColocationNotice } from "./disk_notices.tsx";
-
-export type OrderKind = "leave" | "stop" | "kill" | "resize" | "forget";
+import { bindForm, Form, type FormProps } from "../../base/form.tsx";
 
 export interface OrderView {
   readonly kind: OrderKind;
@@ -47,8 +46,6 @@ export interface OrderView {
   readonly refusal: string | null;
   /** Whether the node would obey if the user takes the risk. */
   readonly canForce: boolean;
-  /** Whether the form that was refused asked to erase the node. */
-  readonly erase?: boolean;
 }
 
 /** Each node's share of the slots after an order, 0 to 1 by id. */
@@ -84,8 +81,9 @@ interface OrderFrameProps {
   /** What to do after a refusal. */
   readonly advice?: string;
   readonly question?: MachineQuestion | null;
+  readonly form: FormProps;
   /** What decides the plan. It stays while the plan follows. */
-  readonly form?: Child;
+  readonly choice?: Child;
   readonly children?: Child;
 }
 
@@ -96,13 +94,16 @@ export function orderHref(node: string, order: OrderKind): string {
 
 /** The common page of all orders: title, explanation and refusal. */
 export function OrderFrame(
-  { frame, words, about, refusal, advice, question, form, children }: OrderFrameProps,
+  { frame, words, about, refusal, advice, question, form, choice, children }: OrderFrameProps,
 ) {
   const plan = (
-    <div id="plan" aria-live={form === undefined ? "off" : "polite"}>
-      <Refusal text={refusal} advice={advice} />
-      {children}
-    </div>
+    <Form {...form} look="">
+      {choice}
+      <div id="plan" aria-live={choice === undefined ? "off" : "polite"}>
+        {form.refused === undefined && <Refusal text={refusal} advice={advice} />}
+        {children}
+      </div>
+    </Form>
   );
   if (question) {
     return (
@@ -121,7 +122,6 @@ export function OrderFrame(
         title={words.title}
         says={words.says}
       />
-      {form}
       {plan}
     </Page>
   );
@@ -173,6 +173,8 @@ export function MachinePage(
 export function OrderPage({ view, frame }: PageProps<OrderView>) {
   const { kind, node, refusal } = view;
   const said = words[kind](node.name);
+  const shown = { downtime: "900000", size: view.size || formatSize(node.capacity) };
+  const form = bindForm(frame, orderForm(kind), { subject: { node: node.id }, shown });
   return (
     <OrderFrame
       frame={frame}
@@ -182,7 +184,8 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       question={kind === "resize" || kind === "kill"
         ? null
         : { node, stopHref: view.stopHref, chosen: kind }}
-      {...(kind === "resize" ? { form: <SizeForm {...view} /> } : {})}
+      form={form.props}
+      choice={kind === "resize" ? <SizeChoice {...view} form={form} /> : undefined}
       advice={kind === "resize"
         ? `Choose another size${view.plan === null ? "" : ", or add a node"}.`
         : kind === "leave"
@@ -222,7 +225,15 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       {kind === "resize" && view.plan === null && refusal === null && (
         <p class="soft block-end">Choose another size to see what would move.</p>
       )}
-      <Deed view={view} words={said} />
+      {kind === "resize" && <Hidden planned={view.size} />}
+      <Deed
+        form={form}
+        kind={kind}
+        label={said.deed}
+        isPossible={view.canForce && (kind !== "resize" || view.plan !== null)}
+        needsForce={needsForce(view)}
+        isInCluster={view.stopHref !== orderHref(node.id, "stop")}
+      />
     </OrderFrame>
   );
 }
@@ -476,63 +487,9 @@ function firstNames(names: readonly string[]): string {
   return names.slice(0, 5).join(", ") + (names.length > 5 ? " and more" : "");
 }
 
-function Downtime({ node, stopHref }: OrderView) {
-  const isInCluster = stopHref !== orderHref(node.id, "stop");
-  if (isInCluster) return <p>To end the drill, press Start on the node's card.</p>;
-  const options = [
-    [60_000, "By itself, after 1 minute"],
-    [900_000, "By itself, after 15 minutes"],
-    [3_600_000, "By itself, after 1 hour"],
-    [86_400_000, "By itself, after 1 day"],
-    ["", "Manually, on its machine"],
-  ] as const;
-  return (
-    <>
-      <SelectField label="Start it again" name="downtime" value="900000" options={options} />
-      <p class="caption block-end">
-        If you choose a time, you can also start it earlier from the Nodes page.
-      </p>
-    </>
-  );
-}
-
-function Deed({ view, words }: { readonly view: OrderView; readonly words: OrderWords }) {
-  const { kind, node, plan, size } = view;
-  const risky = (plan !== null && (plan.below > 0 || plan.neededBytes > plan.freeBytes)) ||
-    (view.mayBeLost?.blocksLost ?? 0) + (view.mayBeLost?.filesUnknown ?? 0) > 0 ||
-    view.mayBeLost?.complete === false;
-  const needsForce = kind === "kill" ? view.refusal !== null : risky && kind !== "stop";
-  const isPossible = view.canForce && (kind !== "resize" || plan !== null);
-  return (
-    <form method="post" action={`/ui/node/${kind}`} class="deed">
-      <Hidden node={node.id} size={size} />
-      {kind === "kill" && <Downtime {...view} />}
-      {isPossible && kind === "leave" && (
-        <Checkbox name="erase" value="1" checked={view.erase}>
-          <span>
-            <b>Erase its data afterwards.</b>{" "}
-            Otherwise its disk keeps a copy of some files. Either way, the node cannot rejoin.
-          </span>
-        </Checkbox>
-      )}
-      {isPossible && (needsForce || view.cutsOthers) && (
-        <Checkbox name="force" value="1">
-          <span>
-            Continue anyway:{" "}
-            {kind === "forget" ? "I accept the loss of files" : "I understand the risk"}
-          </span>
-        </Checkbox>
-      )}
-      <div class="sheet-foot">
-        <a class="btn" href="/ui/nodes">Cancel</a>
-        <button
-          type="submit"
-          class={`btn ${kind === "resize" ? "btn-main" : "btn-risk"}`}
-          disabled={!isPossible}
-        >
-          {words.deed}
-        </button>
-      </div>
-    </form>
-  );
+function needsForce({ kind, plan, mayBeLost, refusal, cutsOthers }: OrderView): boolean {
+  const isRisky = (plan !== null && (plan.below > 0 || plan.neededBytes > plan.freeBytes)) ||
+    (mayBeLost?.blocksLost ?? 0) + (mayBeLost?.filesUnknown ?? 0) > 0 ||
+    mayBeLost?.complete === false;
+  return cutsOthers || (kind === "kill" ? refusal !== null : isRisky && kind !== "stop");
 }

@@ -2,11 +2,19 @@
 
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { TextNotice } from "../../base/picture.tsx";
 import { agreeing, listed } from "../../base/words.ts";
+import { buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
 
-interface RestartView extends FormOutcome {
+/** `node` is an ID, or "all". */
+export const restartForm = {
+  action: "/ui/forms/nodes/restart",
+  subject: ["node"],
+  fields: {},
+} as const satisfies FormSpec;
+
+interface RestartView {
   /** The node to restart; undefined for a rolling restart of all nodes. */
   readonly node: NodeSnapshot | undefined;
   readonly nodes: readonly NodeSnapshot[];
@@ -28,8 +36,8 @@ export function RestartPage({ view, frame }: PageProps<RestartView>) {
           ? "It closes its connections and its database, and starts again."
           : "Each node restarts only when all the others are ready."}
       />
-      <Outcome {...view} />
-      <form method="post" action="/ui/node/restart" class="stack">
+      <FormNotice frame={frame} />
+      <Form {...buttonForm(restartForm, { node: node?.id ?? "all" })} look="stack">
         <TextNotice sign={warning ? "suspect" : "seeding"} tone={warning ? "wanted" : "held"}>
           <b>{warning ?? "The pool stays writable."}</b>{" "}
           Transfers through a node are interrupted while it restarts.
@@ -40,11 +48,11 @@ export function RestartPage({ view, frame }: PageProps<RestartView>) {
         </p>
         <div class="acts">
           <a class="btn" href="/ui/nodes">Cancel</a>
-          <button type="submit" class="btn btn-main" name="node" value={node?.id ?? "all"}>
+          <button type="submit" class="btn btn-main">
             Restart
           </button>
         </div>
-      </form>
+      </Form>
     </Page>
   );
 }

@@ -1,23 +1,26 @@
 // The dialogue that shuts out a lost machine, and the list of what remains to be replaced.
 
-import type {
-  CredentialRow,
-  RevocationPlan,
-  RevocationStatus,
-  RevokeRequest,
+import * as v from "valibot";
+import {
+  type CredentialRow,
+  decisionBody,
+  type RevocationPlan,
+  type RevocationStatus,
+  type RevokeRequest,
 } from "../../../../shared/api/revocation_answers.ts";
 import {
   describeCredential,
   describeOtherEffects,
-  describeUnconfirmed,
 } from "../../../../shared/words/revocation_words.ts";
-import { Checkbox } from "../../base/fields.tsx";
+import { Checkbox, Hidden } from "../../base/fields.tsx";
 import { Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
-import { CopyField, Details, Section, TextNotice, withCode } from "../../base/picture.tsx";
+import { CopyField, Details, Refusal, Section, TextNotice, withCode } from "../../base/picture.tsx";
 import { listed } from "../../base/words.ts";
+import { bindForm, buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
+import { ticked, trimmed } from "../../base/field_shapes.ts";
 
-interface RevokeView {
+export interface RevokeView {
   readonly request: RevokeRequest;
   /** The names of the nodes that would be shut out. */
   readonly names: readonly string[];
@@ -25,15 +28,29 @@ interface RevokeView {
   readonly plan: RevocationPlan | null;
   /** Shown before it takes effect, so that a lost response locks nobody out. */
   readonly token: string;
+  /** Why there is no plan. */
   readonly refusal: string | null;
 }
 
-interface RevocationView {
-  readonly status: RevocationStatus;
-  readonly outcome: FormOutcome;
-  /** Directly after a revocation: the nodes that have not confirmed it. */
-  readonly unconfirmed: readonly string[] | null;
-}
+/** Confirms the plan on the page, and no other. */
+export const revokeForm = {
+  action: "/ui/forms/revocation/revoke",
+  subject: [],
+  fields: {
+    /** The nodes that the plan showed. */
+    nodes: ticked,
+    keepAccess: v.boolean(),
+    force: v.boolean(),
+    token: trimmed,
+  },
+} as const satisfies FormSpec;
+
+/** Marks a step as done, or keeps or discards a paused credential. */
+export const decisionForm = {
+  action: "/ui/forms/revocation/decide",
+  subject: ["id"],
+  fields: { decision: decisionBody.entries.action },
+} as const satisfies FormSpec;
 
 const previewRowsMax = 20;
 const pausedRowsMax = 200;
@@ -54,7 +71,7 @@ export function RevokePage({ view, frame }: PageProps<RevokeView>) {
             "changes until you confirm below."
           : ""}
       />
-      <Outcome refusal={refusal} told={null} />
+      {frame.forms.refused === undefined && <Refusal text={refusal} />}
       {plan && (
         <>
           {names.length > 0 && (
@@ -73,7 +90,7 @@ export function RevokePage({ view, frame }: PageProps<RevokeView>) {
             {plan.checklist.map(({ action }) => <p class="block-end">{withCode(action)}</p>)}
           </Section>
           <Options request={request} />
-          <Confirmation {...view} plan={plan} />
+          <Confirmation view={{ ...view, plan }} frame={frame} />
         </>
       )}
     </Page>
@@ -81,10 +98,8 @@ export function RevokePage({ view, frame }: PageProps<RevokeView>) {
 }
 
 /** The open steps, and the paused links and keys that the visitor may decide about. */
-export function RevocationPage({ view, frame }: PageProps<RevocationView>) {
-  const { status: { state, paused, checklist }, outcome, unconfirmed } = view;
-  const late = unconfirmed?.length ? ` ${describeUnconfirmed(unconfirmed)}` : "";
-  const told = unconfirmed ? `The pool has a new secret and admin token.${late}` : outcome.told;
+export function RevocationPage({ view, frame }: PageProps<RevocationStatus>) {
+  const { state, paused, checklist } = view;
   const summary = paused.length + checklist.length === 0
     ? "Nothing remains to be replaced."
     : "A lost machine or a former admin may know these credentials.";
@@ -101,16 +116,15 @@ export function RevocationPage({ view, frame }: PageProps<RevocationView>) {
           )
           : summary}
       />
-      <Outcome refusal={outcome.refusal} told={told} />
+      <FormNotice frame={frame} />
       {checklist.length > 0 && (
         <Section id="steps" title="Open steps">
           {checklist.map(({ id, action }) => (
-            <form method="post" action="/ui/revocation" class="setting">
-              <input type="hidden" name="id" value={id} />
+            <Form {...buttonForm(decisionForm, { id })} look="setting">
               <div>{withCode(action)}</div>
 
               <button type="submit" class="btn" name="decision" value="done">Mark as done</button>
-            </form>
+            </Form>
           ))}
         </Section>
       )}
@@ -172,22 +186,24 @@ function Options({ request }: Pick<RevokeView, "request">) {
 }
 
 function Confirmation(
-  { request, names, plan, token }: RevokeView & { readonly plan: RevocationPlan },
+  { view: { request, names, plan, ...view }, frame }: PageProps<
+    RevokeView & { readonly plan: RevocationPlan }
+  >,
 ) {
+  // After a refusal, this is the token that the admin has already saved.
+  const form = bindForm(frame, revokeForm, { shown: { token: view.token } });
+  const token = form.text("token").value;
   return (
     <Section id="confirm" title="Confirm">
-      <form method="post" action="/ui/revoke" class="stack">
-        {[...fieldsOf(request)].map(([name, value]) => (
-          <input type="hidden" name={name} value={value} />
-        ))}
-        {plan.revoked.map(({ id }) => <input type="hidden" name="confirmed" value={id} />)}
-        <input type="hidden" name="token" value={token} />
+      <Form {...form.props} look="stack">
+        <Hidden nodes={plan.revoked.map(({ id }) => id)} keepAccess={request.keepAccess} />
+        <input type="hidden" name="token" value={token} data-secret />
         <CopyField label="The new admin token (shown only once)" value={token} />
         <Checkbox required>
           <span>I have saved it</span>
         </Checkbox>
         {plan.risks.length > 0 && (
-          <Checkbox name="force" required>
+          <Checkbox {...form.box("force")} required>
             <span>I accept that {plan.risks.join("; ")}</span>
           </Checkbox>
         )}
@@ -197,15 +213,14 @@ function Confirmation(
           </button>
           <a class="btn" href="/ui/nodes">Cancel</a>
         </div>
-      </form>
+      </Form>
     </Section>
   );
 }
 
 function PausedRow({ row }: { readonly row: CredentialRow }) {
   return (
-    <form method="post" action="/ui/revocation" class="setting">
-      <input type="hidden" name="id" value={row.id} />
+    <Form {...buttonForm(decisionForm, { id: row.id })} look="setting">
       <div>
         <p class="said">{describeCredential(row)}</p>
         <Details>
@@ -221,7 +236,7 @@ function PausedRow({ row }: { readonly row: CredentialRow }) {
           Keep anyway
         </button>
       )}
-    </form>
+    </Form>
   );
 }
 

@@ -16,7 +16,6 @@ import {
   type Problem,
 } from "../../../../shared/upkeep/health/problem.ts";
 import type { Sign, Tone } from "../../../charts/glyph.ts";
-import { Hidden } from "../../base/fields.tsx";
 import { Glyph, Section } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { counted } from "../../base/words.ts";
@@ -26,12 +25,16 @@ import { describeAccess } from "../network/network_access.tsx";
 import { orderHref } from "../orders/order.tsx";
 import {
   AcceptButton,
+  acceptForm,
   AffectedFiles,
   capacities,
   Remedies,
   type Remedy,
   RemedyButton,
 } from "../nodes/remedies.tsx";
+import { poolSettingForm } from "../settings/setting_forms.ts";
+import { dismissBackupForm } from "../backups/backup_specs.ts";
+import { ActionButton, buttonForm, Form } from "../../base/form.tsx";
 
 /** A node with the default capacity, and the most that its disk could hold. */
 export interface SpareSpace {
@@ -180,9 +183,7 @@ function trialSteps(design: readonly Problem[], view: PoolView): Step[] {
 
 function backupStep(): Step {
   const dismissal = (
-    <form method="post" action="/ui/backup/dismiss">
-      <button type="submit" class="btn btn-bare">Dismiss</button>
-    </form>
+    <ActionButton spec={dismissBackupForm} given={{}} look="btn btn-bare">Dismiss</ActionButton>
   );
   return {
     title: "This pool has no backup.",
@@ -198,12 +199,14 @@ function adviceStep({ code, message, action, graceDays }: HealthAdvice): Step {
       text: "A longer wait avoids that, but also delays repair after any node fails. Blocks with " +
         "only one copy left are still repaired at once.",
       buttons: (
-        <form method="post" action="/ui/settings/storage" class="acts">
-          <Hidden flag="grace" value={`${graceDays}d`} />
+        <Form
+          {...buttonForm(poolSettingForm, { flag: "grace", value: `${graceDays}d` })}
+          look="acts"
+        >
           <button type="submit" class="btn">
             Wait {counted(graceDays, "day")} for offline nodes
           </button>
-        </form>
+        </Form>
       ),
     };
   }
@@ -265,9 +268,9 @@ function acceptedStep(accepted: readonly Problem[]): Step {
     title: "You have accepted this:",
     text: accepted.map(({ message }) => message).join(" "),
     buttons: (
-      <form method="post" action="/ui/health/unaccept" class="acts">
+      <Form {...buttonForm(acceptForm, { accepts: false })} look="acts">
         <button type="submit" class="btn">Warn me again</button>
-      </form>
+      </Form>
     ),
   };
 }

@@ -1,12 +1,17 @@
 // Storage policies: which folders have copies and which an erasure code, what the pool would hold
 // in each form, and the plan of a change, which always comes before the change.
 
+import * as v from "valibot";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import { type Form, formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
+import {
+  type Form as StorageForm,
+  formText,
+  formWords,
+} from "../../../../shared/upkeep/policies/form.ts";
 import type { Outlook, PolicyPlan } from "../../../../shared/upkeep/policies/plan.ts";
 import type { Policy } from "../../../../shared/upkeep/policies/policy.ts";
-import { Checkbox, Hidden, InputField } from "../../base/fields.tsx";
+import { Checkbox, FolderField, InputField, refusalAttributes } from "../../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../../base/frame.tsx";
 import type { VotersState } from "../../../../shared/upkeep/policies/writing.ts";
 import { VotersSection } from "./voters.tsx";
@@ -23,19 +28,31 @@ import {
 import { Table } from "../../base/table.tsx";
 import { capital } from "../../base/words.ts";
 import { withZoneNames, type ZonedNode } from "../../../../shared/cluster/membership/zone_names.ts";
+import { bindForm, Form } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
+
+/** `form` is a number of copies, an erasure code, or "unset". */
+export const policyForm = {
+  action: "/ui/forms/policies/set",
+  subject: ["folder", "form"],
+  fields: { force: v.boolean() },
+} as const satisfies FormSpec;
 
 /** The policies, and the jobs that convert for them. */
 export interface PoliciesView {
   readonly now: number;
   readonly items: readonly Policy[];
-  readonly usual: Form;
+  readonly usual: StorageForm;
   readonly jobs: readonly JobSnapshot[];
 }
 
 /** What the whole page has besides. */
 export interface PoliciesPageView extends PoliciesView {
-  /** The folder that the form begins with. */
+  /** What the form begins with, and why that has no plan. */
   readonly folder: string;
+  readonly form: string;
+  readonly refusal?: { readonly field: "folder" | "form"; readonly text: string } | undefined;
+  readonly folders: readonly string[];
   /** Common forms that fit this pool. */
   readonly choices: readonly Outlook[];
   /** Undefined before this node has joined a pool. */
@@ -47,7 +64,7 @@ export interface PoliciesPageView extends PoliciesView {
 export interface PlanView {
   readonly plan: PolicyPlan;
   readonly nodes: readonly ZonedNode[];
-  readonly form: Form | undefined;
+  readonly form: StorageForm | undefined;
 }
 
 /** The address of the page, with a folder in its form. */
@@ -55,14 +72,19 @@ export function policiesHref(folder: string): string {
   return `/ui/policies?${new URLSearchParams({ folder })}`;
 }
 
-function planHref(folder: string, form: Form | undefined): string {
+function planHref(folder: string, form: StorageForm | undefined): string {
   const query = { folder, form: form === undefined ? "unset" : formText(form) };
   return `/ui/policies/plan?${new URLSearchParams(query)}`;
 }
 
 /** The whole page. */
 export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
-  const { folder, choices, voters, nodes } = view;
+  const { folder, refusal, choices, voters, nodes } = view;
+  const field = (name: "folder" | "form") => ({
+    name,
+    value: view[name],
+    ...refusal?.field === name && refusalAttributes(refusal.text),
+  });
   return (
     <Page view={frame} title="Storage policies" page="policies">
       <Live part="/ui/part/policies">
@@ -70,16 +92,16 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
       </Live>
       <Section id="change" title="Set a policy" small="you can review the plan first">
         <form action="/ui/policies/plan" class="tools">
-          <InputField
+          <FolderField
             label="Folder or bucket"
-            name="folder"
-            value={folder}
+            {...field("folder")}
+            folders={view.folders}
             placeholder="the whole pool"
             grows
           />
           <InputField
             label="Copies or erasure code"
-            name="form"
+            {...field("form")}
             required
             pattern="\s*\d\s*(\+\s*\d\s*)?"
             title="A number of copies such as 3, or a code such as 4+2"
@@ -185,6 +207,8 @@ export function PlanPage({ view: { plan, form, nodes }, frame }: PageProps<PlanV
   const { folder, after, warnings, notes } = plan;
   const named = (text: string): string => withZoneNames(text, nodes);
   const isRisky = warnings.length > 0;
+  const subject = { folder, form: form === undefined ? "unset" : formText(form) };
+  const { props, box } = bindForm(frame, policyForm, { subject });
   return (
     <Page view={frame} title="Storage policy" page="policies">
       <Head
@@ -214,16 +238,15 @@ export function PlanPage({ view: { plan, form, nodes }, frame }: PageProps<PlanV
           </p>
         )}
       </div>
-      <form method="post" action="/ui/policies" class="stack block-s">
-        <Hidden folder={folder} form={form === undefined ? "unset" : formText(form)} />
-        {isRisky && <Checkbox name="force" value="1" required>I have read the warnings</Checkbox>}
+      <Form {...props} look="stack block-s">
+        {isRisky && <Checkbox {...box("force")} required>I have read the warnings</Checkbox>}
         <div class="acts">
           <button type="submit" class={`btn ${isRisky ? "btn-risk" : "btn-main"}`}>
             {form === undefined ? "Unset the policy" : `Store as ${formWords(form)}`}
           </button>
           <a class="btn" href="/ui/policies">Cancel</a>
         </div>
-      </form>
+      </Form>
     </Page>
   );
 }

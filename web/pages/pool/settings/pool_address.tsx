@@ -1,14 +1,19 @@
 // The section of the settings page that shows and sets the pool's address.
 
 import type { AddressStatus } from "../../../../shared/api/address_answers.ts";
-import { InputField, Shown } from "../../base/fields.tsx";
+import { InputField } from "../../base/fields.tsx";
 import { Section } from "../../base/picture.tsx";
 import { listed } from "../../base/words.ts";
 import { Advice } from "../status/advice.tsx";
+import { type PageProps } from "../../base/frame.tsx";
+import { addressForm } from "./setting_forms.ts";
+import { bindForm, buttonForm, Form } from "../../base/form.tsx";
 
 /** The current address, any advice about it, and the form. */
-export function AddressSection({ customUrl, lanUrl, answering, standby, advice }: AddressStatus) {
+export function AddressSection({ view, frame }: PageProps<AddressStatus>) {
+  const { customUrl, lanUrl, answering, standby, advice } = view;
   const url = customUrl ?? lanUrl;
+  const form = bindForm(frame, addressForm, { shown: { address: url ?? "" } });
   return (
     <Section id="address" title="Pool address">
       <p class="block-end">
@@ -26,22 +31,20 @@ export function AddressSection({ customUrl, lanUrl, answering, standby, advice }
         Enter the URL of your own DNS name or gateway, or a new name such as office.local. A new
         .local name breaks links and drives that use the old one.
       </p>
-      <form method="post" action="/ui/settings/address" class="tools">
+      <Form {...form.props} look="tools">
         <InputField
           label="URL or .local name"
-          name="address"
-          value={url ?? ""}
+          {...form.text("address")}
           maxlength={300}
           required
           grows
         />
-        <Shown field="address" value={url ?? ""} />
         <button type="submit" class="btn">Set the address</button>
-      </form>
+      </Form>
       {customUrl !== null && (
-        <form method="post" action="/ui/settings/address" class="acts">
-          <button type="submit" class="btn" name="address" value="">Remove the URL</button>
-        </form>
+        <Form {...buttonForm(addressForm, { address: "" })} look="acts">
+          <button type="submit" class="btn">Remove the URL</button>
+        </Form>
       )}
     </Section>
   );

@@ -1,18 +1,20 @@
-// The fields and the confirmation that the pool's and a node's settings pages share.
+// The fields that the pool's and a node's settings pages share.
 
+import * as v from "valibot";
 import { splitDuration } from "../../../../shared/base/duration_words.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
-import {
-  durationFlags,
-  settingLabels,
-  spellSettingText,
-} from "../../../../shared/words/setting_words.ts";
-import { InputField, SelectField, Shown, TextField } from "../../base/fields.tsx";
-import { ConfirmChange } from "../../base/outcome.tsx";
-import { unsetWords } from "../../../../shared/upkeep/admin/pool_settings.ts";
+import { durationFlags, settingLabels } from "../../../../shared/words/setting_words.ts";
+import { InputField, SelectField, TextField } from "../../base/fields.tsx";
+import { meansUnset, unsetWords } from "../../../../shared/upkeep/admin/pool_settings.ts";
+import type { BoundForm } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
 
-/** A submitted value that awaits confirmation, and what it would delete. */
-export type UnconfirmedSetting = Readonly<Record<"flag" | "value" | "warning", string>>;
+/** The fields of a setting. `pin` is the button that saves a value without an edit. */
+export const settingFields = {
+  value: v.pipe(v.string(), v.maxLength(100, "Enter a shorter value")),
+  unit: v.pipe(v.string(), v.maxLength(20)),
+  pin: v.string(),
+} as const;
 
 /** What an empty field means, for the settings whose default is not a number. */
 const placeholders: Readonly<Record<string, string>> = {
@@ -28,37 +30,37 @@ const choices: Readonly<Record<string, readonly (readonly [string, string])[]>> 
 const unitOptions = ["second", "minute", "hour", "day", "week", "month", "year"]
   .map((unit) => [`${unit}s`, `${unit}s`] as const);
 
-/** The input for a setting, with its current value. A duration has a number and a unit. */
-export function SettingField({ flag, value }: Readonly<Record<"flag" | "value", string>>) {
-  const label = settingLabels[flag] ?? flag;
-  const placeholder = placeholders[flag] ?? "default";
-  if (!durationFlags.includes(flag)) {
-    const options = choices[flag];
-    return (
-      <>
-        {options === undefined
-          ? <TextField label={label} name="value" value={value} placeholder={placeholder} />
-          : <SelectField label={label} name="value" value={value} options={options} />}
-        <Shown field="value" value={value} />
-      </>
-    );
-  }
+/** What the fields show for a value in the syntax of its flag. */
+export function settingValues(
+  { flag, value }: Readonly<Record<"flag" | "value", string>>,
+): Record<keyof typeof settingFields, string> {
+  if (!durationFlags.includes(flag)) return { value, unit: "", pin: "" };
   const ms = parseDuration(value);
   const { count, unit } = ms === undefined ? { count: "", unit: "day" } : splitDuration(ms);
+  return { value: `${count}`, unit: `${unit}s`, pin: "" };
+}
+
+/** The opposite: the value in the syntax of its flag, or "" to unset it. */
+export function typedSetting(
+  flag: string,
+  { value = "", unit = "" }: Partial<Record<"value" | "unit", string>>,
+): string {
+  return value.trim() === "" || meansUnset(flag, value) ? "" : `${value.trim()} ${unit}`.trim();
+}
+
+/** The input for a setting. A duration has a number and a unit. */
+export function SettingField({ flag, form }: {
+  readonly flag: string;
+  readonly form: Pick<BoundForm<FormSpec & { fields: typeof settingFields }>, "text">;
+}) {
+  const input = { label: settingLabels[flag] ?? flag, ...form.text("value") };
+  const [placeholder, options] = [placeholders[flag] ?? "default", choices[flag]];
+  if (options !== undefined) return <SelectField {...input} options={options} />;
+  if (!durationFlags.includes(flag)) return <TextField {...input} placeholder={placeholder} />;
   return (
-    <span class="duration" role="group" aria-label={label}>
-      <InputField
-        label={label}
-        name="value"
-        type="number"
-        min={0}
-        step="any"
-        value={`${count}`}
-        placeholder={placeholder}
-      />
-      <SelectField label="Unit" name="unit" value={`${unit}s`} options={unitOptions} />
-      <Shown field="value" value={`${count}`} />
-      <Shown field="unit" value={`${unit}s`} />
+    <span class="duration" role="group" aria-label={input.label}>
+      <InputField {...input} type="number" min={0} step="any" placeholder={placeholder} />
+      <SelectField label="Unit" {...form.text("unit")} options={unitOptions} />
     </span>
   );
 }
@@ -73,28 +75,10 @@ export function SaveButton({ flag }: { readonly flag: string }) {
 }
 
 /** Removes the saved value. It must follow "Save", because Enter presses a form's first button. */
-export function ResetButton({ flag }: { readonly flag: string }) {
+export function ResetButton({ flag, action }: Readonly<Record<"flag" | "action", string>>) {
   return (
-    <button type="submit" class="btn btn-bare" name="reset" value="1" formnovalidate>
+    <button type="submit" class="btn btn-bare" formaction={action} formnovalidate>
       Reset<span class="sr">: {settingLabels[flag] ?? flag}</span>
     </button>
-  );
-}
-
-/** Asks to confirm a lower value. `fields` are sent with it. */
-export function ConfirmLowering({ action, back, fields, setting: { flag, value, warning } }: {
-  readonly action: string;
-  readonly back: string;
-  readonly fields?: Record<string, string>;
-  readonly setting: UnconfirmedSetting;
-}) {
-  return (
-    <ConfirmChange
-      action={action}
-      back={back}
-      warning={warning}
-      fields={new URLSearchParams({ confirmed: "1", flag, value, ...fields })}
-      label={value === "" ? "Reset it" : `Lower it to ${spellSettingText(flag, value)}`}
-    />
   );
 }

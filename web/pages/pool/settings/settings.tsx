@@ -2,11 +2,9 @@
 
 import type { AddressStatus } from "../../../../shared/api/address_answers.ts";
 import { formatRate } from "../../../../shared/base/units.ts";
-import { Checkbox, InputField, Shown, SizeField } from "../../base/fields.tsx";
+import { Checkbox, InputField, TextField } from "../../base/fields.tsx";
 import { Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { CopyField, Section } from "../../base/picture.tsx";
-import { listed } from "../../base/words.ts";
 import type { PoolSetting } from "../../../../shared/api/setting_answers.ts";
 import {
   describeSource,
@@ -14,33 +12,31 @@ import {
   settingLabels,
 } from "../../../../shared/words/setting_words.ts";
 import { AddressSection } from "./pool_address.tsx";
+import { ResetButton, SaveButton, SettingField, settingValues } from "./setting_fields.tsx";
 import {
-  ConfirmLowering,
-  ResetButton,
-  SaveButton,
-  SettingField,
-  type UnconfirmedSetting,
-} from "./setting_fields.tsx";
+  notifyForm,
+  offerTokenForm,
+  poolSettingForm,
+  removeNotifyForm,
+  repairLimitForm,
+  resetSettingForm,
+  testNotifyForm,
+  useTokenForm,
+} from "./setting_forms.ts";
+import { ActionButton, bindForm, buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import { resultOf } from "../../base/form_spec.ts";
 
 interface SettingsView {
   readonly address: AddressStatus;
   readonly settings: readonly PoolSetting[];
-  /** A submitted value that awaits confirmation. */
-  readonly toConfirm: UnconfirmedSetting | undefined;
   /** The hosts of the pool's address, and of this node's --notify. The rest may be a secret. */
   readonly notify: { readonly pool: string | undefined; readonly own: string | undefined };
   /** The pool's repair limit and this node's --repair-rate, in bytes per second. */
   readonly repair: { readonly pool: number | null; readonly own: number | undefined };
-  /** A token that is not in use yet, if the visitor has asked for one. */
-  readonly newToken: string | null;
-  /** After a change of the token: the nodes that have not confirmed it. */
-  readonly unconfirmed: readonly string[] | null;
-  readonly outcome: FormOutcome;
 }
 
 /** The whole page. */
 export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
-  const { unconfirmed, outcome } = view;
   return (
     <Page view={frame} title="Settings" page="settings" look="settings">
       <Head
@@ -52,40 +48,25 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
           </>
         }
       />
-      <Outcome
-        refusal={view.toConfirm ? null : outcome.refusal}
-        told={unconfirmed === null ? outcome.told : changedWords(unconfirmed)}
-      />
-      {view.toConfirm && (
-        <ConfirmLowering
-          action="/ui/settings/storage"
-          back="/ui/settings"
-          setting={view.toConfirm}
-        />
-      )}
-      <Notifications {...view.notify} node={frame.node.name} />
-      <Storage settings={view.settings} />
-      <AddressSection {...view.address} />
-      <RepairLimit {...view.repair} node={frame.node.name} />
+      <FormNotice frame={frame} />
+      <Notifications view={view.notify} frame={frame} />
+      <Storage view={view} frame={frame} />
+      <AddressSection view={view.address} frame={frame} />
+      <RepairLimit view={view.repair} frame={frame} />
       <Section id="token" title="Admin token">
         <p class="block-end">
           The admin token grants full access. Creating a new one revokes the earlier tokens on all
           nodes and logs out their sessions. Users and their keys are not affected. After an admin
           has left or a gateway was retired, <a href="/ui/revoke">replace the pool secret too</a>.
         </p>
-        {view.newToken === null
-          ? (
-            <form method="post" action="/ui/settings/token#token">
-              <button type="submit" class="btn">New admin token…</button>
-            </form>
-          )
-          : <TokenForm token={view.newToken} />}
+        <TokenForm frame={frame} />
       </Section>
     </Page>
   );
 }
 
-function Notifications({ pool, own, node }: SettingsView["notify"] & { readonly node: string }) {
+function Notifications({ view: { pool, own }, frame }: PageProps<SettingsView["notify"]>) {
+  const form = bindForm(frame, notifyForm, {});
   const host = own ?? pool;
   return (
     <Section id="notifications" title="Notifications">
@@ -97,37 +78,38 @@ function Notifications({ pool, own, node }: SettingsView["notify"] & { readonly 
       </p>
       {own !== undefined && (
         <p class="block-end">
-          <b>{node} was started with an address of its own, and posts to {own}.</b>{" "}
+          <b>{frame.node.name} was started with an address of its own, and posts to {own}.</b>{" "}
           The address below applies to nodes without their own.
         </p>
       )}
-      <form method="post" action="/ui/settings/notify" class="tools">
+      <Form {...form.props} look="tools">
         <InputField
           label={pool === undefined ? "Address" : `New address to replace ${pool}`}
           type="url"
-          name="url"
+          {...form.text("url")}
+          data-secret
           placeholder="https://ntfy.sh/my-topic"
           autocomplete="off"
           required
           grows
         />
         <button type="submit" class="btn btn-main">Save</button>
-      </form>
+      </Form>
       {(pool ?? own) !== undefined && (
-        <form method="post" action="/ui/settings/notify/test" class="acts">
+        <Form {...buttonForm(testNotifyForm, {})} look="acts">
           <button type="submit" class="btn">Send a test message</button>
           {pool !== undefined && (
-            <button type="submit" class="btn" formaction="/ui/settings/notify/remove">
+            <button type="submit" class="btn" formaction={removeNotifyForm.action}>
               Remove the address
             </button>
           )}
-        </form>
+        </Form>
       )}
     </Section>
   );
 }
 
-function Storage({ settings }: Pick<SettingsView, "settings">) {
+function Storage({ view: { settings }, frame }: PageProps<SettingsView>) {
   return (
     <Section id="storage" title="Retention, copies and timeouts">
       <p>
@@ -135,34 +117,40 @@ function Storage({ settings }: Pick<SettingsView, "settings">) {
         or the default. To change the copies of existing files, set a{" "}
         <a href="/ui/policies">storage policy</a>.
       </p>
-      {settings.map((one) => (
-        <form method="post" action="/ui/settings/storage" class="setting">
-          <input type="hidden" name="flag" value={one.name} />
-          <div>
-            <p>{settingHelp[one.name]}.</p>
-            <p class="caption said">
-              <code>{one.name}</code>
-              {(one.source !== "node" || one.differing.length > 0) && `: ${describeSource(one)}.`}
-            </p>
-          </div>
-          <SettingField flag={one.name} value={one.value} />
-          <span class="acts">
-            <SaveButton flag={one.name} />
-            {one.source !== "node" && <ResetButton flag={one.name} />}
-            {(one.source === "merge" || one.source === "node" && one.differing.length > 0) && (
-              <button type="submit" class="btn btn-bare" name="pin" value="1">
-                Use on all nodes<span class="sr">: {settingLabels[one.name]}</span>
-              </button>
-            )}
-          </span>
-        </form>
-      ))}
+      {settings.map((one) => <Setting view={one} frame={frame} />)}
     </Section>
   );
 }
 
-function RepairLimit({ pool, own, node }: SettingsView["repair"] & { readonly node: string }) {
-  const rate = pool === null ? "" : typedRate(pool);
+function Setting({ view, frame }: PageProps<PoolSetting>) {
+  const { name: flag, value, source, differing } = view;
+  const shown = settingValues({ flag, value });
+  const form = bindForm(frame, poolSettingForm, { subject: { flag }, shown });
+  return (
+    <Form {...form.props} look="setting">
+      <div>
+        <p>{settingHelp[flag]}.</p>
+        <p class="caption said">
+          <code>{flag}</code>
+          {(source !== "node" || differing.length > 0) && `: ${describeSource(view)}.`}
+        </p>
+      </div>
+      <SettingField flag={flag} form={form} />
+      <span class="acts">
+        <SaveButton flag={flag} />
+        {source !== "node" && <ResetButton flag={flag} action={resetSettingForm.action} />}
+        {(source === "merge" || source === "node" && differing.length > 0) && (
+          <button type="submit" class="btn btn-bare" name="pin" value="1">
+            Use on all nodes<span class="sr">: {settingLabels[flag]}</span>
+          </button>
+        )}
+      </span>
+    </Form>
+  );
+}
+
+function RepairLimit({ view: { pool, own }, frame }: PageProps<SettingsView["repair"]>) {
+  const form = bindForm(frame, repairLimitForm, { shown: { rate: typedRate(pool) } });
   return (
     <Section id="repair" title="Repair limit">
       <p class="block-end">
@@ -172,31 +160,31 @@ function RepairLimit({ pool, own, node }: SettingsView["repair"] & { readonly no
       </p>
       {own !== undefined && (
         <p class="block-end">
-          {node} was started with a limit of {describeRate(own)}. The lower limit applies.
+          {frame.node.name} was started with a limit of{" "}
+          {describeRate(own)}. The lower limit applies.
         </p>
       )}
-      <form method="post" action="/ui/settings/repair" class="tools">
-        <SizeField
+      <Form {...form.props} look="tools">
+        <TextField
           label="Download rate per node"
-          name="rate"
-          value={rate}
+          {...form.text("rate")}
           placeholder="no limit; for example 5Mbit/s"
           grows
         />
-        <Shown field="rate" value={rate} />
         <button type="submit" class="btn">Set the limit</button>
-      </form>
+      </Form>
       {pool !== null && (
-        <form method="post" action="/ui/settings/repair" class="acts">
-          <button type="submit" class="btn" name="rate" value="">Remove the limit</button>
-        </form>
+        <Form {...buttonForm(repairLimitForm, { rate: "" })} look="acts">
+          <button type="submit" class="btn">Remove the limit</button>
+        </Form>
       )}
     </Section>
   );
 }
 
 /** A rate as its admin probably typed it. */
-function typedRate(bytesPerSecond: number): string {
+export function typedRate(bytesPerSecond: number | null): string {
+  if (bytesPerSecond === null) return "";
   const megabits = bytesPerSecond / 125_000;
   return Number.isInteger(megabits) ? `${megabits}Mbit/s` : formatRate(bytesPerSecond);
 }
@@ -206,11 +194,17 @@ function describeRate(bytesPerSecond: number): string {
   return `${formatRate(bytesPerSecond)} (${Number((bytesPerSecond / 125_000).toFixed(1))} Mbit/s)`;
 }
 
-/** The token is shown before it holds, so that a lost answer locks nobody out. */
-function TokenForm({ token }: { readonly token: string }) {
+/** The token is shown before it takes effect, so that a lost response locks nobody out. */
+function TokenForm({ frame }: Pick<PageProps<unknown>, "frame">) {
+  const shown = { token: resultOf(frame, offerTokenForm) ?? "" };
+  const form = bindForm(frame, useTokenForm, { shown });
+  const token = form.text("token").value;
+  if (token === "") {
+    return <ActionButton spec={offerTokenForm} given={{}}>New admin token…</ActionButton>;
+  }
   return (
-    <form method="post" action="/ui/token" class="stack">
-      <input type="hidden" name="token" value={token} />
+    <Form {...form.props} look="stack">
+      <input type="hidden" name="token" value={token} data-secret />
       <CopyField label="The new token (shown only once)" value={token} />
       <Checkbox required>
         <span>I have saved it</span>
@@ -219,15 +213,6 @@ function TokenForm({ token }: { readonly token: string }) {
         <button type="submit" class="btn btn-risk">Use the new token</button>
         <a class="btn" href="/ui/settings">Keep the current token</a>
       </div>
-    </form>
+    </Form>
   );
-}
-
-function changedWords(unconfirmed: readonly string[]): string {
-  const late = unconfirmed.length === 0
-    ? ""
-    : ` The old token still works at ${listed(unconfirmed)}. Offline nodes get the new token ` +
-      "when they return, unless they run with --control self.";
-  return "The pool has the new token. Give it to your programs, and to other gateways and edge " +
-    `nodes.${late}`;
 }

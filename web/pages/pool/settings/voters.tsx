@@ -12,6 +12,15 @@ import { Section, TextNotice } from "../../base/picture.tsx";
 import { Table } from "../../base/table.tsx";
 import { capital } from "../../base/words.ts";
 import { withZoneNames, type ZonedNode } from "../../../../shared/cluster/membership/zone_names.ts";
+import { buttonForm, Form } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
+
+/** `count` is 3 or 5. */
+export const votersForm = {
+  action: "/ui/forms/voters/set",
+  subject: ["count"],
+  fields: {},
+} as const satisfies FormSpec;
 
 /** A change that waits for the operator. */
 export interface VotersPlanView {
@@ -77,11 +86,10 @@ export function VotersPlanPage({ view: { count, plan, nodes }, frame }: PageProp
           ))}
         </Table>
       </div>
-      <form method="post" action="/ui/voters" class="acts block-s">
-        <input type="hidden" name="count" value={count} />
+      <Form {...buttonForm(votersForm, { count: String(count) })} look="acts block-s">
         <button type="submit" class="btn btn-main">Use {voters}</button>
         <a class="btn" href="/ui/policies#voters">Cancel</a>
-      </form>
+      </Form>
     </Page>
   );
 }

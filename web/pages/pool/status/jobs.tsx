@@ -9,9 +9,18 @@ import { IncidentList } from "./incident_list.tsx";
 import { Ago, Details, Glyph, Section } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { counted, whole } from "../../base/words.ts";
+import { ActionButton } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
 
 /** Here, the jobs are also those that have ended, the newest first. */
 export type JobsView = Pick<PoolView, "now" | "nodes" | "jobs" | "incidents">;
+
+/** Cancels a job of any node. */
+export const cancelJobForm = {
+  action: "/ui/forms/nodes/cancel-job",
+  subject: ["id"],
+  fields: {},
+} as const satisfies FormSpec;
 
 const jobsMax = 100;
 /** Finished jobs beyond these are folded, so that they do not push the rest off the screen. */
@@ -88,10 +97,9 @@ export function Job({ job, now }: { readonly job: JobSnapshot; readonly now: num
             `${formatSize(done)} of ${formatSize(total)}`}
       </span>
       {job.cancellable && !ended && (
-        <form method="post" action="/ui/jobs/cancel">
-          <input type="hidden" name="id" value={job.id} />
-          <button type="submit" class="btn btn-bare">Cancel</button>
-        </form>
+        <ActionButton spec={cancelJobForm} given={{ id: job.id }} look="btn btn-bare">
+          Cancel
+        </ActionButton>
       )}
     </li>
   );

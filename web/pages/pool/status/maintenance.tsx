@@ -4,14 +4,22 @@ import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import type { Sign, Tone } from "../../../charts/glyph.ts";
 import { Checkbox } from "../../base/fields.tsx";
 import { Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
 import { Command, Glyph, Section } from "../../base/picture.tsx";
 import { capital, cliCommand, counted, listed } from "../../base/words.ts";
 import { Advice } from "./advice.tsx";
+import { bindForm, type BoundForm, buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
+import { collectForm } from "../../base/collect_form.ts";
+
+/** "Read all blocks". */
+export const readAllForm = {
+  action: "/ui/forms/maintenance/read",
+  subject: [],
+  fields: {},
+} as const satisfies FormSpec;
 
 interface MaintenanceView {
   readonly findings: readonly Finding[];
-  readonly outcome: FormOutcome;
 }
 
 /** The worst comes first. */
@@ -34,7 +42,7 @@ export function MaintenancePage({ view, frame }: PageProps<MaintenanceView>) {
       >
         <a class="btn" href="/ui/maintenance">Check again</a>
       </Head>
-      <Outcome {...view.outcome} />
+      <FormNotice frame={frame} />
       <ul class="findings" aria-label="Findings">
         {Object.keys(looks).flatMap(those).map((finding) => <FindingRow {...finding} />)}
       </ul>
@@ -43,13 +51,13 @@ export function MaintenancePage({ view, frame }: PageProps<MaintenanceView>) {
           The pool repairs itself automatically. Healing fetches missing blocks immediately. Reading
           all blocks also finds corrupt ones, and may take hours.
         </p>
-        <form method="post" action="/ui/maintenance/read" class="acts">
+        <Form {...buttonForm(readAllForm, {})} look="acts">
           <HealButton />
           <button type="submit" class="btn">Read all blocks</button>
           <span role="status" data-heal-says></span>
-        </form>
+        </Form>
       </Section>
-      <Collect />
+      <Collect form={bindForm(frame, collectForm, {})} />
     </Page>
   );
 }
@@ -87,15 +95,15 @@ function FindingRow({ state, what, found, todo }: Finding) {
   );
 }
 
-function Collect() {
+function Collect({ form }: { readonly form: BoundForm<typeof collectForm> }) {
   return (
     <Section id="collect" title="Unused blocks">
       <p class="block-end">
         Blocks that no file, version or trash uses any more are deleted after a while. You can free
         their space now.
       </p>
-      <form method="post" action="/ui/maintenance/collect" class="stack">
-        <Checkbox name="force" value="1">
+      <Form {...form.props} look="stack">
+        <Checkbox {...form.box("force")}>
           <span>
             Also delete the blocks of files whose metadata was lost through database damage. Those
             files can then no longer be rescued.
@@ -104,7 +112,7 @@ function Collect() {
         <div class="acts">
           <button type="submit" class="btn">Delete unused blocks</button>
         </div>
-      </form>
+      </Form>
     </Section>
   );
 }

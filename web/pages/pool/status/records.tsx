@@ -2,17 +2,19 @@
 
 import type { UnreadableRow } from "../../../../shared/api/record_answers.ts";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../../base/outcome.tsx";
-import { recordsPath } from "../../base/unreadable_notice.tsx";
 import { counted } from "../../base/words.ts";
+import { buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
 
-interface RecordsView {
-  readonly records: readonly UnreadableRow[];
-  readonly outcome: FormOutcome;
-}
+/** Stores a record's safe value, or deletes the record. */
+export const resetRecordForm = {
+  action: "/ui/forms/records/reset",
+  subject: ["id"],
+  fields: {},
+} as const satisfies FormSpec;
 
 /** The whole page. */
-export function RecordsPage({ view: { records, outcome }, frame }: PageProps<RecordsView>) {
+export function RecordsPage({ view: records, frame }: PageProps<readonly UnreadableRow[]>) {
   return (
     <Page view={frame} title="Unreadable records" page="maintenance" look="settings">
       <Head
@@ -22,10 +24,9 @@ export function RecordsPage({ view: { records, outcome }, frame }: PageProps<Rec
           : `${counted(records.length, "unreadable record")}.`}
         says="The pool refuses the operations that depend on an unreadable record. A reset keeps what is readable, and deletes no files."
       />
-      <Outcome {...outcome} />
+      <FormNotice frame={frame} />
       {records.map(({ id, subject, fields, effect, obstacle }) => (
-        <form method="post" action={`${recordsPath}/reset`} class="setting">
-          <input type="hidden" name="id" value={id} />
+        <Form {...buttonForm(resetRecordForm, { id })} look="setting">
           <div>
             <p>
               <b>{subject}</b>: cannot read {fields.join(", ") || "any field"}
@@ -38,7 +39,7 @@ export function RecordsPage({ view: { records, outcome }, frame }: PageProps<Rec
               Reset<span class="sr">: {subject}</span>
             </button>
           )}
-        </form>
+        </Form>
       ))}
     </Page>
   );

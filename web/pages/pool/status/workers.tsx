@@ -6,11 +6,20 @@ import type { Sign, Tone } from "../../../charts/glyph.ts";
 import { Ago, Glyph, Section } from "../../base/picture.tsx";
 import { Table } from "../../base/table.tsx";
 import { capital, counted, withTimes } from "../../base/words.ts";
+import { buttonForm, Form } from "../../base/form.tsx";
+import type { FormSpec } from "../../base/form_spec.ts";
 
 export interface WorkersView {
   readonly now: number;
   readonly workers: readonly WorkerSnapshot[];
 }
+
+/** `verb` is "pause" or "resume". */
+export const workerForm = {
+  action: "/ui/forms/workers/pause",
+  subject: ["worker", "verb"],
+  fields: {},
+} as const satisfies FormSpec;
 
 const marks: Readonly<Record<WorkerSnapshot["state"], readonly [Sign, Tone]>> = {
   running: ["fetching", "held"],
@@ -74,12 +83,11 @@ function WorkerRow({ worker, now }: { readonly worker: WorkerSnapshot; readonly 
         )}
       </td>
       <td class="num">
-        <form method="post" action={`/ui/workers/${verb}`}>
-          <input type="hidden" name="worker" value={worker.name} />
+        <Form {...buttonForm(workerForm, { worker: worker.name, verb })} look="">
           <button type="submit" class="btn btn-bare" aria-label={`${verb} ${worker.name}`}>
             {capital(verb)}
           </button>
-        </form>
+        </Form>
       </td>
     </tr>
   );

@@ -89,10 +89,10 @@ Deno.test("clusterRoutes() carries out forms, and shows a refused order's page a
   const cluster = fakeCluster();
   await withGateway([{}], async ({ base, nodes }) => {
     const post = async (order: string, node: string, headers = {}) => {
-      const answer = await fetch(`${base}/ui/cluster/${order}`, {
+      const answer = await fetch(`${base}/ui/forms/cluster/${order}`, {
         method: "POST",
         redirect: "manual",
-        body: new URLSearchParams({ node }),
+        body: new URLSearchParams({ node, _once: "a" }),
         headers,
       });
       await answer.body?.cancel();
@@ -100,6 +100,7 @@ Deno.test("clusterRoutes() carries out forms, and shows a refused order's page a
     };
     const done = (order: string) => `/ui/nodes?told=${order}&node=node-1`;
     assert.deepEqual(await post("pause", "node-1"), [303, done("pause")]);
+    assert.deepEqual(await post("pause", "node-1"), [303, done("pause")], "a double click");
     assert.deepEqual(await post("add", ""), [303, done("add")]);
     assert.deepEqual(cluster.asked, ["pause node-1"]);
     const [status] = await post("pause", "node-1", { origin: "https://elsewhere.example" });

@@ -5,6 +5,7 @@ import { asking } from "../../../../http/team.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
 import type { FakeOptions } from "./fake_node.ts";
 import { withGateway } from "./gateway_bench.ts";
+import { stamped } from "../../../../http/html_forms.ts";
 
 const [second, third] = ["the-second-token-of-the-pool", "the-third-token-of-the-pool"];
 
@@ -81,7 +82,7 @@ Deno.test("a gateway takes the token of the dashboard, whose visitor stays in", 
   await withGateway([fake], async ({ base }) => {
     await accepts(base, testToken);
     const admin = asking(base, { authorization: `Bearer ${testToken}` });
-    const changed = await admin("POST /ui/token", { body: new URLSearchParams({ token: second }) });
+    const changed = await admin("POST /ui/forms/token/use", { body: stamped({ token: second }) });
     await accepts(base, second);
     assert.equal(await statusOf(base, testToken), 401);
     const cookie = changed.headers.get("set-cookie")?.split(";")[0] ?? "";
