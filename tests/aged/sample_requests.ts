@@ -15,18 +15,20 @@ export async function sendSample(
   const [method = "", target = ""] = fill(request).split(" ");
   const value = body &&
     JSON.parse(fill(JSON.stringify(body).replace(/"(\$(start|tomorrow))"/g, "$1")));
+  // A warning renders the form's page, and this one does not grow with the pool.
+  const formOf = (_consent?: string) => stamped({ _page: "/ui/devices", ...value, _consent });
   const sent = {
     headers: {
       depth: method === "PROPFIND" ? "1" : "infinity",
       destination: endpoint + fill("/dav/$dir/moved/"),
     },
     ...value && { body: /^\/(api|dav|s)\//.test(target) ? value : new URLSearchParams(value) },
-    ...target.startsWith("/ui/forms/") && { body: stamped(value) },
+    ...target.startsWith("/ui/forms/") && { body: formOf() },
   };
   let answer = await ask(`${method} ${target}`, sent);
   const _consent = consentIn(answer.text);
   if (_consent) {
-    answer = await ask(`${method} ${target}`, { body: stamped({ ...value, _consent }) });
+    answer = await ask(`${method} ${target}`, { body: formOf(_consent) });
   }
   const { status, text, json } = answer;
   for (const [name, path] of Object.entries(saves)) {
