@@ -77,6 +77,18 @@ Deno.test("the rename of a deep folder takes index keys in proportion to its dep
   assert.ok(charactersAt(450) < 12 * charactersAt(45));
 });
 
+Deno.test("a request for a link can name as many long files as a link can have", () =>
+  withTeam(async ({ admin }) => {
+    const find = (length: number) => {
+      const names = Array.from({ length }, (_, at) => `${"long/".repeat(30)}${at}`);
+      return admin("POST /api/links/find", { body: { names } });
+    };
+    assert.equal((await find(1_000)).status, 200);
+    const { detail, limit } = (await find(3_000)).json;
+    const expected = "Cannot use body: names: it has 3,000 items; the limit is 1000";
+    assert.deepEqual([detail, limit], [expected, 1_000]);
+  }));
+
 Deno.test("the start of an upload in parts reads no unfinished uploads", async () => {
   using counter = new RowCounter();
   await withTeam(async ({ admin }) => {

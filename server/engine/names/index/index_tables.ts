@@ -3,8 +3,7 @@
 //
 //   names      every file record and displaced file; `tree` is NULL if neither tree shows it, and
 //              `revised` is 1 for a file changed since its creation, else 0 (NULL if internal)
-//   folders    the totals and newest change of everything below each folder; a row has only the
-//              last `segment` of its path, and is found by folderKey()
+//   folders    the totals and newest change of everything below each folder, by folderKey()
 //   recent     how many files each author stored or deleted in a folder, by hour
 //   trash      each deleted file under each of its ancestors, for paging by time
 //   deleters   the trash totals of each folder, by the user who deleted the files

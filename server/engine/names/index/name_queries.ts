@@ -34,8 +34,8 @@ export interface SearchSlice<Cursor> {
 }
 
 /**
- * The result of one SQL search query: a JSON array of the names or folder IDs that may match, the number of rows
- * examined, and the position of the last row.
+ * The result of one SQL search query: a JSON array of the names or folder IDs that may match, the
+ * number of rows examined, and the position of the last row.
  */
 interface Candidates<Cursor> {
   readonly names: string;

@@ -144,7 +144,8 @@ const withWholePaths = (table: string) => `
   ALTER TABLE ${table} RENAME key TO name;`;
 const format4 = `${withWholePaths("folders")} ${withWholePaths("space")}
   INSERT INTO folders_text (folders_text) VALUES ('delete-all');
-  INSERT INTO folders_text (rowid, text) SELECT id, replace(name, 'Łódź', 'lodz') || '//' FROM folders;
+  INSERT INTO folders_text (rowid, text)
+    SELECT id, replace(name, 'Łódź', 'lodz') || '//' FROM folders;
   PRAGMA user_version = 4;`;
 const lowercased = (table: string, folded: string, text: string) => `
   INSERT INTO ${table}_text (${table}_text, rowid, text)
