@@ -45,6 +45,7 @@ export const problemKinds: Readonly<Record<ErrorCode, ProblemKind>> = {
   too_few_copies: { status: 503, title: "Too few copies", retryAfterSeconds: 5 },
   read_only: { status: 503, title: "Read-only", retryAfterSeconds: 5 },
   not_ready: { status: 503, title: "Not ready", retryAfterSeconds: 2 },
+  record_damaged: { status: 503, title: "Damaged record", retryAfterSeconds: 1 },
   clock_off: { status: 503, title: "Clock off", retryAfterSeconds: 5 },
   unavailable: { status: 504, title: "Nodes with the data did not respond" },
   full: { status: 507, title: "Full" },

@@ -35,6 +35,7 @@ export type ErrorCode =
   | "too_few_copies" // a push could not reach its minimum of copies
   | "read_only" // the council cannot be reached
   | "not_ready" // still joining
+  | "record_damaged" // this node's copy of a record is not repaired yet
   | "clock_off" // this node's clock differs from the others'
   | "unavailable" // holders did not answer in time
   | "full" // block capacity reached

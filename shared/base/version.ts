@@ -45,6 +45,9 @@ export const deletionPausesFeature = "deletion-pauses";
  */
 export const privatePastFeature = "private-past";
 
+/** The feature of records with checksums. A node of 0.10.0 would change a row and keep its sum. */
+export const checksumsFeature = "checksums";
+
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
@@ -70,6 +73,7 @@ export const knownFeatures: readonly string[] = [
   secondZoneFeature,
   deletionPausesFeature,
   privatePastFeature,
+  checksumsFeature,
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

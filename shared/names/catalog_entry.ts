@@ -11,6 +11,8 @@ import { digestOfKey } from "../cluster/ring/slot.ts";
 export interface CatalogEntry {
   readonly key: RecordKey;
   readonly value: Value;
+  /** Marks the empty stand-in for a damaged internal record in a list of names. */
+  readonly isDamaged?: true;
 }
 
 /** The place of an entry in the fingerprint tree, and its identity. */
@@ -27,9 +29,17 @@ export function entrySupersedes(next: Value, held: Value | undefined): boolean {
 }
 
 /** Point and id of an entry. @throws never */
-export function markOf({ key, value }: CatalogEntry): EntryMark {
+export function markOf(
+  { key, value }: { readonly key: RecordKey; readonly value: Pick<Value, "version"> },
+): EntryMark {
+  const id = sha256(encodePlain([key.kind, key.name, value.version])).slice(0, 16);
+  return { point: pointOf(key), id };
+}
+
+/** The point of all entries under a key. @throws never */
+export function pointOf(key: RecordKey): number {
   const digest = digestOfKey(key);
   let point = 0;
   for (let at = 0; at < 6; at++) point = point * 256 + (digest[at] ?? 0);
-  return { point, id: sha256(encodePlain([key.kind, key.name, value.version])).slice(0, 16) };
+  return point;
 }

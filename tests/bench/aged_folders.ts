@@ -8,7 +8,7 @@ import { DatabaseSync } from "node:sqlite";
 import { addBlock, markIndexed } from "../../server/engine/blocks/store/block_index.ts";
 import { headerOf, placeAt } from "../../server/engine/blocks/store/segment_format.ts";
 import { ballotOf } from "../../server/engine/cluster/consensus/ballot_bytes.ts";
-import { registerStatements } from "../../server/engine/cluster/consensus/register_rows.ts";
+import { registerStatements } from "../../server/engine/cluster/consensus/register_statements.ts";
 import { ringPlacement } from "../../server/engine/cluster/consensus/ring_placement.ts";
 import { putEntry } from "../../server/engine/names/catalog_table.ts";
 import {

@@ -45,6 +45,7 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
   disk_slow: "a node's disk is slow to flush writes",
   backup_failed: "the last [backup](backup.md) or prune failed",
   backup_overdue: "a scheduled backup is late by half its interval",
+  record_damaged: "a node cannot repair a [damaged record](disasters.md#a-record-is-damaged)",
   record_unreadable: "an [internal record](disasters.md#a-record-is-unreadable) is unreadable",
   rename_unfinished:
     "a [folder rename](folders.md#if-a-rename-is-interrupted) was cancelled or has failed",
@@ -107,6 +108,7 @@ const workerTasks: Readonly<Record<string, string>> = {
   "notify": "sends notifications",
   "offers": "imports file names after a merge or recovery",
   "provide": "announces files in the DHT",
+  "record scrub": "verifies and repairs the records of files and keys",
   "record sweep": "compares the node's votes with its catalog",
   "references": "computes which blocks the node should store",
   "repair": "fetches missing copies",

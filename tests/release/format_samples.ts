@@ -84,6 +84,7 @@ const rosterChanges = [
   ...["leave", "expel", "offered"].map((kind) => ({ kind, id: b, since: 2 })),
   { kind: "turn", id: b, since: 2, leaving: true },
   { kind: "resize", id: b, since: 2, capacity: 8 },
+  { kind: "renew", at: 4 },
   { kind: "lost", id: b },
   { kind: "feature", name: "erasure", at: 4 },
   { kind: "revoke", lost: [b], revocation },
@@ -379,6 +380,10 @@ export const samples = {
     },
     "about the disk": { ...profile, report: diskReport },
     "about the database": { ...profile, report: { slowDatabase: true } },
+    "about damaged records": {
+      ...profile,
+      report: { damagedRecords: { count: 2, first: "file a" } },
+    },
     "about the index": { ...profile, report: { indexFailed: true } },
     "about the name": {
       ...profile,

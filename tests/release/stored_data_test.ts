@@ -3,9 +3,11 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { CatalogRecovery } from "../../server/engine/names/catalog_recovery.ts";
 import { readRunNote } from "../../server/platform/disk/last_run.ts";
 import { databaseFile } from "../../server/platform/disk/renewal.ts";
+import { until } from "../e2e/until.ts";
 import { LocalPool } from "../pool/local_pool.ts";
 import { runVerb } from "../pool/local_verbs.ts";
 import { Overrides } from "../sim/world/overrides.ts";
@@ -40,10 +42,26 @@ for (const { version, commit } of [firstFormat, ...releases]) {
         using _passphrase = withPassphrase();
         const place = placeOf(pool, frozen);
         await checkAll(test, place, { ...frozen, saved });
+        await assertChecksumsAdded(place);
         assert.match(await place.cli("records"), /all internal records are readable/);
         await assertNoHarm(place);
       },
     );
+  }
+}
+
+/** The pool enables checksums by itself, and no intact row of an earlier release looks damaged. */
+async function assertChecksumsAdded({ pool }: Place): Promise<void> {
+  await until(
+    "the feature",
+    () => pool.node(0).report().status.roster.features?.includes("checksums") ?? false,
+  );
+  const sql = `SELECT 1 FROM register_row WHERE ballots_sum + value_sum IS NULL
+    UNION ALL SELECT 1 FROM catalog WHERE sum IS NULL`;
+  for (const node of pool.running) {
+    using database = new DatabaseSync(join(node.folder, databaseFile), { readOnly: true });
+    await until("the checksums", () => database.prepare(sql).get() === undefined);
+    assert.doesNotMatch(node.log.join("\n"), /record_damaged/);
   }
 }
 

@@ -43,6 +43,9 @@ export async function hunt(
 /** One hunt for each mutant. The limits are several times the usual number of runs. */
 export const hunts: readonly Hunt[] = [
   { mutant: "forget-adopted-roster", profile: "crashes", seed: 1, runs: 40, fails: "safety" },
+  { mutant: "damaged-row-is-empty", profile: "damage", seed: 1, runs: 20, fails: "safety" },
+  { mutant: "handover-skips-damage", profile: "damage", seed: 3, runs: 40, fails: "safety" },
+  { mutant: "damage-forgets-promise", profile: "damage", seed: 16, runs: 99, fails: "safety" },
   { mutant: "point-by-hash-alone", profile: "points", seed: 1, runs: 20, fails: "safety" },
   { mutant: "points-dealt-anew", profile: "points", seed: 1, runs: 20, fails: "safety" },
   { mutant: "old-point-taken-back", profile: "points", seed: 1, runs: 40, fails: "safety" },

@@ -451,6 +451,24 @@ const patches = {
     from: "generationOf(left) !== generationOf(right)",
     to: "false",
   }],
+  // D1: a damaged row votes as an empty one.
+  "damaged-row-is-empty": [{
+    file: acceptor,
+    from: "const isIntact = stored.damage === undefined;",
+    to: "const isIntact = true;",
+  }],
+  // D1: a handover omits a damaged row.
+  "handover-skips-damage": [{
+    file: "slot_reader.ts",
+    from: "if (damage !== undefined) return undefined;",
+    to: "",
+  }],
+  // D2: a voter with damaged ballots forgets its promise, and accepts in the same epoch.
+  "damage-forgets-promise": [{
+    file: "damage.ts",
+    from: "if (!isOutdated) return undefined;",
+    to: "",
+  }],
 } satisfies Record<string, readonly Patch[]>;
 
 /** The name of a rule that can be broken. */

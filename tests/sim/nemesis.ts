@@ -4,6 +4,7 @@
 
 import type { NodeId } from "../../shared/base/ids.ts";
 import { useCatalogs } from "./catalogs.ts";
+import { damageRow, repairRows } from "./damage.ts";
 import { feed, pauseNode, plan, resumeNode, type SimNode, startNode } from "./sim_node.ts";
 import { offerRecords } from "./offering.ts";
 import { calmNetwork } from "./sim_network.ts";
@@ -70,6 +71,7 @@ export function startNemesis(world: World, until: number): void {
   every(profile.pauseEveryMs, pauseOne);
   every(profile.clockEveryMs, setClock);
   every(profile.wipeEveryMs, wipeOne);
+  every(profile.damageEveryMs, () => damageRow(world, world.prng.pick(running(world))));
   every(profile.joinEveryMs, joinOne);
   every(profile.leaveEveryMs, leaveOne);
   every(profile.expelEveryMs, expelOne);
@@ -89,6 +91,7 @@ export function calm(world: World): void {
     node.clockOffMs = 0;
     node.isOld = false;
     node.disk.isFull = false;
+    node.disk.damaged.clear();
     node.delayMs = node.fsyncMs = 0;
     if (node.isPaused) resumeNode(node);
     if (node.state === "down") launch(world, node);
@@ -115,6 +118,7 @@ function care(world: World, node: SimNode): void {
     feed(world, node, { kind: "propose", proposal: { kind: "leave" } });
   }
   if (member && roster !== undefined) expelDead(world, { node, ids: roster.members });
+  repairRows(world, node);
   if (member) offerRecords(world, node);
   if (member && roster && world.profile.upgradeEveryMs > 0) followRule(world, node, roster);
   if (prng.chance(0.5)) report(world, node);

@@ -37,6 +37,8 @@ export interface Profile {
   readonly clockEveryMs: number;
   /** A node's disk is lost, and it starts as a new node. */
   readonly wipeEveryMs: number;
+  /** A row fails one of its checksums. */
+  readonly damageEveryMs: number;
   readonly joinEveryMs: number;
   readonly leaveEveryMs: number;
   /** A member expels a living one, because it believes that it is dead. */
@@ -100,6 +102,7 @@ const base: Profile = {
   pauseMs: 4_500,
   clockEveryMs: 0,
   wipeEveryMs: 0,
+  damageEveryMs: 0,
   joinEveryMs: 5_000,
   leaveEveryMs: 9_000,
   expelEveryMs: 0,
@@ -159,6 +162,17 @@ const withThree: readonly Profile[] = [
     joinEveryMs: 3_000,
     leaveEveryMs: 4_000,
     expelEveryMs: 4_000,
+  },
+  {
+    ...base,
+    name: "damage",
+    nodesMin: 3,
+    clients: 6,
+    thinkMs: 30,
+    creates: 0.3,
+    network: { ...mild, loss: 0.05, slow: 0.2, slowMax: 150 },
+    damageEveryMs: 80,
+    crashEveryMs: 8_000,
   },
   {
     ...base,

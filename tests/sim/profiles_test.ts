@@ -28,6 +28,10 @@ Deno.test("the profile slow-tombs removes tombstones", () => {
   assert.ok(reports.some(({ counts }) => counts.tombstones > 0));
 });
 
+Deno.test("the profile damage repairs rows", () => {
+  assert.ok(run({ seed: 1, profile: profileNamed("damage") }).counts.repairs > 10);
+});
+
 for (const profile of profiles) {
   const runs = profile.votersEveryMs + profile.upgradeEveryMs === 0 ? runsUsual : runsWithVoters;
   Deno.test(`${runs} runs of ${profile.name} are linearizable and live`, () => {

@@ -42,6 +42,10 @@ export interface SimDisk {
   readonly isEnding: boolean;
   /** The disk is full: it refuses writes until there is room again. */
   isFull: boolean;
+  /** The rows that fail a checksum. A write replaces the object, and so ends its damage. */
+  readonly damaged: Map<RegisterRow, NonNullable<RegisterRow["damage"]>>;
+  /** All rows as they were written. */
+  rows(): RegisterRow[];
   /** Makes the oldest `count` unsynced transactions durable. */
   sync(count: number): void;
   /** Drops what is not durable. */
@@ -90,9 +94,17 @@ export function createSimDisk(): SimDisk {
   const overlay: Overlay = { rows: new Map(), floors: new Map(), endedBy: Infinity };
   let pending: (readonly ConsensusWrite[])[] = [];
   let written = 0;
+  const damaged: SimDisk["damaged"] = new Map();
   return {
     boot: 0,
     isFull: false,
+    damaged,
+    rows() {
+      const intact = shownRows({ durable, overlay, damaged: new Map() });
+      return [...durable.slots.keys()].flatMap((slot) =>
+        intact.scan(slot, { after: "", limit: Infinity })
+      );
+    },
     offers: durable.offers,
     catalog: durable.catalog,
     write(writes) {
@@ -119,7 +131,7 @@ export function createSimDisk(): SimDisk {
       overlay.floors.clear();
       overlay.endedBy = Infinity;
     },
-    open: () => ({ saved: saved(durable), rows: shownRows({ durable, overlay }) }),
+    open: () => ({ saved: saved(durable), rows: shownRows({ durable, overlay, damaged }) }),
   };
 }
 
@@ -252,6 +264,7 @@ function saved({ leaving, council, rosters, ended, states }: Durable): SavedCons
 interface Source {
   readonly durable: Durable;
   readonly overlay: Overlay;
+  readonly damaged: SimDisk["damaged"];
 }
 
 function durableSlots({ durable, overlay }: Source): ReadonlyMap<Slot, SlotRows> {
@@ -264,9 +277,17 @@ function shownRows(source: Source): RegisterRows {
   const numberOf = (key: string) => numbers.get(key) ?? numbers.set(key, numbers.size + 1).size;
   const get = (slot: Slot, key: string) => {
     const shown = overlay.rows.get(rowName(slot, key));
-    return shown === undefined
+    const row = shown === undefined
       ? durableSlots(source).get(slot)?.rows.get(key)
       : shown.row ?? undefined;
+    const damage = row && source.damaged.get(row);
+    if (row === undefined || damage === undefined) return row;
+    return {
+      ...row,
+      ...damage === "ballots" && { promised: null, accepted: null },
+      value: null,
+      damage,
+    };
   };
   return {
     get,

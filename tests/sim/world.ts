@@ -49,6 +49,8 @@ export interface Counts {
   splits: number;
   pauses: number;
   wipes: number;
+  /** Damaged rows that were replaced. */
+  repairs: number;
   /** Disks that the operator declared lost. */
   givenUp: number;
   /** Nodes that were declared lost and returned as new ones. */
@@ -162,6 +164,7 @@ export function createWorld(options: WorldOptions): World {
       splits: 0,
       pauses: 0,
       wipes: 0,
+      repairs: 0,
       givenUp: 0,
       returned: 0,
       exits: 0,

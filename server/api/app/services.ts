@@ -1,5 +1,6 @@
 // What the HTTP app needs of a node, besides the pool. The node's composition root fills it in.
 
+import type { DamagedRecords } from "../../engine/jobs/resets/damage_resets.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import type { ringAnswer } from "../../../shared/api/ring_answers.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
@@ -118,6 +119,7 @@ export interface Services {
   readonly own: OwnRecords;
   /** Whether this node was started with --allow-despite-lock. */
   readonly allowsDespiteLock?: boolean;
+  readonly damagedRecords?: DamagedRecords;
   /** The access key of this node's settings. */
   readonly rootKey?: AccessKey | undefined;
   /** All other records, for a backup. */

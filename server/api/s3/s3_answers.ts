@@ -12,6 +12,7 @@ const codes: Partial<Record<ErrorCode, S3Code>> = {
   bad_request: "InvalidRequest",
   bad_setting: "InvalidArgument",
   busy: "SlowDown",
+  record_damaged: "ServiceUnavailable",
   clock_off: "ServiceUnavailable",
   conflict: "InvalidBucketState",
   digest_mismatch: "BadDigest",

@@ -12,6 +12,7 @@ import { dailyMaintenanceBefore } from "../../../shared/base/maintenance_window.
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
+import { watchSums } from "../../engine/cluster/consensus/row_sums.ts";
 import { Catalog } from "../../engine/names/catalog.ts";
 import { createCatalogWitness } from "../../engine/names/catalog_witness.ts";
 import { createFreshCatalog } from "../../engine/names/fresh_catalog.ts";
@@ -33,7 +34,9 @@ import { unlessStalled } from "../../platform/net/timing_driver.ts";
 import { type IndexFile, indexFileName } from "../../engine/names/index/file_index.ts";
 import { cutoffsOf } from "../../engine/files/past_files.ts";
 import { openSweepFile } from "../../engine/names/sweep_file.ts";
-import { poolSettingsFeature } from "../../../shared/base/version.ts";
+import { recordChannelLimits } from "../../engine/upkeep/records/record_talk.ts";
+import { RecordUpkeep } from "../../engine/upkeep/records/record_upkeep.ts";
+import { checksumsFeature, poolSettingsFeature } from "../../../shared/base/version.ts";
 import { asStrictTime } from "../../../shared/base/trusted_time.ts";
 
 const catalogChannel = {
@@ -55,6 +58,7 @@ export interface NodeCatalog {
   readonly sync: CatalogSync;
   readonly offers: Offers;
   readonly records: Records;
+  readonly recordUpkeep: RecordUpkeep;
   /** Adds the changes of these members to the catalog, as far as this node voted on them. */
   readonly settle: Settle;
   readonly freshCatalog: FreshCatalog;
@@ -75,7 +79,8 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const saved = { summaryFile, indexFile, onRowsDiffer: options.disk.brake.countNames };
   // Expire tombstones once a day, on all nodes at once, so that idle disks can sleep.
   const now = () => asStrictTime(dailyMaintenanceBefore(clock.strict()));
-  const catalog = await Catalog.open({ database, tombstoneAgeMs, now, clock, ...saved });
+  const hasSums = watchSums(database);
+  const catalog = await Catalog.open({ database, tombstoneAgeMs, now, clock, hasSums, ...saved });
   const channel = host.channel("catalog", catalogChannel);
   const read = async (key: RecordKey) => {
     const { stale } = await records.read(key, { settle: true });
@@ -127,7 +132,31 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
     );
     if (entry !== undefined) await Promise.all(gives.map((give) => give(entry, self)));
   };
-  return { catalog, recovery, sync, offers, records, settle, freshCatalog, spread };
+  const recordUpkeep = makeRecordUpkeep(options, { catalog, sync, records });
+  return { catalog, recovery, sync, offers, records, recordUpkeep, settle, freshCatalog, spread };
+}
+
+function makeRecordUpkeep(
+  { network: { self, host, netmap, consensus, features }, disk: { database }, log }: EngineParts,
+  { catalog, sync, records }: Pick<NodeCatalog, "catalog" | "sync" | "records">,
+): RecordUpkeep {
+  const upkeep = new RecordUpkeep({
+    self,
+    database,
+    catalog,
+    consensus,
+    log,
+    clock: systemClock,
+    channel: host.channel("records", recordChannelLimits),
+    read: (key, options) => records.read(key, options),
+    living: () => netmap.aliveOthers(),
+    nameOf: netmap.nameOf,
+    hasSums: () => features.isOn(checksumsFeature),
+    isCatalogUsable: () => sync.isOurs() && !sync.isOld(),
+  });
+  catalog.onDamage(upkeep.noteDamage);
+  consensus.onDamage(upkeep.noteDamage);
+  return upkeep;
 }
 
 function makeSync(

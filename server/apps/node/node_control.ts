@@ -292,6 +292,7 @@ function portsOf(
   const leave: LeavePorts = {
     ...shared,
     offered: () => engines.offers.done(),
+    checkRecords: (signal) => engines.recordUpkeep.checkAll(signal),
     listQuarantined: () => disk.blocks.listQuarantined(),
     endCatalogRebuild: () => engines.sync.endRebuild(),
     replicas: () => options.live.get("replicas"),

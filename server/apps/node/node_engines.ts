@@ -100,6 +100,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   return {
     catalog,
     recovery,
+    recordUpkeep: names.recordUpkeep,
     sync,
     offers,
     records,

@@ -1,6 +1,8 @@
 // Connects the events of a running node's parts, and holds the rules for them: what counts as
 // activity, what the other nodes are told, and when the node restarts itself.
 
+import { expelledIn } from "../../../shared/upkeep/health/expelled.ts";
+import { checksumsFeature } from "../../../shared/base/version.ts";
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import { safeCouncilMin } from "../../../shared/upkeep/health/vote_wait.ts";
 import { yieldToOtherPool } from "./beginning.ts";
@@ -12,6 +14,9 @@ import { auditRoster } from "./node_accounts.ts";
 import { isBarred, isDirectAdmin } from "../../engine/access/people/seeders.ts";
 import { publishFileChange } from "./file_activity.ts";
 import type { NodeParts } from "./node_parts.ts";
+
+/** How long a node runs before an expelled one no longer delays checksums. */
+const expelledWaitMs = 86_400_000;
 
 /** How often refresh() runs. */
 export const refreshDelay = { ms: 500, idleMs: 5_000 };
@@ -120,7 +125,19 @@ export function refresh(parts: NodeParts): void {
     network.netmap.alive().filter(network.netmap.lacksNothing).length === others.length + 1;
   if (!isSettled) network.scheduler.noteActivity();
   network.features.carryOver();
+  askForChecksums(parts);
   network.voters.follow();
+}
+
+/**
+ * Enables checksums once every member supports them. An expelled node may be the last one of the
+ * previous release, which could then no longer return. So it is waited for, but not forever.
+ */
+function askForChecksums({ network: { features, consensus }, disk }: NodeParts): void {
+  if (features.isOn(checksumsFeature)) return;
+  const isAwaited = disk.awake.now() < expelledWaitMs &&
+    expelledIn(consensus.history(), () => undefined).length > 0;
+  if (!isAwaited) features.ask(checksumsFeature);
 }
 
 /**

@@ -101,6 +101,7 @@ export function makeApp(
     undoFor,
     poolSettings,
     allowsDespiteLock: config.allowDespiteLock,
+    damagedRecords: options.engines.recordUpkeep,
     findRemoteDevice: (code) => findRemoteDevice(options, code),
   };
   const app = createApp(

@@ -103,6 +103,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   report.add(() => watch.ownReport());
   report.add(() => taskReport(parts));
   report.add(network.absences.report);
+  report.add(() => ({ damagedRecords: engines.recordUpkeep.report() }));
   report.add(() => ({
     links: linksOf(network.host.peers()),
     noRelay: config.noRelay || undefined,

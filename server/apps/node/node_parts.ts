@@ -12,6 +12,8 @@ import {
   type RestoredDisk,
   watchRestoredDisk,
 } from "../../engine/cluster/consensus/restored_disk.ts";
+import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
+import { damagedKeyOf } from "../../engine/names/catalog_damage.ts";
 import { RecordSweep } from "../../engine/names/record_sweep.ts";
 import { createSecondContents, type SecondContents } from "../../engine/names/second_contents.ts";
 import { openSweepFile } from "../../engine/names/sweep_file.ts";
@@ -115,8 +117,12 @@ export async function makeParts(
   const workers = new Workers({
     conditions,
     scheduler,
-    onFailed: (name, error) =>
-      log.warn("worker_failed", { name, error: withDiskAdvice(error, folder) }),
+    onFailed: (name, error) => {
+      log.warn("worker_failed", { name, error: withDiskAdvice(error, folder) });
+      // Some workers read the tables directly, so nobody else has seen the damage.
+      const damaged = damagedKeyOf(error);
+      if (damaged !== undefined) engines.recordUpkeep.noteDamage(registerKey(damaged));
+    },
     storage: {
       saved: healthFile.read().ledger,
       save: (ledger) =>
@@ -145,7 +151,9 @@ export async function makeParts(
     assertClock: () => clock.assertRight(),
     clockCatchUp: () => clock.caughtUp(),
     clockIsRight,
-    quietMs: () => recordSweep.quietMs(),
+    // No node may collect blocks that a damaged record could name.
+    quietMs: (): number | undefined =>
+      engines.recordUpkeep.hasDamage ? undefined : recordSweep.quietMs(),
   });
   const { catalog, sync, offers, records } = engines;
   const recordSweep: RecordSweep = new RecordSweep({

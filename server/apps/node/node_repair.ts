@@ -22,7 +22,11 @@ import type { EngineParts } from "./engine_parts.ts";
 /** Connects repair, the scrub and the collector to the blocks and the catalog. */
 export async function makeRepair(
   { config, network: { host, netmap, healthFile }, ...options }: EngineParts,
-  { names: { catalog, records, sync }, blocks: { watched, ports, directTabs }, activity }: {
+  {
+    names: { catalog, records, recordUpkeep, sync },
+    blocks: { watched, ports, directTabs },
+    activity,
+  }: {
     readonly names: NodeCatalog;
     readonly blocks: NodeBlocks;
     readonly activity: Activity;
@@ -45,6 +49,8 @@ export async function makeRepair(
     monotonic: () => performance.now(),
     channel: host.channel("repair", repairChannelLimits),
     checkMark,
+    hasLostRecords: () => recordUpkeep.report() !== undefined,
+    checkRecords: (signal) => recordUpkeep.checkAll(signal),
     referenceFile: referenceFileAt(`${options.seat.lock.folder}/${referenceFileName}`),
     identity: options.disk.identity,
     log: options.log,

@@ -9,6 +9,7 @@ import {
   connectChangeChannel,
 } from "../../engine/team/changes/change_channel.ts";
 import { ChangeFeed, type ChangeFeedPorts } from "../../engine/team/changes/change_feed.ts";
+import { unlessDamaged } from "../../engine/names/catalog_damage.ts";
 import { ChangeLog } from "../../engine/names/change_log.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { Presence, presenceChannelLimits } from "../../engine/team/computers/presence.ts";
@@ -29,7 +30,9 @@ export async function makeChangeFeed(
   await source.changeLog.start();
   // The wall clock may have been set back while the node was stopped.
   for (const name of await source.changeLog.lastNames()) {
-    const entry = await catalog.whenCached(() => catalog.getAny(fileKey(name)));
+    const entry = await catalog.whenCached(() =>
+      unlessDamaged(() => catalog.getAny(fileKey(name)))
+    );
     if (entry !== undefined) catalog.clock.observe(entry.value.stamp);
   }
   const readPeer = connectChangeChannel(host.channel("changes", changeChannelLimits), source);

@@ -48,6 +48,7 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
       return carryOverSettings({ self, live, own, hasSettings }, offered);
     }),
     parts.recordSweep.worker(),
+    engines.recordUpkeep.worker(),
     parts.secondContents.worker,
     parts.snapshots.worker,
     createTombstoneTask({ database, netmap, now: disk.awake.now, strictNow: network.clock.strict }),

@@ -31,7 +31,7 @@ import { ByteCache } from "../../../shared/base/byte_cache.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
 import { type JournalMark, withinPage } from "../../../shared/names/catalog_message.ts";
 import type { CatalogView } from "../../../shared/names/reconcile.ts";
-import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
+import { recordKeyOf, registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import {
   type Ballot,
   expires,
@@ -57,7 +57,17 @@ import {
   readRebuilding,
   readSummary,
 } from "./catalog_table.ts";
-import type { Database } from "../../platform/disk/database.ts";
+import { isIntactEntry } from "../cluster/consensus/row_sums.ts";
+import {
+  hasVersionOf,
+  mayReplace,
+  outvotedSum,
+  readWholeEntry,
+  reindexCatalog,
+  standInOf,
+  unlessDamaged,
+} from "./catalog_damage.ts";
+import type { Database, Statement } from "../../platform/disk/database.ts";
 import { CatalogJournal, type JournalPage } from "./catalog_journal.ts";
 import { type Merge, MergeQueue } from "./merge_queue.ts";
 import type { SummaryFile } from "./summary_file.ts";
@@ -81,6 +91,8 @@ export interface CatalogOptions {
   readonly now: () => StrictTime;
   /** The node's clock. By default, the catalog creates one from `now`. */
   readonly clock?: HybridClock;
+  /** Whether rows get checksums (row_sums.ts). By default, they do not. */
+  readonly hasSums?: () => boolean;
   /** Without it, each start reads all rows. */
   readonly summaryFile?: SummaryFile;
   /** Where the file index is stored. By default, it is built in memory on first use. */
@@ -126,7 +138,7 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   /** Only for a database without entries. Any other needs open(). */
   constructor(options: CatalogOptions) {
-    super(options.database);
+    super(options.database, options.hasSums);
     this.#options = options;
     this.clock = options.clock ?? new HybridClock({ wall: options.now });
     this.#known = new TableFilter(keyPages(options.database));
@@ -137,7 +149,9 @@ export class Catalog extends CatalogRows implements CatalogView {
   static async open(options: CatalogOptions): Promise<Catalog> {
     const { database, summaryFile } = options;
     const catalog = new Catalog(options);
-    const saved = await summaryFile?.load((mark) => readMarked(database, mark) !== undefined);
+    const saved = await summaryFile?.load((mark) =>
+      unlessDamaged(() => readMarked(database, mark)) !== undefined
+    );
     catalog.#summary = saved ?? await readSummary(database);
     catalog.#unaudited = saved === undefined ? 0 : treeFanout ** auditDepth;
     await catalog.#saveIfDue();
@@ -167,12 +181,67 @@ export class Catalog extends CatalogRows implements CatalogView {
     await this.#queue.inTurn(async () => {
       if (!this.isSaved || await matches()) return;
       await this.#options.onRowsDiffer?.();
-      await this.#options.summaryFile?.drop();
-      this.#summary = await readSummary(this.#options.database);
-      this.#unaudited = 0;
-      this.#ownFiles = this.bodyBytes("file", ownFolder).count;
-      this.index.invalidate();
+      await this.#recount();
     });
+  }
+
+  /** Makes the summary and the index follow the rows, after `statements` have changed them. */
+  async #recount(statements: readonly Statement[] = []): Promise<void> {
+    const { database, summaryFile } = this.#options;
+    await summaryFile?.drop();
+    if (statements.length > 0) await database.write(statements);
+    this.#summary = await readSummary(database);
+    this.#unaudited = 0;
+    this.#ownFiles = this.bodyBytes("file", ownFolder).count;
+    this.index.invalidate();
+  }
+
+  /** Runs statements that move, remove or condemn the damaged row of a register key. */
+  rewrite(register: string, statements: readonly Statement[]): Promise<void> {
+    return this.#queue.inTurn(async () => {
+      await this.#saveAll();
+      this.#known.add(register);
+      await this.#recount(statements);
+      this.#cache.clear();
+      const key = recordKeyOf(register);
+      if (key === undefined || !isOwnName(key.name)) return;
+      // Indexes in memory have a stand-in for this record, or lack it.
+      const entry = unlessDamaged(() => this.getAny(key) ?? standInOf(key, { deleted: true }));
+      if (entry !== undefined) this.#tell([{ entry, mark: markOf(entry), before: undefined }]);
+      this.#ownRevision++;
+    });
+  }
+
+  /** Replaces a damaged row by an entry that the caller knows to be current. */
+  async restore(entry: CatalogEntry, era: number): Promise<void> {
+    await this.#queue.inTurn(async () => era === this.#era && await this.#restore(entry, true));
+  }
+
+  /** @returns the change, if the row was replaced by something that listeners have not seen */
+  async #restore(whole: CatalogEntry, isCurrent: boolean): Promise<CatalogChange | undefined> {
+    const { database } = this.#options;
+    const [entry, mark, row] = [headOf(whole), markOf(whole), readWholeEntry(database, whole.key)];
+    if (row === undefined || isIntactEntry(row) || !this.isSaved) return undefined;
+    if (!isCurrent && !mayReplace(entry, row)) return undefined;
+    const isSame = hasVersionOf(entry, row);
+    // A second copy must not lose its content to an entry that has none.
+    if (isSame && row.content && !whole.value.content && !isCurrent) return undefined;
+    const statements = [
+      ...row.isIndexed ? [] : [reindexCatalog],
+      putEntry(entry, mark, this.hasSums()),
+      ...row.content ? [putContent(whole, mark, this.hasSums())] : [],
+    ];
+    await (isSame && row.isIndexed ? database.write(statements) : this.#recount(statements));
+    this.#cache.delete(registerKey(entry.key));
+    // A row without a checksum was believed while it was wrong, also by the derived tables.
+    const wasBelieved = row.sum === outvotedSum;
+    if (wasBelieved) this.index.rebuild();
+    if (isSame && !wasBelieved && !isOwnName(entry.key.name)) return undefined;
+    const change = { entry, mark, before: undefined };
+    this.#ownRevision++;
+    this.#journal.add([entry.key]);
+    this.#tell([change]);
+    return change;
   }
 
   /** Saves the summary for the next start, when all merges have ended. @throws system errors */
@@ -210,7 +279,7 @@ export class Catalog extends CatalogRows implements CatalogView {
     await this.#queue.inTurn(async () => {
       await this.#saveAll();
       await this.#options.database.write(
-        entries.map((entry) => putContent(entry, markOf(entry))),
+        entries.map((entry) => putContent(entry, markOf(entry), this.hasSums())),
       );
       for (const { key } of entries) this.#cache.delete(registerKey(key));
     });
@@ -259,15 +328,15 @@ export class Catalog extends CatalogRows implements CatalogView {
   }
 
   /**
-   * The version under a key. It brings nothing into memory: a loop over all keys would push
-   * everything else out.
+   * The version under a key, unless its row is damaged. It brings nothing into memory: a loop over
+   * all keys would push everything else out.
    */
   versionOf(key: RecordKey): Ballot | undefined {
     const register = registerKey(key);
     const cached = this.#cache.get(register);
     if (cached !== undefined) return cached.atEnd ? undefined : readBallot(cached);
     if (!this.#known.mayHave(register)) return undefined;
-    return this.uncached(key)?.value.version;
+    return unlessDamaged(() => this.uncached(key))?.value.version;
   }
 
   #keep(register: string, { value }: CatalogEntry): void {
@@ -395,7 +464,8 @@ export class Catalog extends CatalogRows implements CatalogView {
     const { now, tombstoneAgeMs } = this.#options;
     if (!expires(value) || value.stamp[0] >= now() - tombstoneAgeMs) return false;
     if (this.#keepsTombstones()) return false;
-    const present = this.getAny(key);
+    const [present] = unlessDamaged(() => [this.getAny(key)]) ?? [null];
+    if (present === null) return false;
     const isIgnored = present === undefined ? !this.rebuilding : expires(present.value);
     if (isIgnored) this.#expiredAt = Math.max(this.#expiredAt, now());
     return isIgnored;
@@ -434,8 +504,12 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   async #merge(entries: readonly CatalogEntry[]): Promise<readonly CatalogChange[]> {
     await this.preload(entries.values().map(({ key }) => key));
-    const changes = this.#newerOf(entries);
-    if (changes.length === 0) return changes;
+    const isReadable = ({ key }: CatalogEntry) => unlessDamaged(() => [this.getAny(key)]);
+    const restored: CatalogChange[] = [];
+    const damaged = entries.filter((entry) => !isReadable(entry));
+    for (const entry of damaged) restored.push(...[await this.#restore(entry, false) ?? []].flat());
+    const changes = this.#newerOf(damaged.length > 0 ? entries.filter(isReadable) : entries);
+    if (changes.length === 0) return restored;
     for (const { entry } of changes) this.#known.add(registerKey(entry.key));
     const rows = changes.flatMap(rowChangesOf);
     await this.#write(changes, rows);
@@ -449,14 +523,19 @@ export class Catalog extends CatalogRows implements CatalogView {
       this.#ownFiles += Number(!entry.value.deleted) - Number(before?.value.deleted === false);
     }
     this.index.record(files.map(({ entry, mark }) => indexedRecord(entry, mark)));
-    for (const listener of this.#listeners) listener(changes);
-    return changes;
+    this.#tell(changes);
+    return restored.length > 0 ? [...restored, ...changes] : changes;
+  }
+
+  /** A listener that reads a damaged row must not keep the changes from the others. */
+  #tell(changes: readonly CatalogChange[]): void {
+    for (const listener of this.#listeners) unlessDamaged(() => listener(changes));
   }
 
   async #write(changes: readonly CatalogChange[], rows: readonly SummaryChange[]): Promise<void> {
     const { database, summaryFile } = this.#options;
     if (this.isSaved) {
-      const statements = changes.map(({ entry, mark }) => putEntry(entry, mark));
+      const statements = changes.map(({ entry, mark }) => putEntry(entry, mark, this.hasSums()));
       try {
         return await this.#commit(rows, () => database.write(statements, { synced: false }));
       } catch (error) {

@@ -13,6 +13,8 @@ import { pointsOfRange, type TreeRange } from "../../../shared/names/fingerprint
 import { afterPrefix } from "../../../shared/names/prefix_bounds.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { type Tables, tablesInMemory } from "../../platform/disk/memory_tables.ts";
+import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
+import { damagedKeyOf, unlessDamaged } from "./catalog_damage.ts";
 import {
   catalogMigrations,
   type DeletedPage,
@@ -42,9 +44,29 @@ export class CatalogRows {
   readonly #disk: Database;
   #memory: Tables | undefined;
   #overflows = false;
+  #onDamage: (register: string) => void = () => {};
+  /** Whether rows on disk get checksums. */
+  protected readonly hasSums: () => boolean;
 
-  constructor(disk: Database) {
+  constructor(disk: Database, hasSums: () => boolean = () => false) {
     this.#disk = disk;
+    this.hasSums = hasSums;
+  }
+
+  /** Sets the listener for rows that fail their checksums. The read that met one then throws. */
+  onDamage(listener: (register: string) => void): void {
+    this.#onDamage = listener;
+  }
+
+  /** Runs a read of the catalog's table, and reports the damaged row that fails it. */
+  reporting<Result>(read: () => Result): Result {
+    try {
+      return read();
+    } catch (error) {
+      const key = damagedKeyOf(error);
+      if (key !== undefined) this.#onDamage(registerKey(key));
+      throw error;
+    }
   }
 
   /** Whether all rows are on disk. */
@@ -74,7 +96,7 @@ export class CatalogRows {
       const entries = readAfter(this.#memory, { after: null, limit: savedAtOnce });
       if (entries.length === 0) return this.forget();
       try {
-        await this.#disk.write(entries.map((entry) => putEntry(entry, markOf(entry))));
+        await this.#disk.write(entries.map((one) => putEntry(one, markOf(one), this.hasSums())));
       } catch (error) {
         if (hasCode(error, "metadata_full", "busy")) return;
         throw error;
@@ -91,7 +113,8 @@ export class CatalogRows {
 
   /** Reads the row under a key, even a tombstone. */
   uncached(key: RecordKey): CatalogEntry | undefined {
-    return (this.#memory && readEntry(this.#memory, key)) ?? readEntry(this.#disk, key);
+    return (this.#memory && readEntry(this.#memory, key)) ??
+      this.reporting(() => readEntry(this.#disk, key));
   }
 
   /** The current entries with these marks. */
@@ -102,11 +125,11 @@ export class CatalogRows {
   /** Those of the marks that have no entry here. */
   async missing(marks: readonly EntryMark[]): Promise<EntryMark[]> {
     await this.#disk.preload(marks, (mark) => this.#withMark(mark));
-    return marks.filter((mark) => this.#withMark(mark) === undefined);
+    return marks.filter((mark) => unlessDamaged(() => this.#withMark(mark)) === undefined);
   }
 
   #withMark(mark: EntryMark): CatalogEntry | undefined {
-    const saved = readMarked(this.#disk, mark);
+    const saved = this.reporting(() => readMarked(this.#disk, mark));
     if (saved !== undefined && !this.#hides(saved)) return saved;
     return this.#memory && readMarked(this.#memory, mark);
   }
@@ -128,7 +151,12 @@ export class CatalogRows {
 
   /** Live entries by name, in byte order. */
   names(kind: RecordKind, page: NamePage): CatalogEntry[] {
-    return this.#merged((tables, limit) => readNames(tables, kind, { ...page, limit }), page);
+    const found = this.#merged(
+      (tables, limit) => readNames(tables, kind, { ...page, limit }),
+      page,
+    );
+    for (const { key, isDamaged } of found) if (isDamaged) this.#onDamage(registerKey(key));
+    return found;
   }
 
   /** The same, including the deleted names that have kept versions. */
@@ -160,7 +188,7 @@ export class CatalogRows {
 
   /** Live names and common prefixes below a prefix, in byte order. */
   level(kind: RecordKind, page: LevelPage): LevelRow[] {
-    if (this.isSaved) return readLevel(this.#disk, kind, page);
+    if (this.isSaved) return this.reporting(() => readLevel(this.#disk, kind, page));
     const { prefix, delimiter } = page;
     const commonOf = (name: string) => {
       const at = delimiter === "" ? -1 : name.indexOf(delimiter, prefix.length);
@@ -200,9 +228,9 @@ export class CatalogRows {
     read: (tables: Tables, limit: number) => CatalogEntry[],
     { limit, order = byKey }: { readonly limit: number; readonly order?: typeof byKey },
   ): CatalogEntry[] {
-    if (this.#memory === undefined) return read(this.#disk, limit);
+    if (this.#memory === undefined) return this.reporting(() => read(this.#disk, limit));
     for (let asked = limit;; asked *= 2) {
-      const saved = read(this.#disk, asked);
+      const saved = this.reporting(() => read(this.#disk, asked));
       const shown = saved.filter((entry) => !this.#hides(entry));
       if (shown.length < limit && saved.length === asked) continue;
       return [...shown, ...read(this.#memory, limit)].sort(order).slice(0, limit);

@@ -2,7 +2,7 @@
 //
 // Invariants: a row's point and id follow from its key and version (catalog_entry.ts). Fingerprints
 // and ranges use the index over (point, id). Rows are stored in key order, in which a new node
-// copies them.
+// copies them. A read that meets a damaged row throws (catalog_damage.ts).
 
 import { decode } from "cborg";
 import { encodePlain } from "../../../shared/base/cbor.ts";
@@ -11,6 +11,7 @@ import { slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
 import { CatalogSummary } from "../../../shared/names/catalog_summary.ts";
 import { entryIdBytes, pointsOfRange, treeFanout } from "../../../shared/names/fingerprint_tree.ts";
+import { isOwnName } from "../../../shared/names/own_names.ts";
 import { afterPrefix } from "../../../shared/names/prefix_bounds.ts";
 import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import { toHex } from "../../../shared/base/hash.ts";
@@ -24,6 +25,13 @@ import { readInBackground } from "../../platform/disk/background_read.ts";
 import type { Database, Migrations, SqlValue, Statement } from "../../platform/disk/database.ts";
 import type { Tables } from "../../platform/disk/memory_tables.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
+import {
+  entrySumOf,
+  isIntactEntry,
+  type StoredEntry,
+  sumOf,
+} from "../cluster/consensus/row_sums.ts";
+import { assertIntact, standInOf } from "./catalog_damage.ts";
 
 /** The catalog's table, for openDatabase(). */
 export const catalogMigrations: Migrations = {
@@ -49,6 +57,7 @@ export const catalogMigrations: Migrations = {
     `ALTER TABLE catalog ADD COLUMN content BLOB;
      CREATE INDEX catalog_content ON catalog (kind, name) WHERE content IS NOT NULL;`,
   ],
+  columns: { catalog: ["sum", "content_sum"] },
   additions: `CREATE TABLE IF NOT EXISTS catalog_renewal (
     one INTEGER PRIMARY KEY CHECK (one = 1), at INTEGER NOT NULL, stopped_at INTEGER
   )`,
@@ -61,17 +70,8 @@ export interface Renewal {
   readonly stoppedAt: number | null;
 }
 
-interface Row {
+interface Row extends StoredEntry {
   readonly kind: RecordKind;
-  readonly name: string;
-  readonly version: Uint8Array;
-  readonly n: number;
-  readonly stamp_ms: number;
-  readonly stamp_counter: number;
-  readonly deleted: number;
-  readonly recent: Uint8Array;
-  readonly body: Uint8Array;
-  readonly content?: Uint8Array | null;
 }
 
 const keysPerPage = 500;
@@ -81,7 +81,7 @@ const inKeyRange = "(kind, name) > (?1, ?2) AND (kind, name) <= (?3, ?4)";
 /** After a range with more marks than these, other work gets a turn. */
 const markBytesInTurn = 16_384;
 
-const columns = "kind, name, version, n, stamp_ms, stamp_counter, deleted, recent, body";
+const columns = "kind, name, version, n, stamp_ms, stamp_counter, deleted, recent, body, sum";
 
 /** A page of names. `after` is the last name of the page before, undefined at the beginning. */
 export interface NamePage {
@@ -94,6 +94,8 @@ export interface NamePage {
 
 /** As hasVersions() of value.ts. */
 const hasVersions = `substr(body, 2, 3) IS x'${toHex(Uint8Array.from(versionsFlag))}'`;
+/** Whether a row never expires, even if damage hides that (entrySumOf()). */
+const isKept = `(deleted = 0 OR ${hasVersions} OR ifnull(sum & 1, 0))`;
 const notHidden = "AND NOT (name >= ? AND name < ?)";
 
 /** The names below a folder; none for "". `0` follows the slash. */
@@ -104,7 +106,7 @@ function rangeOf(folder: string): readonly [from: string, to: string] {
 /** The entry under a key with its content, tombstones included. */
 export function readEntry(database: Tables, key: RecordKey): CatalogEntry | undefined {
   const row = database.readOne<Row>(
-    `SELECT ${columns}, content FROM catalog WHERE kind = ? AND name = ?`,
+    `SELECT ${columns}, content, content_sum FROM catalog WHERE kind = ? AND name = ?`,
     key.kind,
     key.name,
   );
@@ -130,10 +132,15 @@ function visibleRows(select: string, after = "?4"): string {
 
 const liveNames = "FROM catalog INDEXED BY catalog_names WHERE deleted = 0";
 
-/** Live entries of a kind by name, in byte order of the names. */
+/**
+ * Live entries of a kind by name, in byte order of the names. A node must start and run with a
+ * damaged internal record, so that one gets a stand-in, which its readers treat as unreadable.
+ */
 export function readNames(database: Tables, kind: RecordKind, page: NamePage): CatalogEntry[] {
-  const rows = visibleRows(`SELECT ${columns} FROM catalog WHERE deleted = 0`);
-  return database.read<Row>(`${rows} LIMIT ?7`, ...pageParams(kind, page)).map(entryOf);
+  const rows = visibleRows(`SELECT ${columns} ${liveNames}`);
+  return database.read<Row>(`${rows} LIMIT ?7`, ...pageParams(kind, page)).map((row) =>
+    kind === "file" && isOwnName(row.name) && !isIntactEntry(row) ? standInOf(row) : entryOf(row)
+  );
 }
 
 /** Live entries of a kind and tombstones with kept versions, in byte order of the names. */
@@ -142,7 +149,7 @@ export function readWithVersions(
   kind: RecordKind,
   page: NamePage,
 ): CatalogEntry[] {
-  const rows = visibleRows(`SELECT ${columns} FROM catalog WHERE (deleted = 0 OR ${hasVersions})`);
+  const rows = visibleRows(`SELECT ${columns} FROM catalog WHERE ${isKept}`);
   return database.read<Row>(`${rows} LIMIT ?7`, ...pageParams(kind, page)).map(entryOf);
 }
 
@@ -165,8 +172,7 @@ export interface LevelRow {
   readonly body: Uint8Array;
 }
 
-const levelColumns = "name, NULL AS common, stamp_ms AS changedAt, body";
-const allNames = `${visibleRows(`SELECT ${levelColumns} ${liveNames}`)} LIMIT ?7`;
+const allNames = `${visibleRows(`SELECT ${columns}, NULL AS common ${liveNames}`)} LIMIT ?7`;
 
 /** `name` up to and with the first delimiter after the prefix; NULL without one. */
 const commonOf = (name: string) =>
@@ -184,15 +190,20 @@ const oneLevel = `
     SELECT (${nameAfter("found.name")})
       FROM found WHERE found.name IS NOT NULL LIMIT ?7
   )
-  SELECT found.name AS name, ${commonOf("found.name")} AS common, stamp_ms AS changedAt, body
-  FROM found CROSS JOIN catalog ON kind = ?1 AND catalog.name = found.name`;
+  SELECT ${columns}, ${commonOf("name")} AS common
+  FROM found CROSS JOIN catalog USING (name) WHERE kind = ?1`;
 
 /** Live names and common prefixes below a prefix, in byte order. */
 export function readLevel(database: Tables, kind: RecordKind, page: LevelPage): LevelRow[] {
   const [{ delimiter }, params] = [page, pageParams(kind, page)];
-  return delimiter === ""
-    ? database.read<LevelRow>(allNames, ...params)
-    : database.read<LevelRow>(oneLevel, ...params, delimiter, afterPrefix(""));
+  type Found = Row & Pick<LevelRow, "common">;
+  const rows = delimiter === ""
+    ? database.read<Found>(allNames, ...params)
+    : database.read<Found>(oneLevel, ...params, delimiter, afterPrefix(""));
+  return rows.map((row) => {
+    assertIntact(row);
+    return { name: row.name, common: row.common, changedAt: row.stamp_ms, body: row.body };
+  });
 }
 
 /** How many live entries of a kind have a prefix, and the bytes of all their bodies. */
@@ -316,7 +327,7 @@ export function readKeys(
 export function readSlot(database: Database, slot: Slot): CatalogEntry[] {
   const arc = 2 ** 48 / slotCount;
   return database.read<Row>(
-    `SELECT ${columns}, content FROM catalog WHERE point >= ? AND point < ?`,
+    `SELECT ${columns}, content, content_sum FROM catalog WHERE point >= ? AND point < ?`,
     slot * arc,
     (slot + 1) * arc,
   ).map(entryOf);
@@ -387,23 +398,27 @@ export function* keyPages(database: Database): Generator<readonly string[]> {
 }
 
 /** Writes an entry over whatever its key holds. */
-export function putEntry({ key, value }: CatalogEntry, mark: EntryMark): Statement {
+export function putEntry(
+  { key, value }: CatalogEntry,
+  mark: EntryMark,
+  hasSums = false,
+): Statement {
+  // In the order of `columns`.
+  const row = {
+    kind: key.kind,
+    name: key.name,
+    version: encodePlain(value.version),
+    n: value.n,
+    stamp_ms: value.stamp[0],
+    stamp_counter: value.stamp[1],
+    deleted: value.deleted ? 1 : 0,
+    recent: encodePlain(value.recent),
+    body: value.body,
+  };
   return {
     sql: `INSERT OR REPLACE INTO catalog (point, id, ${columns})
-            VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-    params: [
-      mark.point,
-      mark.id,
-      key.kind,
-      key.name,
-      encodePlain(value.version),
-      value.n,
-      value.stamp[0],
-      value.stamp[1],
-      value.deleted ? 1 : 0,
-      encodePlain(value.recent),
-      value.body,
-    ],
+            VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+    params: [mark.point, mark.id, ...Object.values(row), hasSums ? entrySumOf(row) : null],
   };
 }
 
@@ -411,11 +426,17 @@ export function putEntry({ key, value }: CatalogEntry, mark: EntryMark): Stateme
  * Adds the content of an entry, unless the key has another version by now. It writes the row in any
  * case, so that everything before is on disk with it.
  */
-export function putContent({ key, value }: CatalogEntry, { id }: EntryMark): Statement {
+export function putContent(
+  { key, value: { content } }: CatalogEntry,
+  { id }: EntryMark,
+  hasSums = false,
+): Statement {
+  const sum = hasSums && content ? sumOf(registerKey(key), content) : null;
+  const isNew = "id = ?1 AND ?2 IS NOT NULL";
   return {
-    sql: `UPDATE catalog SET content = CASE id WHEN ? THEN coalesce(?, content) ELSE content END
-            WHERE kind = ? AND name = ?`,
-    params: [id, value.content ?? null, key.kind, key.name],
+    sql: `UPDATE catalog SET content = iif(${isNew}, ?2, content),
+            content_sum = iif(${isNew}, ?3, content_sum) WHERE kind = ?4 AND name = ?5`,
+    params: [id, content ?? null, sum, key.kind, key.name],
   };
 }
 
@@ -428,7 +449,8 @@ export function hasContents(database: Database): boolean {
 /** Drops the contents of the first `limit` entries that have one. */
 export function dropContents(limit: number): Statement {
   const some = "SELECT kind, name FROM catalog WHERE content IS NOT NULL LIMIT ?";
-  const sql = `UPDATE catalog SET content = NULL WHERE (kind, name) IN (${some})`;
+  const sql =
+    `UPDATE catalog SET content = NULL, content_sum = NULL WHERE (kind, name) IN (${some})`;
   return { sql, params: [limit] };
 }
 
@@ -445,12 +467,12 @@ export function readOldTombstones(
   database: Database,
   { beforeMs, limit }: { beforeMs: number; limit: number },
 ): (EntryMark & RecordKey)[] {
-  return database.read(
-    `SELECT point, id, kind, name FROM catalog
-       WHERE deleted = 1 AND stamp_ms < ? AND NOT (${hasVersions}) LIMIT ?`,
+  return database.read<Row & EntryMark>(
+    `SELECT point, id, ${columns} FROM catalog
+       WHERE deleted = 1 AND stamp_ms < ? AND NOT ${isKept} LIMIT ?`,
     beforeMs,
     limit,
-  );
+  ).filter(isIntactEntry).map(({ point, id, kind, name }) => ({ point, id, kind, name }));
 }
 
 /** Entries that may have been live between two wall times, also if changed or deleted since. */
@@ -527,6 +549,7 @@ export const endRebuilding: Statement = { sql: "DELETE FROM catalog_rebuilding",
 
 /** Versions are decoded when somebody asks for them: lists of a thousand names do not. */
 function entryOf(row: Row): CatalogEntry {
+  assertIntact(row);
   const { content = null } = row;
   let version: Ballot | undefined;
   let recent: Ballot[] | undefined;

@@ -13,6 +13,7 @@ import type { SlotAnswer } from "../../../shared/cluster/consensus/register_mess
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import type { CatalogWitness } from "../cluster/consensus/consensus_driver.ts";
 import { readRegister } from "../cluster/consensus/committed_rows.ts";
+import { unlessDamaged } from "./catalog_damage.ts";
 import { readSlot } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import type { Catalog } from "./catalog.ts";
@@ -21,7 +22,7 @@ import type { Clock } from "../../platform/work/clock.ts";
 
 export interface CatalogWitnessOptions {
   readonly database: Database;
-  readonly catalog: Pick<Catalog, "getAny" | "isInMemory" | "isSaved">;
+  readonly catalog: Pick<Catalog, "getAny" | "isInMemory" | "isSaved" | "reporting">;
   readonly roster: () => Roster | undefined;
   readonly sync: Pick<CatalogSync, "synced" | "isOurs" | "isOld" | "renewOld" | "compareWith">;
   /** Other members that seem alive. */
@@ -68,7 +69,9 @@ export function createCatalogWitness(options: CatalogWitnessOptions): CatalogWit
 
   return {
     known(key) {
-      return sync.isOurs() && isRecent() ? catalog.getAny(key)?.value : undefined;
+      return sync.isOurs() && isRecent()
+        ? unlessDamaged(() => catalog.getAny(key))?.value
+        : undefined;
     },
     isInMemory: (register) => catalog.isInMemory(register),
     isWhole: () => sync.synced && sync.isOurs(),
@@ -80,7 +83,10 @@ export function createCatalogWitness(options: CatalogWitnessOptions): CatalogWit
       const answers: SlotAnswer[] = [];
       let count = 0;
       for (const { slot, last, after } of questions) {
-        const rows = readSlot(database, slot).map(({ key, value }) => {
+        // An answer without a damaged row would lose its record.
+        const entries = unlessDamaged(() => catalog.reporting(() => readSlot(database, slot)));
+        if (entries === undefined) continue;
+        const rows = entries.map(({ key, value }) => {
           const register = registerKey(key);
           const own = key.kind === "key" && value.content === undefined
             ? readRegister(database, register)

@@ -10,6 +10,9 @@
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { ownFolder, renameFolder } from "../../../shared/names/own_names.ts";
 import type { Database, Migrations } from "../../platform/disk/database.ts";
+import type { StoredEntry } from "../cluster/consensus/row_sums.ts";
+import { assertIntact } from "./catalog_damage.ts";
+import type { CatalogRows } from "./catalog_rows.ts";
 import type { ListedName } from "./name_search.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 
@@ -165,12 +168,18 @@ export class ChangeLog {
    * Reads the live files among `names` directly from the database, because the catalog's cache can
    * lag behind the change log.
    */
-  readFiles(names: readonly string[]): Promise<ListedName[]> {
+  async readFiles(
+    names: readonly string[],
+    catalog: Pick<CatalogRows, "reporting">,
+  ): Promise<ListedName[]> {
     // An idle client's polls must not start a reader thread.
-    if (names.length === 0) return Promise.resolve([]);
-    const sql = `SELECT name, stamp_ms AS changedAt, body FROM json_each(?) AS asked
-                   CROSS JOIN catalog ON kind = 'file' AND name = asked.value WHERE deleted = 0`;
-    return this.#database.readAsync<ListedName>(sql, JSON.stringify(names));
+    if (names.length === 0) return [];
+    const sql = `SELECT catalog.* FROM json_each(?) AS asked
+                   CROSS JOIN catalog ON kind = 'file' AND name = asked.value`;
+    const rows = await this.#database.readAsync<StoredEntry>(sql, JSON.stringify(names));
+    catalog.reporting(() => rows.forEach(assertIntact));
+    return rows.filter(({ deleted }) => deleted === 0)
+      .map(({ name, stamp_ms, body }) => ({ name, changedAt: stamp_ms, body }));
   }
 
   #bounds(): { readonly first: number; readonly last: number } {

@@ -12,7 +12,7 @@
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Database, Migrations, Statement } from "../../platform/disk/database.ts";
-import { readRegister } from "../cluster/consensus/committed_rows.ts";
+import { headOfStored, readStoredRegister } from "../cluster/consensus/committed_rows.ts";
 import { keyBytes, keyText } from "../cluster/consensus/register_rows.ts";
 import { headOf, type RegisterHead } from "../cluster/consensus/written_rows.ts";
 
@@ -62,7 +62,10 @@ export function readVotePage(
   const votes = database.read<{ seq: number; key: Uint8Array }>(sql, after, limit);
   const registers = new Set(votes.map(({ key }) => keyText(key)));
   return {
-    rows: [...registers].map((key) => headOf(key, readRegister(database, key) ?? null)),
+    rows: [...registers].map((key) => {
+      const stored = readStoredRegister(database, key);
+      return stored ? headOfStored(key, stored) : headOf(key, null);
+    }),
     next: votes.length === limit ? votes.at(-1)?.seq : undefined,
   };
 }

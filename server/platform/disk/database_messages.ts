@@ -26,6 +26,8 @@ export interface Migrations {
    * keep that release out of the folder.
    */
   readonly additions?: string;
+  /** Nullable columns that an earlier release may ignore, by table. A start adds missing ones. */
+  readonly columns?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** The first message to the worker. */

@@ -23,7 +23,7 @@ import { featureOfMark } from "./feature_marks.ts";
 import { HeldFiles } from "./held_files.ts";
 import { findDamage } from "./page_check.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
-import { bindable, prepareOnce } from "./sqlite_statement.ts";
+import { addColumns, bindable, prepareOnce } from "./sqlite_statement.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 import { threadMain, type ThreadScope } from "../work/thread.ts";
 
@@ -358,8 +358,9 @@ function migrate(opened: DatabaseSync, { migrations, features }: Opening): void 
     const message = `${why}. Upgrade Skyring on this machine; the data folder is unchanged`;
     throw new Refusal({ kind: "newer", message });
   }
-  for (const { name, steps, additions } of migrations) {
+  for (const { name, steps, additions, columns } of migrations) {
     for (const step of steps.slice(found.get(name) ?? 0)) opened.exec(step);
+    addColumns(opened, columns);
     if (additions !== undefined) opened.exec(additions);
     opened.prepare("INSERT OR REPLACE INTO schema_versions VALUES (?, ?)").run(name, steps.length);
   }

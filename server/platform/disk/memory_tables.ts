@@ -4,7 +4,7 @@ import { DatabaseSync } from "node:sqlite";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import type { Database, Migrations, SqlValue } from "./database.ts";
-import { cacheStatements } from "./sqlite_statement.ts";
+import { addColumns, cacheStatements } from "./sqlite_statement.ts";
 
 /** What a database on disk and one in memory have in common. */
 export type Tables = Pick<
@@ -25,10 +25,11 @@ export const inMemoryBytesMax = 128 * MiB;
 const pageBytes = 4_096;
 
 /** Empty tables in the memory of this thread. A write has happened when its call returns. */
-export function tablesInMemory({ steps }: Migrations): Tables {
+export function tablesInMemory({ steps, columns }: Migrations): Tables {
   const database = new DatabaseSync(":memory:");
   database.exec(`PRAGMA max_page_count = ${inMemoryBytesMax / pageBytes}`);
   for (const step of steps) database.exec(step);
+  addColumns(database, columns);
   const prepared = cacheStatements(database);
   return {
     read: <Row>(sql: string, ...params: SqlValue[]) => prepared(sql).all(...params) as Row[],

@@ -2,6 +2,7 @@
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { sqlTextsMax } from "../../../shared/base/disk_limits.ts";
+import type { Migrations } from "./database_messages.ts";
 
 /**
  * SQLite plans a statement with `LIMIT ?` anew at each use, which makes a short read four times as
@@ -29,4 +30,14 @@ export function cacheStatements(database: DatabaseSync): (sql: string) => Statem
  */
 export function bindable<Value>(value: Value): Value | bigint {
   return Number.isSafeInteger(value) ? BigInt(value as number) : value;
+}
+
+/** Adds the `columns` of some migrations, unless their tables have them. */
+export function addColumns(database: DatabaseSync, columns: Migrations["columns"] = {}): void {
+  const find = database.prepare("SELECT 1 FROM pragma_table_info(?) WHERE name = ?");
+  for (const [table, names] of Object.entries(columns)) {
+    for (const name of names) {
+      if (!find.get(table, name)) database.exec(`ALTER TABLE ${table} ADD COLUMN ${name}`);
+    }
+  }
 }

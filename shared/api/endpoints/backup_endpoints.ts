@@ -89,13 +89,13 @@ export const backupApi = declareApi("Backup", {
   },
   listUnreadableRecords: {
     at: "GET /api/records/unreadable",
-    summary: "The internal records that this node cannot read, and what a reset would do",
+    summary: "The unreadable and damaged records, and what a reset would do",
     access: "admin",
     gives: unreadableListAnswer,
   },
   resetUnreadableRecord: {
     at: "POST /api/records/unreadable/:id/reset",
-    summary: "Resets the unreadable fields of an internal record",
+    summary: "Resets an unreadable or damaged record",
     access: "admin",
     params: { id: required(text, "The record's ID") },
     gives: unreadableAnswer,

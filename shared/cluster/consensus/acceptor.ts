@@ -9,6 +9,7 @@ import type { RegisterRow } from "./consensus_port.ts";
 import { noteKept } from "./attempt.ts";
 import { type Core, rosterOf } from "./consensus_core.ts";
 import { compareBallots, createdBallot, isCreated, keptBallot, sameBallot } from "./ballot.ts";
+import { standInFor } from "./damage.ts";
 import type { RecordBody } from "./register_message.ts";
 import { stateOf } from "./slot_table.ts";
 import type { Ballot } from "./value.ts";
@@ -56,7 +57,11 @@ export function decide(
   const slot = core.placement.slotOf(body.key);
   const reply = (answer: RecordBody) => core.send(from, answer, { epoch });
   if (!answers(core, slot)) return reply({ kind: "arriving", key: body.key });
-  const row = rowOf(core, { slot, key: body.key });
+  const stored = rowOf(core, { slot, key: body.key });
+  const isIntact = stored.damage === undefined;
+  const row = isIntact ? stored : body.kind === "accept" ? standInFor(core, stored) : undefined;
+  if (row === undefined) return reply({ kind: "arriving", key: body.key });
+  if (isIntact) core.lostPromises.delete(body.key);
   const sole = isSole(core, slot);
   if (body.kind === "get") {
     const { accepted, value } = row;
@@ -86,6 +91,7 @@ export function decide(
   const hasKept = compareBallots(row.promised, kept) >= 0;
   const promised = hasKept ? row.promised : kept;
   if (!isDoubled || !hasKept) {
+    core.lostPromises.delete(key);
     core.write({ kind: "row", slot, row: { key, promised, accepted, value: body.value } });
   }
   reply({ kind: "accepted", key, ballot });

@@ -39,6 +39,7 @@ import {
   trim,
 } from "./chain.ts";
 import { createCouncilSeat } from "./council_seat.ts";
+import { repairRow } from "./damage.ts";
 import { createForcing } from "./forcing.ts";
 import { createHandover } from "./handover.ts";
 import { createMeeting } from "./meeting.ts";
@@ -286,6 +287,9 @@ export function createConsensus(options: ConsensusOptions): Consensus {
         return core.installed(input);
       case "operation":
         return proposer.submit(input);
+      case "repair":
+        if (!repairRow(core, input)) return;
+        return membership.propose({ kind: "renew", at: rosterOf(core)?.epoch ?? 0 });
       case "catalog rows":
         return handover.rows("catalog", { ...input, kind: "slot-rows" });
       case "begin":

@@ -44,6 +44,8 @@ export interface Core extends Omit<ConsensusOptions, "disk"> {
   readonly followers: Set<NodeId>;
   /** Members that answer for all their slots under the present roster. */
   settled: ReadonlySet<NodeId>;
+  /** For each row whose ballots are damaged, the roster under which that was first seen. */
+  readonly lostPromises: Map<string, Pick<Roster, "lineage" | "epoch">>;
   write(write: ConsensusWrite): void;
   /** To a peer, or to this node itself: that arrives after the step is on disk. */
   send(to: NodeId, body: RosterBody | RecordBody, under?: { epoch: number }): void;
@@ -112,6 +114,7 @@ export function createCore(options: ConsensusOptions): Core {
     alive: new Set([self]),
     followers: new Set([self]),
     settled: new Set(),
+    lostPromises: new Map(),
     write: (write) => void writes.push(write),
     send(to, body, under) {
       const roster = rosterOf(core);

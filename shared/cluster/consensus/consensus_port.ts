@@ -30,6 +30,16 @@ export interface RegisterRow {
   readonly accepted: Ballot | null;
   /** null also when a read accepted again that the register is absent. */
   readonly value: Value | null;
+  /** What failed its checksum. The value is then null, and with `ballots` those are too (D1). */
+  readonly damage?: "value" | "ballots";
+}
+
+/** Asks for the repair of a damaged row. It does nothing to an intact one (D3). */
+export interface Repair {
+  readonly kind: "repair";
+  readonly key: string;
+  /** Replaces the row's vote. Without it, the next accept does. */
+  readonly copy?: Pick<RegisterRow, "accepted" | "value"> | undefined;
 }
 
 /** Reads rows without waiting. A missing row is no error. */
@@ -278,6 +288,8 @@ export type Proposal =
   | { readonly kind: "feature"; readonly name: string; readonly at: number }
   /** R11: so many members should vote on a name. It is asked under roster `at`. */
   | { readonly kind: "voters"; readonly count: VoterCount; readonly at: number }
+  /** D2: a roster must follow roster `at`, even if nothing changes. */
+  | { readonly kind: "renew"; readonly at: number }
   | RevokeChange
   /** F3: the operator declares these disks lost, and a majority of the council with them. */
   | {
@@ -300,6 +312,7 @@ export type ConsensusInput =
   /** In milliseconds since the epoch. `wallMs` is null while this node's clock is in doubt. */
   | { readonly kind: "tick"; readonly wallMs: number | null; readonly strictMs: StrictTime }
   | Installed
+  | Repair
   | { readonly kind: "message"; readonly from: NodeId; readonly message: ConsensusMessage }
   | {
     readonly kind: "operation";
@@ -323,6 +336,8 @@ export type ConsensusInput =
     readonly wallMs: number;
     /** Whether it founds a pool if it finds none: at once, after a while, or never. */
     readonly founds: "at once" | "if alone" | "never";
+    /** The features that a pool has from its founding. */
+    readonly features?: readonly string[];
   }
   /** Answers a `catalog read` for some of its slots. */
   | { readonly kind: "catalog rows"; readonly ask: number; readonly slots: readonly SlotAnswer[] }

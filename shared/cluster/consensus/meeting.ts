@@ -200,7 +200,8 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
     const foundedAt = Math.round(wallMs + core.now - begunAt);
     const offers = core.rows.offers() ? { offers: true } as const : {};
     const founding = { founder: core.self, capacity, zone, foundedAt, salt, ...offers };
-    options.found(foundingRoster(founding));
+    const features = beginning.features?.map((name) => ({ name, since: 1 }));
+    options.found(foundingRoster({ ...founding, ...features && { features } }));
     for (const to of core.alive) if (to !== core.self) sendRosters(core, { to, after: 0 });
   }
 

@@ -128,6 +128,7 @@ export function createMembership(
         return proposer.want({ kind: "lost", id: proposal.id }, { own: true, now });
       case "feature":
       case "voters":
+      case "renew":
       case "revoke":
         return proposer.want(proposal, { own: true, now });
       case "force":

@@ -54,10 +54,10 @@ export function lineageOf(
 /** Roster 1 of a new lineage, with the founder alone (F1). @throws never */
 export function foundingRoster(
   founding:
-    & Pick<Roster, "founder" | "foundedAt" | "salt">
+    & Pick<Roster, "founder" | "foundedAt" | "salt" | "features">
     & Pick<Member, "capacity" | "zone" | "offers">,
 ): Roster {
-  const { founder, foundedAt, salt, ...entry } = founding;
+  const { founder, foundedAt, salt, features, ...entry } = founding;
   return {
     lineage: lineageOf({ founder, foundedAt, salt }),
     epoch: 1,
@@ -68,6 +68,7 @@ export function foundingRoster(
     foundedAt,
     founder,
     salt,
+    ...features && { features },
   };
 }
 
@@ -145,6 +146,7 @@ export function isVoid(change: RosterChange, history: readonly Roster[]): boolea
   if (change.kind === "lost") return roster.lost.includes(change.id) && !has(roster, change.id);
   if (change.kind === "feature") return change.at > roster.epoch || !maySwitchOn(roster, change);
   if (change.kind === "voters") return change.at > roster.epoch || !maySetVoters(roster, change);
+  if (change.kind === "renew") return change.at !== roster.epoch;
   if (change.kind === "revoke") return !mayRevoke(roster, change);
   if (change.kind === "join") return joinIsVoid(change, history);
   const member = roster.members.find(({ id, since }) => id === change.id && since === change.since);
@@ -302,6 +304,8 @@ function applyChange(
       draft.members.push({ ...entry, since: epoch, ...(getsPoint ? { point } : {}) });
       return true;
     }
+    case "renew":
+      return true;
     case "leave":
     case "expel":
       return remove(draft, change.id);

@@ -99,6 +99,7 @@ const change = v.variant("kind", [
   v.strictObject({ kind: v.literal("lost"), id: nodeIdText }),
   v.strictObject({ kind: v.literal("feature"), name: featureName, at: whole }),
   v.strictObject({ kind: v.literal("voters"), count: voterCount, at: whole }),
+  v.strictObject({ kind: v.literal("renew"), at: whole }),
   v.strictObject({ kind: v.literal("revoke"), lost: lostNodes, revocation }),
 ]);
 

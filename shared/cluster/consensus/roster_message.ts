@@ -41,6 +41,8 @@ export type RosterChange =
   | { readonly kind: "feature"; readonly name: string; readonly at: number }
   /** Asked under roster `at`. Void if the voters were set since (R11). */
   | { readonly kind: "voters"; readonly count: VoterCount; readonly at: number }
+  /** Ends epoch `at`, and all its promises. Void once another roster follows (D2). */
+  | { readonly kind: "renew"; readonly at: number }
   | RevokeChange;
 
 /** Declares nodes lost, and replaces the pool secret. Void unless it names every member (V2). */

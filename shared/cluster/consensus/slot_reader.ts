@@ -40,7 +40,10 @@ export function answerSlotRead(
     if (left <= 0) break;
     // Installed, but not on disk yet: the peer asks again soon.
     if (core.slots.unready.has(question.slot)) continue;
-    const { answer, bytes } = answerOne(core, { question, occupied, left });
+    const answered = answerOne(core, { question, occupied, left });
+    // D1: both a no and a page without the damaged row would hide a vote.
+    if (answered === undefined) continue;
+    const { answer, bytes } = answered;
     // A large row gets through, but only alone.
     if (bytes > left && slots.length > 0) break;
     slots.push(answer);
@@ -82,17 +85,19 @@ function answerOne(
     readonly occupied: ReadonlySet<Slot>;
     readonly left: number;
   },
-): { readonly answer: SlotAnswer; readonly bytes: number } {
+): { readonly answer: SlotAnswer; readonly bytes: number } | undefined {
   const { slot, last, after } = question;
   const epoch = rosterOf(core)?.epoch ?? 0;
   const yes = throughOf(core.slots, { slot, epoch }) >= last;
-  const { rows, next, bytes }: Page = yes && occupied.has(slot)
+  const page: Page | undefined = yes && occupied.has(slot)
     ? pageOf(core, { slot, after, left })
     : { rows: [], next: null, bytes: 0 };
+  if (page === undefined) return undefined;
+  const { rows, next, bytes } = page;
   return { answer: { slot, last, after, yes, rows, next }, bytes: bytes + answerBytes };
 }
 
-/** Accepted rows after a key: as many as fit, at least one. */
+/** Accepted rows after a key: as many as fit, at least one. undefined: one is damaged. */
 function pageOf(
   core: Core,
   { slot, after, left }: {
@@ -100,14 +105,15 @@ function pageOf(
     readonly after: string;
     readonly left: number;
   },
-): Page {
+): Page | undefined {
   const rows: AcceptedRow[] = [];
   const limit = Math.min(rowsPerScan, core.settings.rowsPerPage);
   let bytes = 0;
   let previous = after;
   for (;;) {
     const found = core.rows.scan(slot, { after: previous, limit });
-    for (const { key, accepted, value } of found) {
+    for (const { key, accepted, value, damage } of found) {
+      if (damage !== undefined) return undefined;
       const bodies = (value?.body.byteLength ?? 0) + (value?.content?.byteLength ?? 0);
       const size = key.length * 3 + bodies + rowOverheadBytes;
       const full = bytes + size > left || rows.length >= core.settings.rowsPerPage;

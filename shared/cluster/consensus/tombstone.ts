@@ -61,7 +61,8 @@ export function createTombstones(core: Core, proposer: Pick<Proposer, "submit">)
   function removableRow(key: string): RegisterRow | undefined {
     const slot = core.placement.slotOf(key);
     const row = answers(core, slot) ? core.rows.get(slot, key) : undefined;
-    return row !== undefined && (row.value === null || expires(row.value)) ? row : undefined;
+    if (row === undefined || row.damage !== undefined) return undefined;
+    return row.value === null || expires(row.value) ? row : undefined;
   }
 
   /** After a start, a new roster or a long suspension, catalogs may lack tombstones (T4). */

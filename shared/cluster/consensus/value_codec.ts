@@ -21,7 +21,7 @@ import type { Ballot, Value } from "./value.ts";
 /** The base58 text of a peer id has 52 characters. */
 const nodeIdBytesMax = 128;
 /** First byte of a stored value. Older ones are CBOR maps, which begin with another byte. */
-export const storedFormat = 1;
+const storedFormat = 1;
 
 /** Appends a ballot. @throws never */
 export function writeBallot(out: ByteWriter, ballot: Ballot): void {
@@ -68,9 +68,6 @@ export function writeValue(
 /** The first fields of a value. */
 export type ValueStart = Pick<Value, "version" | "n" | "stamp" | "deleted">;
 
-/** No start of a stored value is longer. */
-export const valueStartBytesMax = 256;
-
 function readStart(from: ByteReader): ValueStart {
   const version = readBallot(from);
   const n = from.whole();
@@ -109,7 +106,7 @@ export function decodeValue(bytes: Uint8Array): Value {
   return readValue(from);
 }
 
-/** The start of a value, from its first `valueStartBytesMax` bytes. @throws as decodeValue() */
+/** The start of a stored value. @throws as decodeValue() */
 export function decodeValueStart(bytes: Uint8Array): ValueStart {
   if (bytes[0] !== storedFormat) return decodeValue(bytes);
   const from = new ByteReader(bytes);

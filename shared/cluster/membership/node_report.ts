@@ -29,6 +29,8 @@ export const reportedTabsMax = 4;
 export const reportedTabCharactersMax = 24;
 /** Characters of a killed node's boot ID. */
 export const reportedBootCharacters = 8;
+/** Characters of the name of a damaged record. */
+export const reportedRecordCharactersMax = 80;
 /** Crowd links that a report names. */
 export const reportedCrowdsMax = 4;
 
@@ -101,6 +103,10 @@ export type OverdueTask = Readonly<v.InferOutput<typeof overdueTask>>;
 export const nodeReportShape = v.object({
   /** Damaged blocks: found on this disk, those of them not replaced yet, and the last find. */
   badBlocks: fact(v.object({ found: count, unrepaired: count, lastAt: time })),
+  /** Records that it cannot repair: how many, and which one it found first. */
+  damagedRecords: fact(
+    v.object({ count, first: v.pipe(v.string(), v.maxLength(reportedRecordCharactersMax)) }),
+  ),
   /** When all blocks had last been read back (null: never), and whether that is too long ago. */
   scrub: fact(
     v.object({ lastAt: v.nullable(time), isOverdue: v.boolean(), periodDays: v.optional(count) }),

@@ -67,6 +67,15 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       "the affected node.",
     ];
   },
+  record_damaged: ({ name, report }) => {
+    const { count = 0, first = "" } = report?.damagedRecords ?? {};
+    return count === 0 ? undefined : [
+      `${name} cannot repair ${counted(count, "damaged record")}: ${first}` +
+      `${count > 1 ? `, and ${count - 1} more` : ""}.`,
+      "Start any stopped nodes, and check the disk. If no node has an intact copy, run " +
+      "`skyring records` to reset the record.",
+    ];
+  },
   index_failed: ({ name, report }) =>
     report?.indexFailed && [
       `The file index of ${name} has failed, so folder pages and quotas may not work there.`,

@@ -43,6 +43,7 @@ export const problemKinds = {
   disk_slow: { severity: "warning", title: "Slow disk" },
   backup_failed: { severity: "warning", title: "Backup failed" },
   backup_overdue: { severity: "warning", title: "Backup overdue" },
+  record_damaged: { severity: "critical", title: "Damaged record" },
   record_unreadable: { severity: "warning", title: "Unreadable record" },
   rename_unfinished: { severity: "warning", title: "Rename unfinished" },
   collector_waits: { severity: "warning", title: "Collection paused" },

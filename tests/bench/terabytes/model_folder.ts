@@ -21,7 +21,7 @@ import {
   recordHeaderBytes,
 } from "../../../server/engine/blocks/store/segment_format.ts";
 import { ballotOf } from "../../../server/engine/cluster/consensus/ballot_bytes.ts";
-import { registerStatements } from "../../../server/engine/cluster/consensus/register_rows.ts";
+import { registerStatements } from "../../../server/engine/cluster/consensus/register_statements.ts";
 import { ringPlacement } from "../../../server/engine/cluster/consensus/ring_placement.ts";
 import { putEntry } from "../../../server/engine/names/catalog_table.ts";
 import {

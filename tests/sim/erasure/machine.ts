@@ -240,6 +240,7 @@ function repairOf(
     compareWith: catchUp,
     compare: () => void catchUp(),
     quietMs: () => 0,
+    checkRecords: () => Promise.resolve({ rows: 0, damaged: 0, unrepaired: [], silent: [] }),
     fetchInner: (cid, signal) => fetchBlock(common, cid, { signal }),
   });
 }

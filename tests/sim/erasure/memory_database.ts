@@ -6,7 +6,11 @@ import { SyncTimes } from "../../../server/platform/disk/sync_times.ts";
 
 /** A database with these tables. */
 export function createMemoryDatabase(migrations: readonly Migrations[]): Database {
-  const tables = tablesInMemory({ name: "all", steps: migrations.flatMap(({ steps }) => steps) });
+  const tables = tablesInMemory({
+    name: "all",
+    steps: migrations.flatMap(({ steps }) => steps),
+    columns: Object.assign({}, ...migrations.map(({ columns }) => columns)),
+  });
   return {
     ...tables,
     async *scan(sql, { after }) {

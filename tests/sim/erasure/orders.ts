@@ -87,6 +87,7 @@ function movePorts(world: World, { machine, engines }: Parts) {
     possible: () => roomBytes,
     keep: () => Promise.resolve(),
     offered: () => true,
+    checkRecords: () => Promise.resolve({ rows: 0, damaged: 0, unrepaired: [], silent: [] }),
     replicas: () => 3,
     nameOf: (id: string) => id,
     markDeparted: () => {

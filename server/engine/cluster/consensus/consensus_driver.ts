@@ -20,6 +20,7 @@ import type {
   Outcome,
   Proposal,
   RegisterRows,
+  Repair,
   VoterPaths,
 } from "../../../../shared/cluster/consensus/consensus_port.ts";
 import { questions } from "../../../../shared/cluster/consensus/acceptor.ts";
@@ -147,6 +148,7 @@ export class ConsensusDriver {
   readonly #rosterListeners: ((roster: Roster) => void)[] = [];
   readonly #decidedListeners: ((key: RecordKey, value: Value) => void)[] = [];
   #catalog: CatalogWitness | undefined;
+  #onDamage: (key: string) => void = () => {};
   readonly #timer: TickTimer;
   #opinionsAt = 0;
   #inTouchSince: number;
@@ -175,7 +177,7 @@ export class ConsensusDriver {
     const later: Later = (ms, action) => scheduler.after({ ms, idleMs: idlePollMs }, action);
     const onBusy = () => scheduler.noteActivity("routine");
     this.#timer = new TickTimer({ tick, isAwaited, isMoving, isLarge, now, later, onBusy });
-    const table = createRegisterTable(database);
+    const table = createRegisterTable(database, (key) => this.#onDamage(key));
     this.#table = table;
     this.#rows = withDailyTombstones(table.rows, database);
     this.#machine = createConsensus({
@@ -275,6 +277,13 @@ export class ConsensusDriver {
     this.#input({ kind: "propose", proposal });
   }
 
+  /** Begins the repair of a row (CONSENSUS.md D3). Resolves when its writes are on disk. */
+  repair(key: string, copy?: Repair["copy"]): Promise<void> {
+    this.#table.uncache(key);
+    this.#input({ kind: "repair", key, copy });
+    return this.stuck() ? Promise.resolve() : this.#outbox.flushed();
+  }
+
   /** Asks for opinions now, since peers came or went. */
   wake(): void {
     this.#opinionsAt = 0;
@@ -323,6 +332,11 @@ export class ConsensusDriver {
   /** Calls `listener` with each value that this node saw decided. */
   onDecided(listener: (key: RecordKey, value: Value) => void): void {
     this.#decidedListeners.push(listener);
+  }
+
+  /** Sets the listener for rows that fail their checksums. It runs inside a step. */
+  onDamage(listener: (key: string) => void): void {
+    this.#onDamage = listener;
   }
 
   /** Sets the catalog. Slots that need it wait until then. */

@@ -19,12 +19,8 @@ import {
 } from "../../../../shared/base/disk_limits.ts";
 import { consensusUnsyncedBytesMax, consensusUnsyncedMax } from "../../../../shared/base/limits.ts";
 import type { Statement } from "../../../platform/disk/database.ts";
-import {
-  joins,
-  registerStatements,
-  type RegisterTable,
-  type RegisterWrite,
-} from "./register_rows.ts";
+import type { RegisterTable } from "./register_rows.ts";
+import { joins, registerStatements, type RegisterWrite } from "./register_statements.ts";
 import { rosterStatements } from "./roster_table.ts";
 import type { Later } from "./tick_timer.ts";
 
@@ -33,7 +29,7 @@ export type Released = Exclude<ConsensusOutput, { kind: "persist" }>;
 
 export interface OutboxOptions {
   readonly database: { write(statements: readonly Statement[]): PromiseLike<void> };
-  readonly table: Pick<RegisterTable, "show" | "settled">;
+  readonly table: Pick<RegisterTable, "show" | "settled"> & { readonly hasSums?: () => boolean };
   readonly release: (output: Released) => void;
   readonly later: Later;
   /** Runs an action after what runs now: a microtask, unless given. */
@@ -137,7 +133,7 @@ export class Outbox {
       if (write.kind === "row") this.#rows.set(write.row.key, this.#written);
       else this.#ruled = this.#written;
     }
-    const statements = statementsOf(writes);
+    const statements = statementsOf(writes, this.#options.table.hasSums?.() ?? false);
     const bytes = bytesOf(statements);
     this.#waiting.push({ writes, statements, bytes, transaction: this.#written });
     this.#waitingBytes += bytes;
@@ -256,11 +252,11 @@ function bytesOf(statements: readonly Statement[]): number {
 }
 
 /** The statements of one transaction. Writes of whole slots in a row become one statement. */
-function statementsOf(writes: readonly ConsensusWrite[]): Statement[] {
+function statementsOf(writes: readonly ConsensusWrite[], hasSums: boolean): Statement[] {
   const statements: Statement[] = [];
   let run: RegisterWrite[] = [];
   const end = () => {
-    statements.push(...registerStatements(run));
+    statements.push(...registerStatements(run, hasSums));
     run = [];
   };
   for (const write of writes) {

@@ -100,4 +100,10 @@ export const consensusMigrations: readonly Migrations[] = [{
      );`,
     "DROP TABLE kept_value; ALTER TABLE offer ADD COLUMN content BLOB;",
   ],
+  // The checksums of row_sums.ts. An offer keeps the columns that its checksums cover.
+  columns: {
+    register_row: ["ballots_sum", "value_sum"],
+    register_stage: ["ballots_sum", "value_sum"],
+    offer: ["version", "n", "recent", "sum", "content_sum"],
+  },
 }];

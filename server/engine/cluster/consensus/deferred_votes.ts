@@ -52,6 +52,8 @@ export class DeferredVotes {
     // A read is better served by the hint, which sends it to another voter.
     if (body.kind === "get" || this.#options.isStalled()) return outputs;
     const { key } = reply.message.body;
+    // The row is damaged, and no handover will change that.
+    if (this.#options.isServed(key)) return outputs;
     const id = `${request.from} ${key}`;
     const earlier = this.#waiting.get(id);
     if (earlier === undefined && this.#waiting.size >= requestsMax) return outputs;

@@ -5,8 +5,8 @@
 import { Buffer } from "node:buffer";
 import { catalogStaleMsMax } from "../../../../shared/base/limits.ts";
 import type { OfferedValue } from "../../../../shared/cluster/consensus/offer.ts";
-import { decodeValue } from "../../../../shared/cluster/consensus/value_codec.ts";
 import type { Database, Statement } from "../../../platform/disk/database.ts";
+import { intactValueOf, isIntactEntry, type StoredEntry } from "./row_sums.ts";
 
 /** All offers under one register key. */
 export interface Offered {
@@ -16,16 +16,14 @@ export interface Offered {
   readonly last: number;
 }
 
-interface Row {
+interface Row extends Omit<StoredEntry, "kind" | "name"> {
   readonly id: number;
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
-  readonly stamp_ms: number;
-  readonly stamp_counter: number;
-  readonly deleted: number;
-  readonly body: Uint8Array;
-  readonly content: Uint8Array | null;
 }
+
+const catalogColumns =
+  "stamp_ms, stamp_counter, deleted, body, content, version, n, recent, sum, content_sum";
 
 /**
  * Turns all records of the ended chain into offers. A `late` member offers nothing if its catalog
@@ -35,13 +33,13 @@ export function setAside({ late }: { readonly late: boolean }): readonly Stateme
   const isOld = "EXISTS (SELECT * FROM catalog_compared WHERE at < unixepoch() * 1000 - ?)";
   const params = [late ? catalogStaleMsMax : Infinity];
   return [{
-    sql: `INSERT INTO offer (key, value)
-            SELECT key, value FROM register_row WHERE value IS NOT NULL AND NOT ${isOld}`,
+    sql: `INSERT INTO offer (key, value, sum) SELECT key, value, value_sum
+            FROM register_row WHERE value IS NOT NULL AND NOT ${isOld}`,
     params,
   }, {
-    sql: `INSERT INTO offer (key, stamp_ms, stamp_counter, deleted, body, content)
-            SELECT CAST(kind || char(0) || name AS BLOB), stamp_ms, stamp_counter, deleted, body,
-              content FROM catalog WHERE NOT ${isOld}`,
+    sql: `INSERT INTO offer (key, ${catalogColumns})
+            SELECT CAST(kind || char(0) || name AS BLOB), ${catalogColumns}
+            FROM catalog WHERE NOT ${isOld}`,
     params,
   }];
 }
@@ -52,7 +50,7 @@ export function readOffers(
   { after, limit }: { readonly after: string; readonly limit: number },
 ): Offered[] {
   const rows = database.read<Row>(
-    `SELECT id, key, value, stamp_ms, stamp_counter, deleted, body, content FROM offer
+    `SELECT id, key, value, ${catalogColumns} FROM offer
        WHERE key IN (SELECT DISTINCT key FROM offer WHERE key > ? ORDER BY key LIMIT ?)
        ORDER BY key`,
     Buffer.from(after, "utf8"),
@@ -62,7 +60,7 @@ export function readOffers(
   for (const row of rows) {
     const key = Buffer.from(row.key).toString("utf8");
     const { values, last } = offers.get(key) ?? { values: [], last: 0 };
-    offers.set(key, { values: [...values, valueOf(row)], last: Math.max(last, row.id) });
+    offers.set(key, { values: [...values, ...intactOf(row, key)], last: Math.max(last, row.id) });
   }
   return [...offers].map(([key, offer]) => ({ key, ...offer }));
 }
@@ -70,10 +68,10 @@ export function readOffers(
 /** The values of one key. @throws {SkyringError} corrupt */
 export function readOffer(database: Database, key: string): OfferedValue[] {
   return database.read<Row>(
-    `SELECT id, key, value, stamp_ms, stamp_counter, deleted, body, content FROM offer
+    `SELECT id, key, value, ${catalogColumns} FROM offer
        WHERE key = ?`,
     Buffer.from(key, "utf8"),
-  ).map(valueOf);
+  ).flatMap((row) => intactOf(row, key));
 }
 
 /** Some key with an offer; undefined when none is left. `part`, from 0 to 1, says where to look. */
@@ -104,9 +102,15 @@ export function dropOffer({ key, last }: Pick<Offered, "key" | "last">): Stateme
   };
 }
 
-function valueOf(row: Row): OfferedValue {
-  if (row.value !== null) return decodeValue(row.value);
-  const { stamp_ms, stamp_counter, deleted, body, content } = row;
+/** A damaged row offers nothing. Its record is also in other registers and catalogs. */
+function intactOf(row: Row, key: string): OfferedValue[] {
+  if (row.value !== null) {
+    const value = intactValueOf({ value: row.value, value_sum: row.sum }, key);
+    return value ? [value] : [];
+  }
+  const [kind = "", name = ""] = key.split("\0");
+  if (!isIntactEntry({ ...row, kind, name })) return [];
+  const { stamp_ms, stamp_counter, deleted, body, content = null } = row;
   const head = { stamp: [stamp_ms, stamp_counter], deleted: deleted === 1, body } as const;
-  return content === null ? head : { ...head, content };
+  return [content === null ? head : { ...head, content }];
 }

@@ -18,37 +18,25 @@ import type {
   RemovableRow,
 } from "../../../../shared/cluster/consensus/consensus_port.ts";
 import { TableFilter } from "../../../../shared/base/table_filter.ts";
-import type { AcceptedRow } from "../../../../shared/cluster/consensus/register_message.ts";
-import { type Ballot, expires, type Value } from "../../../../shared/cluster/consensus/value.ts";
-import { decodeValue, encodeValue } from "../../../../shared/cluster/consensus/value_codec.ts";
+import type { Ballot } from "../../../../shared/cluster/consensus/value.ts";
 import { readInBackground } from "../../../platform/disk/background_read.ts";
-import type { Database, SqlValue, Statement } from "../../../platform/disk/database.ts";
-import { ballotBytes, ballotOf } from "./ballot_bytes.ts";
+import type { Database, SqlValue } from "../../../platform/disk/database.ts";
+import { ballotOf } from "./ballot_bytes.ts";
 import { RowCache } from "./row_cache.ts";
+import { registerColumns, registerOf, type StoredRegister, watchSums } from "./row_sums.ts";
 import { WrittenRows } from "./written_rows.ts";
-
-/** The writes that change these tables. */
-export type RegisterWrite = Extract<
-  ConsensusWrite,
-  {
-    kind:
-      | "row"
-      | "drop row"
-      | "floor"
-      | "stage"
-      | "unstage"
-      | "install"
-      | "drop slot";
-  }
->;
 
 /** The rows on disk, with uncommitted writes on top. */
 export interface RegisterTable {
   readonly rows: RegisterRows;
   /** Notes every write that show() gets. */
   readonly written: WrittenRows;
+  /** Whether new rows get checksums. */
+  readonly hasSums: () => boolean;
   /** Whether the key's row, or the floor that applies without one, can be read without a query. */
   isInMemory(key: string): boolean;
+  /** Makes the next read of a key check its row on disk. */
+  uncache(key: string): void;
   /** Shows the rows and floors of a transaction until `settled` gets its number. */
   show(writes: readonly ConsensusWrite[], transaction: number): void;
   /** All transactions up to this one are committed. */
@@ -90,18 +78,18 @@ const keysPerRead = 500;
  */
 export const emptyRowMark = Number.MAX_SAFE_INTEGER;
 
-interface StoredRow {
-  readonly promised: Uint8Array | null;
-  readonly accepted: Uint8Array | null;
-  readonly value: Uint8Array | null;
-}
-
-interface KeyedRow extends StoredRow {
+interface KeyedRow extends StoredRegister {
   readonly key: Uint8Array;
 }
 
-/** The rows of a database. @throws {SkyringError} in reads: corrupt */
-export function createRegisterTable(database: Database): RegisterTable {
+/**
+ * The rows of a database. `onDamage` gets the key of each damaged row that is read.
+ * @throws {SkyringError} in reads: corrupt
+ */
+export function createRegisterTable(
+  database: Database,
+  onDamage: (key: string) => void = () => {},
+): RegisterTable {
   const overlay: Overlay = {
     rows: new BusyMap(),
     newFloors: new Map(),
@@ -114,8 +102,13 @@ export function createRegisterTable(database: Database): RegisterTable {
   };
   const written = new WrittenRows();
   return {
-    rows: shownRows(database, overlay),
+    rows: shownRows(database, overlay, onDamage),
+    hasSums: watchSums(database),
     written,
+    uncache(key) {
+      overlay.recent.delete(key);
+      overlay.known.add(key);
+    },
     isInMemory(key) {
       const pending = overlay.rows.get(key);
       if (pending !== undefined) return pending.shown !== undefined;
@@ -191,8 +184,17 @@ function keep({ recent, sweptBy, committed }: Overlay, row: RegisterRow): void {
   if (sweptBy <= committed) recent.set(row);
 }
 
-function shownRows(database: Database, overlay: Overlay): RegisterRows {
-  const columns = "promised, accepted, value FROM register_row";
+function shownRows(
+  database: Database,
+  overlay: Overlay,
+  onDamage: (key: string) => void,
+): RegisterRows {
+  const columns = `${registerColumns} FROM register_row`;
+  const rowOf = (stored: StoredRegister, key: string) => {
+    const row = registerOf(stored, key);
+    if (row.damage !== undefined) onDamage(key);
+    return row;
+  };
   const read = <Row>(sql: string, ...params: SqlValue[]): Row[] =>
     overlay.endedBy === undefined ? database.read<Row>(sql, ...params) : [];
   const floors = (where = "", ...params: SqlValue[]) =>
@@ -210,9 +212,9 @@ function shownRows(database: Database, overlay: Overlay): RegisterRows {
       const recent = overlay.recent.get(key);
       if (recent !== undefined) return recent;
       const sql = `SELECT ${columns} WHERE slot = ? AND key = ?`;
-      const stored = database.readOne<StoredRow>(sql, slot, keyBytes(key));
+      const stored = database.readOne<StoredRegister>(sql, slot, keyBytes(key));
       const row = stored && rowOf(stored, key);
-      if (row !== undefined) keep(overlay, row);
+      if (row !== undefined && row.damage === undefined) keep(overlay, row);
       return row;
     },
     scan(slot, { after, limit }) {
@@ -299,114 +301,6 @@ function merged(
     else rows.set(key, shown);
   }
   return [...rows.values()].sort((left, right) => compareKeys(left.key, right.key));
-}
-
-/** The statements for writes of one kind. Whole slots share statements. @throws never */
-export function registerStatements(writes: readonly RegisterWrite[]): Statement[] {
-  const [first] = writes;
-  if (first === undefined) return [];
-  if (first.kind === "unstage" || first.kind === "install" || first.kind === "drop slot") {
-    const slots = writes.flatMap((write) => "slot" in write ? [write.slot] : []);
-    return wholeSlots(first, slots);
-  }
-  return writes.length === 1 ? rowStatements(first) : writes.flatMap(rowStatements);
-}
-
-/** Whether two writes can share a statement: same kind, whole slots. @throws never */
-export function joins(left: ConsensusWrite, right: ConsensusWrite): boolean {
-  return left.kind === right.kind && ["unstage", "install", "drop slot"].includes(left.kind);
-}
-
-function rowStatements(write: RegisterWrite): Statement[] {
-  switch (write.kind) {
-    case "row": {
-      const { promised, accepted, value, key } = write.row;
-      if (write.isPromise === true && promised !== null) {
-        const sql = `INSERT INTO register_row (slot, key, promised, tomb_ms)
-                     VALUES (?, ?, ?, ${emptyRowMark})
-                     ON CONFLICT (slot, key) DO UPDATE SET promised = excluded.promised`;
-        return [{ sql, params: [write.slot, keyBytes(key), ballotBytes(promised)] }];
-      }
-      // An update in place changes one page. A replaced row would change three.
-      const sql = `INSERT INTO register_row (slot, key, promised, accepted, value, tomb_ms)
-                   VALUES (?, ?, ?, ?, ?, ?)
-                   ON CONFLICT (slot, key) DO UPDATE SET promised = excluded.promised,
-                     accepted = excluded.accepted, value = excluded.value,
-                     tomb_ms = excluded.tomb_ms`;
-      const ballots = [promised && ballotBytes(promised), accepted && ballotBytes(accepted)];
-      const params = [write.slot, keyBytes(key), ...ballots, ...valueParams(value)];
-      return [{ sql, params }];
-    }
-    case "drop row":
-      return [{
-        sql: "DELETE FROM register_row WHERE slot = ? AND key = ?",
-        params: [write.slot, keyBytes(write.key)],
-      }];
-    case "floor":
-      return [{
-        sql: "INSERT OR REPLACE INTO register_floor (slot, floor) VALUES (?, ?)",
-        params: [write.slot, ballotBytes(write.floor)],
-      }];
-    case "stage":
-      if (write.completes === true) return write.rows.flatMap((row) => completion(write.slot, row));
-      return write.rows.map(({ key, accepted, value }) => ({
-        sql: `INSERT INTO register_stage (slot, key, accepted, value, tomb_ms)
-              VALUES (?, ?, ?, ?, ?)
-              ON CONFLICT (slot, key) DO UPDATE SET accepted = excluded.accepted,
-                value = excluded.value, tomb_ms = excluded.tomb_ms
-              WHERE excluded.accepted > accepted`,
-        params: [
-          write.slot,
-          keyBytes(key),
-          ballotBytes(accepted),
-          ...valueParams(value),
-        ],
-      }));
-    case "unstage":
-    case "install":
-    case "drop slot":
-      return wholeSlots(write, [write.slot]);
-    default:
-      return write satisfies never;
-  }
-}
-
-/** A copy from the catalog was staged under its version. */
-function completion(slot: Slot, { key, value }: AcceptedRow): Statement[] {
-  if (value?.content === undefined) return [];
-  const sql = "UPDATE register_stage SET value = ? WHERE slot = ? AND key = ? AND accepted = ?";
-  return [{ sql, params: [encodeValue(value), slot, keyBytes(key), ballotBytes(value.version)] }];
-}
-
-function wholeSlots(
-  write: Extract<RegisterWrite, { kind: "unstage" | "install" | "drop slot" }>,
-  slots: readonly Slot[],
-): Statement[] {
-  const where = "WHERE slot IN (SELECT value FROM json_each(?))";
-  const params = [JSON.stringify(slots)];
-  const clear = (table: string) => ({ sql: `DELETE FROM ${table} ${where}`, params });
-  const stage = clear("register_stage");
-  if (write.kind === "unstage") return [stage];
-  const rows = [clear("register_row"), clear("register_floor")];
-  if (write.kind === "drop slot") return [...rows, stage];
-  const copy = `INSERT INTO register_row (slot, key, promised, accepted, value, tomb_ms)
-                SELECT slot, key, accepted, accepted, value, tomb_ms
-                FROM register_stage ${where}`;
-  return [...rows, { sql: copy, params }, stage];
-}
-
-function valueParams(value: Value | null): SqlValue[] {
-  if (value === null) return [null, emptyRowMark];
-  return [encodeValue(value), expires(value) ? value.stamp[0] : null];
-}
-
-function rowOf({ promised, accepted, value }: StoredRow, key: string): RegisterRow {
-  return {
-    key,
-    promised: promised === null ? null : ballotOf(promised),
-    accepted: accepted === null ? null : ballotOf(accepted),
-    value: value === null ? null : decodeValue(value),
-  };
 }
 
 /** A key as the tables store it. @throws never */

@@ -192,7 +192,14 @@ export function readRecord<Value>(kind: IndexedKind<Value>, file: KnownFile): Re
   const [id, madeAt] = [name.slice(kind.folder.length), dateOf(file)];
   const { value, ...damage } = parseRecord(kind.shape, headers?.[valueHeader]);
   if (value !== undefined) return { record: { id, value, madeAt } };
-  const unreadable = { name, id, madeAt, modifiedAt, ...damage };
+  return safeRecord(kind, { name, id, madeAt, modifiedAt, ...damage });
+}
+
+function safeRecord<Value>(
+  kind: IndexedKind<Value>,
+  unreadable: UnreadableRecord,
+): ReadRecord<Value> {
+  const { id, madeAt } = unreadable;
   const safe = v.safeParse(kind.shape, kind.safeValue?.(unreadable));
   if (!safe.success) return { record: undefined, unreadable };
   return { record: { id, value: safe.output, madeAt, isUnreadable: true }, unreadable };
@@ -201,10 +208,22 @@ export function readRecord<Value>(kind: IndexedKind<Value>, file: KnownFile): Re
 /** Parses the record in a catalog entry; undefined if the entry has no current file. */
 export function readEntry<Value>(
   kind: IndexedKind<Value>,
-  { key, value }: Pick<CatalogEntry, "key"> & {
+  { key, value, isDamaged }: Pick<CatalogEntry, "key" | "isDamaged"> & {
     readonly value: Pick<CatalogEntry["value"], "body" | "stamp">;
   },
 ): ReadRecord<Value> | undefined {
+  if (isDamaged) {
+    const [{ name }, [at]] = [key, value.stamp];
+    const id = name.slice(kind.folder.length);
+    return safeRecord(kind, {
+      name,
+      id,
+      madeAt: at,
+      modifiedAt: at,
+      fields: [],
+      stored: undefined,
+    });
+  }
   const file = decodeCurrent(value.body);
   return file && readRecord(kind, knownOf(key.name, { file, value }));
 }

@@ -70,7 +70,9 @@ export class UnreadableWatch {
     this.#forgetIfCleared();
     const { name } = entry.key;
     const kind = this.#kinds.find(({ folder }) => name.startsWith(folder));
-    const unreadable = kind && !entry.value.deleted && readEntry(kind, entry)?.unreadable;
+    // A damaged record has its own repair and reset.
+    const unreadable = kind && !entry.value.deleted && !entry.isDamaged &&
+      readEntry(kind, entry)?.unreadable;
     if (unreadable) this.#found.set(name, unreadable);
     else this.#found.delete(name);
   }

@@ -1,5 +1,6 @@
 // The folder renames that have begun and not ended, as this node's catalog shows them.
 
+import { unlessDamaged } from "../../names/catalog_damage.ts";
 import type { UnfinishedRename } from "../../../../shared/upkeep/admin/pool_job.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { moveHeader } from "../../../../shared/files/file_labels.ts";
@@ -21,7 +22,8 @@ export function followUnfinishedRenames(
   const index = own.localIndex(renameRecords);
   const moveIdIn = (entry: CatalogEntry | undefined): string | undefined =>
     decodeEntry(entry?.value).current?.headers?.[moveHeader];
-  const moveIdOf = (folder: string): string | undefined => moveIdIn(catalog.get(fileKey(folder)));
+  const moveIdOf = (folder: string): string | undefined =>
+    moveIdIn(unlessDamaged(() => catalog.get(fileKey(folder))));
   /** Folders whose catalog entry may have the move-in-progress header. Each call rechecks them. */
   let marked: Set<string> | undefined;
   catalog.onChange((changes) => {

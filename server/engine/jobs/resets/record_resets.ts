@@ -16,23 +16,27 @@ import { withAudit } from "../../access/people/pending_commands.ts";
 import { assertAdmin, editUser, type PeoplePorts } from "../../access/people/user_changes.ts";
 import { pausedIfExposed } from "../../access/revocation/key_changes.ts";
 import { assertNoLock } from "../../files/buckets/lock_guard.ts";
+import { type DamagePorts, listDamaged, resetDamaged } from "./damage_resets.ts";
 import { entryOf, type KindEntry, recordKinds, subjectOf } from "./record_kinds.ts";
 
-type Ports = PeoplePorts & { readonly allowsDespiteLock?: boolean };
+type Ports = PeoplePorts & DamagePorts;
 
 const idCharacters = 12;
 
-/** The records that this node cannot read. @throws {SkyringError} forbidden */
+/** The unreadable and the damaged records. @throws {SkyringError} forbidden */
 export async function listUnreadable(ports: Ports): Promise<UnreadableRow[]> {
   assertAdmin(ports.caller, "read");
+  const damaged = await listDamaged(ports);
   const records = await ports.own.watch(recordKinds).all();
-  return await Array.fromAsync(records, (record) => rowOf(ports, record));
+  return [...damaged, ...await Array.fromAsync(records, (record) => rowOf(ports, record))];
 }
 
 /** Resets a record of that list. @throws {SkyringError} not_found, forbidden, conflict */
 export async function resetRecord(ports: Ports, id: string): Promise<UnreadableRow> {
   const { own, caller } = ports;
   assertAdmin(caller);
+  const damaged = await resetDamaged(ports, id);
+  if (damaged !== undefined) return damaged;
   await own.refresh();
   const record = (await own.watch(recordKinds).all()).find((one) => idOf(one) === id);
   if (record === undefined) {

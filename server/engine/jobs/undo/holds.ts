@@ -44,6 +44,7 @@ import {
   sumOf,
 } from "../../../../shared/jobs/undo/mass_change.ts";
 import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
+import { unlessDamaged } from "../../names/catalog_damage.ts";
 import type { Catalog, CatalogChange } from "../../names/catalog.ts";
 import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -421,7 +422,8 @@ export class Holds implements HoldRules {
   }
 
   #settingsOf(folder: string): BucketSettings {
-    const record = this.#ports.catalog.get(fileKey(bucketRecords.folder + folder.slice(0, -1)));
+    const key = fileKey(bucketRecords.folder + folder.slice(0, -1));
+    const record = unlessDamaged(() => this.#ports.catalog.get(key));
     return (record && parseOwnRecord(bucketRecords, record.value.body)) ?? {};
   }
 

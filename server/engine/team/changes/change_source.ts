@@ -46,7 +46,7 @@ export type SourcePage = NonNullable<v.InferOutput<typeof sourcePage>>;
 
 export interface ChangeSourcePorts {
   readonly changeLog: ChangeLog;
-  readonly catalog: Pick<Catalog, "isSaved" | "getAny">;
+  readonly catalog: Pick<Catalog, "isSaved" | "getAny" | "reporting">;
   readonly freshCatalog: FreshCatalog;
   /** Whether an unfinished rename has some of the files of these prefixes under another name. */
   readonly isSplit: (prefixes: readonly string[]) => Promise<boolean>;
@@ -125,7 +125,7 @@ async function readCurrentStates(
   { changeLog, catalog }: ChangeSourcePorts,
   names: readonly string[],
 ): Promise<SourcePage["items"]> {
-  const rows = new Map((await changeLog.readFiles(names)).map((row) => [row.name, row]));
+  const rows = new Map((await changeLog.readFiles(names, catalog)).map((row) => [row.name, row]));
   return names.map((name) => {
     const row = rows.get(name);
     const file = row && listedFile(catalog, row);

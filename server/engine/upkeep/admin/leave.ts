@@ -19,6 +19,7 @@ import {
   type HandOffPorts,
   hasBegunHandOff,
 } from "./hand_off.ts";
+import { assertRepaired, type RecordCheck } from "../records/record_upkeep.ts";
 import type { JobRun } from "./jobs.ts";
 import { assertPlan, type MovePlanPorts, planMoves, type Planning } from "./move_plan.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
@@ -27,6 +28,8 @@ export interface LeavePorts extends HandOffPorts, Omit<MovePlanPorts, "store"> {
   readonly consensus: Pick<ConsensusDriver, "status" | "propose" | "roster">;
   /** Whether the pool has all records that this node brought from an earlier pool. */
   readonly offered: () => boolean;
+  /** Has all members check and repair their records. */
+  readonly checkRecords: (signal: AbortSignal) => Promise<RecordCheck>;
   /** Whether this node knows which blocks the files reference. */
   readonly referencesKnown: () => boolean;
   /** Ends the rebuild of an emptied catalog, if it has since been compared with a member's. */
@@ -118,6 +121,9 @@ async function handOffFirst(ports: LeavePorts, run: JobRun): Promise<void> {
   if (!hasBegunHandOff(run)) {
     assertPlan(await planLeave(ports, { ...run, withinMs: Infinity }), { force });
   }
+  // This node may have the last intact copy of a record that is damaged on a node that stays.
+  const records = await ports.checkRecords(signal);
+  if (!force) assertRepaired(records);
   ports.setHandingOff(true);
   const others = () => membersOf(ports).filter(({ id }) => id !== ports.ring.self);
   await handOffWhenKnown(ports, { ...run, members: others, force, stillOwns: true });

@@ -1,5 +1,5 @@
 // The job of `heal --read`: every member reads all its blocks back and compares them with their
-// CIDs. Then the pool heals, which replaces the damaged ones.
+// CIDs, and checks its records. Then the pool heals, which replaces the damaged ones.
 //
 // This node asks each member for one short step after the other (scrub.ts). So a cancelled job
 // leaves nothing running, and a member that restarts goes on where it was. The job's mark has the
@@ -18,6 +18,7 @@ import type {
   ReadStep,
 } from "../../../../shared/upkeep/replication/repair_message.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
+import { assertRepaired, type RecordCheck } from "../records/record_upkeep.ts";
 import type { HealLine, HealReport } from "./heal.ts";
 import type { RepairTalk } from "./repair_talk.ts";
 import type { JobReport } from "../../../../shared/upkeep/admin/job.ts";
@@ -39,6 +40,7 @@ export interface FullCheckPorts {
   readonly talk: RepairTalk;
   readonly scrub: Pick<Scrub, "readAfter" | "scanAfter">;
   readonly heal: (signal: AbortSignal) => AsyncIterable<HealLine>;
+  readonly checkRecords: (signal: AbortSignal) => Promise<RecordCheck>;
   readonly clock: Clock;
 }
 
@@ -73,7 +75,7 @@ const filesNamed = 3;
 
 /**
  * Runs the job.
- * @throws {SkyringError} corrupt: blocks are lost; unavailable: some member did not read its blocks
+ * @throws {SkyringError} corrupt: data is lost; unavailable: some member did not read its blocks
  */
 export async function checkAllBlocks(run: CheckRun, ports: FullCheckPorts): Promise<void> {
   const { signal } = run;
@@ -94,11 +96,15 @@ export async function checkAllBlocks(run: CheckRun, ports: FullCheckPorts): Prom
   );
   signal.throwIfAborted();
   for (const end of ends) if (end.status === "rejected") throw end.reason;
-  const found = foundText([...readings.values()]);
+  const records = await ports.checkRecords(signal);
+  const found = foundText([...readings.values()]) +
+    (records.damaged === 0 ? "" : `, and ${counted(records.damaged, "damaged record")}`);
   run.report({ note: `${found}; repairing` });
   let report: HealReport | undefined;
   for await (const line of ports.heal(signal)) if (line.kind === "report") report = line;
-  const unread = [...readings].flatMap(([id, { isDone }]) => isDone ? [] : [ports.nameOf(id)]);
+  const unread = [...readings].filter(([id, { isDone }]) => !isDone || records.silent.includes(id))
+    .map(([id]) => ports.nameOf(id));
+  assertRepaired(records);
   assertWhole({ found, unread, report });
   run.report({ note: `${found}; nothing is lost` });
 }

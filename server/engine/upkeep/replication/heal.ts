@@ -37,6 +37,8 @@ export interface HealOptions {
   readonly store: Pick<BlockStore, "use">;
   readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared">;
   readonly fetchInner: (cid: Cid, signal: AbortSignal) => Promise<Uint8Array>;
+  /** Whether this node has a record that it cannot repair. */
+  readonly hasLostRecords?: () => boolean;
   /** When a member last ended a check of all its blocks; null if never, or if it does not tell. */
   readonly lastCheckOf: (id: NodeId) => number | null;
 }
@@ -136,7 +138,9 @@ export class Heal {
     const { wanted } = references;
     const lost = wanted.lost();
     const mine = this.#mine;
-    const walked = mine !== undefined && (sweep.whole?.pass ?? -1) >= mine.pass;
+    // The check of the references cannot pass a damaged record. The health report names it.
+    const walked = mine !== undefined && (sweep.whole?.pass ?? -1) >= mine.pass ||
+      this.#options.hasLostRecords?.() === true;
     // A full node would never get the blocks that it wants.
     const isStuck = wanted.size > 0 && store.use().full;
     // Nor would one that stays cut off from their holders. The health report tells of both.

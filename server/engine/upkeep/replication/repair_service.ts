@@ -14,7 +14,7 @@ import type { Channel } from "../../../platform/net/network.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import { BadBlocks, type BadBlocksOptions } from "./bad_blocks.ts";
 import { type BlockMapper, createBlockMapper } from "./block_mapper.ts";
-import { checkAllBlocks, type CheckRun } from "./full_check.ts";
+import { checkAllBlocks, type CheckRun, type FullCheckPorts } from "./full_check.ts";
 import { type CollectOptions, Collector } from "./collect.ts";
 import { CopyCounter, type CopyCounterOptions } from "./copy_counter.ts";
 import {
@@ -43,6 +43,7 @@ type PartOptions =
   & CollectOptions
   & CopyCounterOptions
   & HealOptions
+  & Pick<FullCheckPorts, "checkRecords">
   & ReferencesPorts
   & ReferenceSweepOptions
   & RepairOptions

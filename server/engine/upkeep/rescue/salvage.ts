@@ -13,6 +13,8 @@ import { decodeValue } from "../../../../shared/cluster/consensus/value_codec.ts
 import { markOf } from "../../../../shared/names/catalog_entry.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { type Column, type PageCount, rowsOfPages } from "../../../platform/disk/sqlite_pages.ts";
+import { type StoredEntry, sumOf } from "../../cluster/consensus/row_sums.ts";
+import { assertIntact, damageError } from "../../names/catalog_damage.ts";
 import {
   type Findings,
   type KnownPool,
@@ -76,7 +78,7 @@ export function surveySnapshots(folder: string, afterMs?: number): Source[] {
 
 /**
  * The order in which to read sources. Of two values with one stamp, callers keep the first. A line
- * of a snapshot has a checksum, but a row of a database may have wrong bytes that nothing shows.
+ * of a snapshot has a checksum, but a row of an earlier release may have none.
  */
 export function byTrust(sources: readonly Source[]): Source[] {
   const rank = ({ pages, isWhole }: Source) => pages === undefined ? 0 : isWhole ? 1 : 2;
@@ -108,9 +110,15 @@ export function sizeOfPool(roster: Roster | undefined, isOther: (id: NodeId) => 
   return rest.length === 0 && isOther(first.id) ? 2 : rest.length + 1;
 }
 
-/** The record in a row of the registers: its key and its value. */
-export function recordOfRegister(key: Uint8Array, value: Uint8Array): SavedRecord | undefined {
-  const recordKey = recordKeyOf(Buffer.from(key).toString("utf8"));
+/** The record in a row of the registers. @throws {SkyringError} record_damaged */
+export function recordOfRegister(
+  key: Uint8Array,
+  value: Uint8Array,
+  sum: Column = null,
+): SavedRecord | undefined {
+  const text = Buffer.from(key).toString("utf8");
+  const recordKey = recordKeyOf(text);
+  if (sum !== null && sum !== sumOf(text, value)) throw damageError(recordKey);
   return recordKey && { key: recordKey, value: decodeValue(value) };
 }
 
@@ -159,27 +167,54 @@ function* recordsOfDatabase(
 
 /** @returns undefined for rows of other tables @throws on a damaged row */
 function recordOfRow(row: Row): SavedRecord | undefined {
-  if (row.length >= 11) return recordOfCatalog(row);
-  const [, key] = row;
+  const [first, key] = row;
+  if (row.length >= 11 && first !== null) return recordOfCatalog(row);
   if (!(key instanceof Uint8Array)) return undefined;
-  // register_row has six columns; offer has seven, or eight with a content.
-  const value = row.length === 6 ? row[4] : row.length >= 7 ? row[2] : undefined;
-  if (value instanceof Uint8Array) return recordOfRegister(key, value);
-  if (row.length < 7) return undefined;
+  // An offer begins with its row ID, which SQLite stores as NULL.
+  if (first === null) return row.length >= 7 ? recordOfOffer(key, row) : undefined;
+  // register_row has six columns, or eight with checksums. register_stage has one less.
+  const value = row.length === 6 || row.length === 8 ? row[4] : undefined;
+  return value instanceof Uint8Array ? recordOfRegister(key, value, row[7]) : undefined;
+}
+
+function recordOfOffer(key: Uint8Array, row: Row): SavedRecord | undefined {
+  const [, , value, stamp_ms, stamp_counter, deleted, body, content, ...added] = row;
+  const [version, n, recent, sum, content_sum] = added;
+  if (value instanceof Uint8Array) return recordOfRegister(key, value, sum);
   const recordKey = recordKeyOf(Buffer.from(key).toString("utf8"));
-  return recordKey && { key: recordKey, value: valueOf(row.slice(3)) };
+  if (recordKey === undefined) return undefined;
+  const columns = { version, n, stamp_ms, stamp_counter, deleted, recent, body, content };
+  assertIntact({ ...recordKey, ...columns, sum: sum ?? null, content_sum } as StoredEntry);
+  return { key: recordKey, value: valueOf(row.slice(3)) };
 }
 
 /** The row's id is a hash of its kind, name and version, so a changed name does not pass. */
 function recordOfCatalog(row: Row): SavedRecord | undefined {
-  const [kind, name, , id, version, , ms, counter, deleted, , body, content] = row;
+  const [
+    kind,
+    name,
+    ,
+    id,
+    version,
+    n,
+    ms,
+    counter,
+    deleted,
+    recent,
+    body,
+    content,
+    sum = null,
+    content_sum,
+  ] = row;
   const key = recordKeyOf(`${kind}\0${name}`);
   if (key === undefined || !(version instanceof Uint8Array && id instanceof Uint8Array)) {
     throw new RangeError("a row of the file catalog is damaged");
   }
+  const columns = { version, n, stamp_ms: ms, stamp_counter: counter, deleted, recent, body };
+  assertIntact({ ...key, ...columns, content, sum, content_sum } as StoredEntry);
   const value = valueOf([ms, counter, deleted, body, content].map((column) => column ?? null));
   const ballot = decode(version) as Ballot;
-  const mark = markOf({ key, value: { ...value, version: ballot, n: 1, recent: [] } });
+  const mark = markOf({ key, value: { version: ballot } });
   if (Buffer.compare(mark.id, id) !== 0) throw new RangeError("a name is damaged");
   return { key, value };
 }

@@ -7,6 +7,7 @@ import type { RecordKey } from "../../../../shared/cluster/consensus/value.ts";
 import { recordJsonSchema } from "../../../../shared/names/record_json.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import type { Database } from "../../../platform/disk/database.ts";
+import type { StoredRegister } from "../../cluster/consensus/row_sums.ts";
 import { readAfter, readEntry } from "../../names/catalog_table.ts";
 import { withRenameTargets } from "./renamed_records.ts";
 import { recordOfRegister } from "./salvage.ts";
@@ -58,12 +59,15 @@ async function* readCatalogPages(
 }
 
 async function* readRegisterPages(database: Database, after: number): AsyncGenerator<Page> {
-  const pages = database.scan<{ id: number; key: Uint8Array; value: Uint8Array | null }>(
-    "SELECT rowid AS id, key, value FROM register_row WHERE rowid > ? ORDER BY rowid LIMIT ?",
+  const pages = database.scan<StoredRegister & { id: number; key: Uint8Array }>(
+    `SELECT rowid AS id, key, value, value_sum FROM register_row
+     WHERE rowid > ? ORDER BY rowid LIMIT ?`,
     { after: [after], keyOf: ({ id }) => [id], pageRows },
   );
   for await (const rows of pages) {
-    const records = rows.flatMap(({ key, value }) => value && recordOfRegister(key, value) || [])
+    const records = rows.flatMap(({ key, value, value_sum }) =>
+      value && recordOfRegister(key, value, value_sum) || []
+    )
       .filter(({ value }) => value.content !== undefined);
     yield { records, cursor: rows.at(-1)?.id ?? after };
   }

@@ -29,6 +29,7 @@ const stoppedBy = {
   "references": ["no roster", "not synced"],
   "compactor": ["unchecked"],
   "old checksums": ["unchecked"],
+  "record scrub": ["no roster", "unchecked"],
   "record sweep": ["unchecked", "not ready", "cannot vote"],
   "snapshots": ["no member", "not synced", "merging", "rebuilding", "unchecked"],
 };

@@ -57,6 +57,7 @@ const remedies: Partial<Record<ProblemCode, Remedy>> = {
   numeric_address: network,
   backup_failed: backups,
   backup_overdue: backups,
+  record_damaged: ["Review…", recordsPath],
   record_unreadable: ["Review…", recordsPath],
   revocation_open: ["Review…", "/ui/revocation"],
   rename_unfinished: ["Open files", "/ui/files"],

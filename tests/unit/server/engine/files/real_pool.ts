@@ -14,6 +14,7 @@ import { OwnRecords } from "../../../../../server/engine/files/own/own_records.t
 import { Activity } from "../../../../../server/engine/files/activity.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
+import { addColumns } from "../../../../../server/platform/disk/sqlite_statement.ts";
 import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
 import type { CatalogSync } from "../../../../../server/engine/names/catalog_sync.ts";
 import { clockMigrations, Records } from "../../../../../server/engine/names/records.ts";
@@ -115,9 +116,10 @@ export function createPoolPorts(
 }
 
 /** What a catalog uses of a database. The real one would start a thread for each test. */
-export function memoryDatabase({ steps }: Migrations = catalogMigrations): Database {
+export function memoryDatabase({ steps, columns }: Migrations = catalogMigrations): Database {
   const sqlite = new DatabaseSync(":memory:");
   for (const step of steps) sqlite.exec(step);
+  addColumns(sqlite, columns);
   const prepare = cacheStatements(sqlite);
   const bound = (params: readonly SqlValue[]) =>
     params.map((value) => Number.isSafeInteger(value) ? BigInt(value as number) : value);

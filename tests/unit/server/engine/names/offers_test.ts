@@ -14,7 +14,7 @@ import {
 } from "../../../../../server/engine/names/catalog_table.ts";
 import { openDatabase } from "../../../../../server/platform/disk/database.ts";
 import { putOffer, setAside } from "../../../../../server/engine/cluster/consensus/offer_table.ts";
-import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_rows.ts";
+import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_statements.ts";
 
 const ballot = [1, 1, asNodeId("n"), 1] as const;
 const [old, present] = ["a", "b"].map((digit) => asLineage(digit.repeat(64)));

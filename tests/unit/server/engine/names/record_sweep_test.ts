@@ -9,7 +9,7 @@ import type { RecordKey, Value } from "../../../../../shared/cluster/consensus/v
 import { consensusMigrations } from "../../../../../server/engine/cluster/consensus/consensus_tables.ts";
 import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
 import { type Database, openDatabase } from "../../../../../server/platform/disk/database.ts";
-import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_rows.ts";
+import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_statements.ts";
 import {
   WrittenRows,
   writtenRowsMax,

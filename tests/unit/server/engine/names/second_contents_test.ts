@@ -1,7 +1,7 @@
 // In a pool of two, the catalog of the member that does not decide gets the small values of keys.
 
 import assert from "node:assert/strict";
-import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_rows.ts";
+import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_statements.ts";
 import { ringPlacement } from "../../../../../server/engine/cluster/consensus/ring_placement.ts";
 import { consensusMigrations } from "../../../../../server/engine/cluster/consensus/consensus_tables.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";

@@ -220,6 +220,11 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [reports({ badBlocks: { found: 3, unrepaired: 0, lastAt: now - 1 } }), "bad_blocks", "desk"],
   [reports({ badBlocks: { found: 3, unrepaired: 0, lastAt: now - 9e7 } }), "", "Every block"],
   [reports({ slowDatabase: true }), "database_slow", "The database of desk does not fit"],
+  [
+    reports({ damagedRecords: { count: 3, first: "file a.jpg" } }),
+    "record_damaged",
+    "desk cannot repair 3 damaged records: file a.jpg, and 2 more",
+  ],
   [reports({ indexFailed: true }), "index_failed", "The file index of desk has failed"],
   [
     reports({ scrub: { lastAt: now - 30 * 86_400_000, isOverdue: true } }),

@@ -6,7 +6,7 @@ import { valueBytesMax } from "../../../../../../shared/base/limits.ts";
 import type { Value } from "../../../../../../shared/cluster/consensus/value.ts";
 import { readRegisterPage } from "../../../../../../server/engine/cluster/consensus/committed_rows.ts";
 import { consensusMigrations } from "../../../../../../server/engine/cluster/consensus/consensus_tables.ts";
-import { registerStatements } from "../../../../../../server/engine/cluster/consensus/register_rows.ts";
+import { registerStatements } from "../../../../../../server/engine/cluster/consensus/register_statements.ts";
 import { catalogMigrations } from "../../../../../../server/engine/names/catalog_table.ts";
 import { openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import { tempFolder } from "../../../../../temp_folder.ts";

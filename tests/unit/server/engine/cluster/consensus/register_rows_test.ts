@@ -26,12 +26,12 @@ import {
   someOffer,
 } from "../../../../../../server/engine/cluster/consensus/offer_table.ts";
 import { ballotBytes } from "../../../../../../server/engine/cluster/consensus/ballot_bytes.ts";
+import { createRegisterTable } from "../../../../../../server/engine/cluster/consensus/register_rows.ts";
 import {
-  createRegisterTable,
   joins,
   registerStatements,
   type RegisterWrite,
-} from "../../../../../../server/engine/cluster/consensus/register_rows.ts";
+} from "../../../../../../server/engine/cluster/consensus/register_statements.ts";
 import {
   checkStarts,
   countStart,

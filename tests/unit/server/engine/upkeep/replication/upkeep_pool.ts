@@ -260,6 +260,7 @@ function makeNode(parts: NodeParts): UpkeepNode {
     keepMs: 3_600_000,
     retention: fixedRetention(30 * 86_400_000),
     quietMs: () => state.quietMs,
+    checkRecords: () => Promise.resolve({ rows: 0, damaged: 0, unrepaired: [], silent: [] }),
     fetchRecord: () => Promise.resolve({ stale: true }),
     compareWith: (peer) => parts.compare(peer),
     compare: () => undefined,

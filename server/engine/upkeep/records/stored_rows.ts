@@ -1,0 +1,216 @@
+// The registers and the catalog as the record scrub sees them: two tables of rows that can be
+// checked, given checksums, and put back in their place.
+//
+// A row is *misplaced* if its key or an index entry is damaged, so that searches miss it. The true
+// key is one that matches the row's hashes: the copy in an index, or the key with one bit flipped.
+
+import { Buffer } from "node:buffer";
+import { decode } from "cborg";
+import { recordKeyOf, registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
+import type { RecordKey, Value } from "../../../../shared/cluster/consensus/value.ts";
+import { pointOf } from "../../../../shared/names/catalog_entry.ts";
+import { type CopyDigest, flipsOf } from "../../../../shared/names/record_copies.ts";
+import type { Database, SqlValue, Statement } from "../../../platform/disk/database.ts";
+import { keyBytes, keyText } from "../../cluster/consensus/register_rows.ts";
+import { ringPlacement } from "../../cluster/consensus/ring_placement.ts";
+import {
+  decoded,
+  entrySumOf,
+  isIntactEntry,
+  registerColumns,
+  registerOf,
+  type StoredRegister,
+  sumOf,
+} from "../../cluster/consensus/row_sums.ts";
+import {
+  hashedMark,
+  hasId,
+  hasOwnKey,
+  outvotedSum,
+  removeWholeEntry,
+  selectWholeEntries,
+  type WholeEntry,
+} from "../../names/catalog_damage.ts";
+
+/** One row, and what it needs. */
+export type CheckedRow =
+  & { readonly key: string }
+  & (
+    | { readonly state: "intact" | "damaged" }
+    /** `key` is the true one. After `statements`, the row is intact or damaged. */
+    | { readonly state: "misplaced"; readonly statements: readonly Statement[] }
+    /** Nobody knows whose row it is. `statements` delete it. */
+    | { readonly state: "nameless"; readonly statements: readonly Statement[] }
+    /** It lacks a checksum. The statements do nothing if the row has changed since. */
+    | {
+      readonly state: "unverified";
+      readonly digest: CopyDigest | undefined;
+      readonly confirm: Statement;
+      readonly reject: Statement;
+    }
+  );
+
+export type TableName = "registers" | "catalog";
+
+interface WholeRegister extends StoredRegister {
+  readonly rowid: number;
+  readonly slot: number;
+  readonly key: Uint8Array;
+  readonly isIndexed: number;
+}
+
+/** A page is checked in a few milliseconds. */
+const pageRows = 200;
+const reindexRegisters: Statement = { sql: "REINDEX register_row", params: [] };
+const selectRegisters = `SELECT rowid, slot, key, ${registerColumns},
+    own.rowid IS (SELECT rowid FROM register_row WHERE slot = own.slot AND key = own.key)
+    AS isIndexed
+  FROM register_row AS own WHERE rowid > ? AND rowid <= ? ORDER BY rowid LIMIT ?`;
+
+/** Checks a table page by page. @throws as Database.read() */
+export async function* checkTable(
+  database: Database,
+  table: TableName,
+): AsyncGenerator<readonly CheckedRow[]> {
+  if (table === "catalog") {
+    const sql = `${selectWholeEntries} WHERE (kind, name) > (?, ?) ORDER BY kind, name LIMIT ?`;
+    for (let after = ["", ""];;) {
+      const rows = await database.whenCached(() =>
+        database.read<WholeEntry>(sql, ...after, pageRows)
+      );
+      yield rows.map((row) => checkEntry(database, row));
+      // A damaged key would lead anywhere.
+      const last = rows.findLast(hasOwnKey) ?? rows.at(-1);
+      if (last === undefined || rows.length < pageRows) return;
+      after = [last.kind, last.name];
+    }
+  }
+  const newest = "SELECT max(rowid) AS end FROM register_row";
+  const end = await database.whenCached(() => database.readOne<{ end: number }>(newest)?.end ?? 0);
+  for (let after = 0; after < end;) {
+    const rows = await database.whenCached(() =>
+      database.read<WholeRegister>(selectRegisters, after, end, pageRows)
+    );
+    yield rows.map((row) => checkRegister(database, row));
+    after = rows[pageRows - 1]?.rowid ?? end;
+  }
+}
+
+/** Describes a copy of a record, for a comparison with other copies. */
+export function digestOf(value: Omit<Value, "recent">): CopyDigest {
+  const [version, moment] = [`${value.version}`, `${value.n} ${value.stamp}`];
+  const head = sumOf(`${version} ${moment} ${value.deleted}`, value.body);
+  return { version, moment, head, content: value.content ? sumOf("", value.content) : null };
+}
+
+function checkRegister(database: Database, row: WholeRegister): CheckedRow {
+  const { slot, promised, accepted } = row;
+  const key = keyText(row.key);
+  if (!row.isIndexed || ringPlacement.slotOf(key) !== slot) return placeRegister(database, row);
+  const { damage, value } = registerOf(row, key);
+  if (damage !== undefined) return { key, state: "damaged" };
+  if (row.ballots_sum !== null && row.value_sum !== null) return { key, state: "intact" };
+  const setSums = (valueSum: number): Statement => ({
+    sql: `UPDATE register_row SET ballots_sum = ?, value_sum = ?
+          WHERE slot = ? AND key = ? AND promised IS ? AND accepted IS ? AND value IS ?`,
+    params: [
+      sumOf(key, promised, accepted),
+      valueSum,
+      slot,
+      row.key,
+      promised,
+      accepted,
+      row.value,
+    ],
+  });
+  const [confirm, reject] = [setSums(sumOf(key, row.value)), setSums(outvotedSum)];
+  return { key, state: "unverified", digest: value ? digestOf(value) : undefined, confirm, reject };
+}
+
+function placeRegister(database: Database, row: WholeRegister): CheckedRow {
+  const { rowid, slot, promised, accepted, ballots_sum: sum } = row;
+  const inIndex = "SELECT key FROM register_row WHERE slot = ? AND +rowid = ?";
+  const indexed = database.read<{ key: Uint8Array }>(inIndex, slot, rowid).map(({ key }) => key);
+  // A slot has too few bits to confirm a guess.
+  const key = [row.key, ...indexed, ...sum === null ? [] : flipsOf(row.key)].map(keyText)
+    .find((one) =>
+      sum === null ? ringPlacement.slotOf(one) === slot : sum === sumOf(one, promised, accepted)
+    );
+  const remove = { sql: "DELETE FROM register_row WHERE rowid = ?", params: [rowid] };
+  if (key === undefined) {
+    return { key: keyText(row.key), state: "nameless", statements: [reindexRegisters, remove] };
+  }
+  // If the key has a new row by now, that one was written without this one's promise and vote.
+  const place: SqlValue[] = [ringPlacement.slotOf(key), keyBytes(key), rowid];
+  const statements = [reindexRegisters, {
+    sql: `UPDATE register_row SET ballots_sum = ${outvotedSum}
+          WHERE slot = ? AND key = ? AND rowid <> ?`,
+    params: place,
+  }, {
+    sql: "UPDATE OR IGNORE register_row SET slot = ?, key = ? WHERE rowid = ?",
+    params: place,
+  }, {
+    sql: "DELETE FROM register_row WHERE (slot, key) <> (?, ?) AND rowid = ?",
+    params: place,
+  }];
+  return { key, state: "misplaced", statements };
+}
+
+function checkEntry(database: Database, row: WholeEntry): CheckedRow {
+  const { kind, name, n, body, content = null } = row;
+  const key = registerKey(row as RecordKey);
+  const mark = hashedMark(row);
+  const isIntact = isIntactEntry(row);
+  const isMarked = mark?.point === row.point && hasId(row, mark);
+  if (!isMarked && !hasOwnKey(row) || !isMarked && isIntact) return placeEntry(database, row);
+  if (!isIntact) return { key, state: "damaged" };
+  if (!row.isIndexed) return placeEntry(database, row);
+  if (row.sum !== null && (content === null || row.content_sum !== null)) {
+    return { key, state: "intact" };
+  }
+  const setSums = (sum: number): Statement => ({
+    sql: `UPDATE catalog SET sum = ?, content_sum = ?
+          WHERE kind = ? AND name = ? AND id = ? AND body = ? AND content IS ?`,
+    params: [sum, content && sumOf(key, content), kind, name, row.id, body, content],
+  });
+  const version = decoded(row.version, decode);
+  const stamp = [row.stamp_ms, row.stamp_counter] as const;
+  const value = { version, n, stamp, deleted: row.deleted === 1, body, ...content && { content } };
+  const [confirm, reject] = [setSums(entrySumOf(row)), setSums(outvotedSum)];
+  return { key, state: "unverified", digest: digestOf(value), confirm, reject };
+}
+
+function placeEntry(database: Database, row: WholeEntry): CheckedRow {
+  const stored = registerKey(row as RecordKey);
+  const key = hasOwnKey(row) ? row as RecordKey : trueKeyOf(database, row);
+  if (key === undefined) {
+    return { key: stored, state: "nameless", statements: removeWholeEntry(row) };
+  }
+  const { isIndexed: _, ...columns } = { ...row, kind: key.kind, name: key.name };
+  const mark = hashedMark(columns);
+  // Only a checksum can vouch for a version that does not match the ID.
+  const isProven = hasId(row, mark) || row.sum === entrySumOf(columns);
+  const placed = { ...columns, ...isProven ? mark : { sum: outvotedSum } };
+  const names = Object.keys(placed);
+  const sql = `INSERT OR IGNORE INTO catalog (${names}) VALUES (${names.map(() => "?")})`;
+  const insert = { sql, params: Object.values(placed) as SqlValue[] };
+  const statements = [...removeWholeEntry(row), insert];
+  return { key: registerKey(key), state: "misplaced", statements };
+}
+
+function trueKeyOf(database: Database, { point, id }: WholeEntry): RecordKey | undefined {
+  const read = (from: string) =>
+    database.read<{ key: Uint8Array }>(
+      `SELECT CAST(kind || char(0) || name AS BLOB) AS key FROM catalog ${from}`,
+      point,
+      id,
+    ).map(({ key }) => key);
+  const copies = [
+    ...read("INDEXED BY catalog_point WHERE point = ? AND id = ?"),
+    // The row's own text may not be valid UTF-8.
+    ...read("NOT INDEXED WHERE +point = ? AND +id = ?"),
+  ];
+  return [...copies, ...copies.flatMap((bytes) => [...flipsOf(bytes)])]
+    .flatMap((bytes) => recordKeyOf(Buffer.from(bytes).toString()) ?? [])
+    .find((key) => pointOf(key) === point);
+}
