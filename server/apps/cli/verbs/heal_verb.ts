@@ -51,7 +51,9 @@ async function heal(command: Command<HealFlags>): Promise<ExitCode> {
   const health = await awaitHealth(command, { isPassing, withinMs: countMsMax });
   const { blocksShort } = health;
   command.terminal.table([
-    ...read === undefined ? unreadRows(report) : [["full check", read.note]],
+    ...read === undefined
+      ? unreadRows(report, await command.client.now())
+      : [["full check", read.note]],
     ["nodes checked", `${report.nodesChecked}, ${report.nodesDead} offline`],
     // The job has replaced what it found, so nothing is left to restore after it.
     ...read === undefined ? [["blocks restored", String(report.blocksRestored)]] : [],
@@ -91,8 +93,8 @@ async function repair({ client, terminal, now }: Command): Promise<Report> {
 }
 
 /** What a healing without --read does not know. */
-function unreadRows({ lastCheckAt }: Report): string[][] {
-  const ago = (at: number) => `finished ${formatDuration(Math.max(1_000, Date.now() - at))} ago`;
+function unreadRows({ lastCheckAt }: Report, now: number): string[][] {
+  const ago = (at: number) => `finished ${formatDuration(Math.max(1_000, now - at))} ago`;
   const last = lastCheckAt === null ? "none yet on some nodes" : ago(lastCheckAt);
   return [
     ["not checked", "whether stored blocks are damaged; `skyring heal --read` reads them"],
