@@ -188,7 +188,9 @@ export class RecordUpkeep {
   async #step(isDiskResting: boolean, task: TaskState | undefined): Promise<StepReport> {
     const { repair, hasSums, clock } = this.#ports;
     await repair.repairDue();
-    if (typeof task?.position === "number") this.#passedAt ??= task.position;
+    // A time in the future comes from a wrong clock.
+    const saved = task?.position;
+    if (typeof saved === "number" && saved <= clock.now()) this.#passedAt ??= saved;
     this.#dueAt ??= (this.#passedAt ?? -Infinity) + periodMs;
     const isDue = clock.now() >= this.#dueAt && (!isDiskResting || this.#passedAt === undefined);
     if (hasSums() && this.#pass === undefined && (isDue || this.#isUrgent)) {
