@@ -29,6 +29,8 @@ export async function orders(browser: Browser, base: string): Promise<void> {
     await seen(page, "the effect", "#plan .notice", /^n1 (grows|shrinks) to 3\.22 GB, and /);
     assert.deepEqual(await faults(page), []);
     await shoot(page, "journey-resize");
+    // The plan still shows the earlier size when the button is pressed.
+    await page.getByLabel("New size").fill("2.5GiB");
     await page.getByRole("button", { name: "Resize", exact: true }).click();
     await seen(page, "the job", ".jobs", /n1/);
     await seen(page, "its end", ".jobs", /done/);
@@ -37,7 +39,7 @@ export async function orders(browser: Browser, base: string): Promise<void> {
       const { items } = await (await fetch(`${base}/api/nodes`)).json();
       return items.find(({ name }: { name: string }) => name === "n1")?.capacity;
     };
-    await until("the new size", async () => await capacity() === 3 * 2 ** 30);
+    await until("the new size", async () => await capacity() === 2.5 * 2 ** 30);
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "Stop or remove… n1" }).click();
     await page.getByRole("link", { name: "is being retired" }).click();
