@@ -10,7 +10,7 @@ import type { Command, Verb } from "../../../command/command.ts";
 export const recordsVerb: Verb = {
   group: "Pool",
   usage: "records [reset ID]",
-  help: "lists unreadable internal records, or resets one",
+  help: "lists unreadable or damaged records, or resets one",
   details: "The list says what each reset would change.",
   examples: ["records"],
   operands: [0, 2],

@@ -22,7 +22,7 @@ export function RecordsPage({ view: records, frame }: PageProps<readonly Unreada
         title={records.length === 0
           ? "All internal records are readable."
           : `${counted(records.length, "unreadable record")}.`}
-        says="The pool refuses the operations that depend on an unreadable record. A reset keeps what is readable, and deletes no files."
+        says="The pool refuses the operations that depend on an unreadable or damaged record. Each row says what its reset would change."
       />
       <FormNotice frame={frame} />
       {records.map(({ id, subject, fields, effect, obstacle }) => (
