@@ -221,7 +221,7 @@ simulatedTest(
     await using pool = await LocalPool.start({ nodes: 1 });
     const node = pool.node(0);
     const submit = async (path: string, fields: Record<string, string>) => {
-      const body = stamped({ flag: "keep-versions", ...fields });
+      const body = stamped({ ..."value" in fields && { flag: "keep-versions" }, ...fields });
       return await (await node.fetch(`/ui/forms/${path}`, { method: "POST", body })).text();
     };
     for (const content of ["one", "two", "three"]) await store(node, "edited", content);
@@ -258,7 +258,6 @@ simulatedTest(
       await submit("settings/notify", { url: `http://127.0.0.1/${long}` }),
       /shorter address/,
     );
-    await run(node, "user add anna");
     await run(node, "user add anna");
     const body = stamped({ name: "anna", subject: long });
     const linked = await node.fetch("/ui/forms/users/sso", { method: "POST", body });

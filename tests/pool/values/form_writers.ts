@@ -27,7 +27,8 @@ const exemptions: Exemptions = {
   "it needs a backup target": /\/backup\/(test|create|edit|restore|task)$/,
   "it confirms a plan, with the same fields as its REST route":
     /\/(policies\/set|nodes\/(plan-)?resize)$/,
-  "it is a button beside another form": /\/(reset|reset-setting|\w+-notify|cancel-job|revoke-key)$/,
+  "it is a button beside another form":
+    /\/(reset|reset-setting|\w+-notify|cancel-job|revoke-key|logins\/end(-all)?)$/,
   "dav_writers.ts covers it": /^\/dav\//,
   "its field is for a button that does the same as /ui/share": /\/files\/move \(days\)$/,
   "it only refers to something that exists": /\/links\/revoke-address$/,
