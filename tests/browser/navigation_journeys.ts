@@ -25,7 +25,8 @@ export async function navigation(browser: Browser, base: string): Promise<void> 
     await page.goto(`${base}/ui/files?prefix=long%2F`);
     await page.evaluate("spoken = []; document.ariaNotify = (text) => spoken.push(text); 0");
     const last = page.getByRole("link", { name: "19.txt", exact: true });
-    await last.scrollIntoViewIfNeeded();
+    await page.getByLabel("Select long/19.txt").check();
+    await last.evaluate((link) => link.scrollIntoView({ block: "center" }));
     const top = Number(await page.evaluate("scrollY"));
     assert.ok(top > 200, `${top}`);
     await follow(last);
@@ -36,6 +37,9 @@ export async function navigation(browser: Browser, base: string): Promise<void> 
     await page.goBack();
     await seen(page, "the list", ".sum", /^20 files/);
     assert.deepEqual([await page.evaluate("scrollY"), await focused(page)], [top, "19.txt"]);
+    assert.equal(await page.locator(".is-picked .name").innerText(), "19.txt");
+    await page.getByLabel("Select long/19.txt").uncheck();
+    await page.evaluate("scrollTo(0, 150)");
     await page.goForward();
     await seen(page, "the file", "h1", /19\.txt/);
     await follow(page.getByRole("link", { name: "Edit" }));
@@ -47,7 +51,7 @@ export async function navigation(browser: Browser, base: string): Promise<void> 
     await page.evaluate("history.go(-3)");
     await seen(page, "the list", ".sum", /^20 files/);
     await page.reload();
-    await until("the place after a reload", async () => await page.evaluate("scrollY") === top);
+    await until("the place after a reload", async () => await page.evaluate("scrollY") === 150);
     assert.deepEqual(errors, []);
   });
   await viewer(browser, base);

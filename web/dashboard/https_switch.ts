@@ -1,5 +1,5 @@
 // Moves a browser that trusts the pool CA from HTTP to HTTPS. Only the browser knows whether it
-// does, so the page tries an HTTPS request. Pages without a login embed this script.
+// does, so the page tries an HTTPS request.
 //
 // The two schemes share no storage, so the URL's fragment carries the names of the offline files.
 // Any site can link to such a URL. The HTTPS page accepts it only if its referrer is the HTTP page.

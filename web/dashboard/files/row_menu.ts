@@ -8,6 +8,7 @@ import { on } from "../page/events.ts";
 let requests = 0;
 /** Moves the last popover to its row. A phone's keyboard resizes too, so it must stay open. */
 let place = () => {};
+
 /** Makes the link at the end of each row open its menu. */
 export function startRowMenus(): void {
   addEventListener("resize", () => place());

@@ -9,8 +9,7 @@ const form = () => {
   const found = document.getElementById("picked");
   return found instanceof HTMLFormElement ? found : null;
 };
-const boxes =
-  (): HTMLInputElement[] => [...document.querySelectorAll(".pick [name=pick]" as "input")];
+const boxes = () => [...document.querySelectorAll<HTMLInputElement>(".pick [name=pick]")];
 const allBox = (): HTMLInputElement | null => document.querySelector("#pick-all");
 /** "Select all" also stands for the rows of other pages. */
 let isAll = false;
@@ -33,17 +32,38 @@ export function startSelection(): void {
     show();
   });
   on("rows", () => isAll && show());
-  on("leave", () => {
-    isAll = false;
-    picked.clear();
-  });
+  keepAcrossPages();
   addEventListener("keydown", handleKey);
   startDragging();
-  // After "back", the browser restores the boxes and not this script's memory.
+  // After Back from another site, the browser restores the boxes and not this script's memory.
   addEventListener("pageshow", () => {
     isAll = allBox()?.checked === true;
     for (const box of boxes()) if (box.checked) picked.add(box.value);
     show();
+  });
+}
+
+/** Brings the last selection back after Back, and after an action on it was refused. */
+function keepAcrossPages(): void {
+  let address = location.href;
+  let left: { address: string; isAll: boolean; names: string[] } | undefined;
+  on("leave", () => {
+    if (picked.size > 0 || left?.address === address) left = { address, isAll, names: [...picked] };
+    isAll = false;
+    picked.clear();
+  });
+  on("page", ({ isRefusal, isReturn }) => {
+    address = location.href;
+    if (left?.address !== address || !(isRefusal || isReturn)) return;
+    const names = new Set(left.names);
+    isAll = left.isAll;
+    for (const { value } of boxes()) if (names.has(value)) picked.add(value);
+    show();
+  });
+  on("accepted", () => {
+    // The names may be gone, and "Select all" would stand for other files.
+    left = undefined;
+    address = "";
   });
 }
 
@@ -61,8 +81,10 @@ function show(): void {
   const words = `${count.toLocaleString("en")} selected:`;
   if (says.textContent !== words) says.textContent = words;
 }
+
 const rowOf = (from: Element | null) =>
   from?.closest(":is(tr, li):has(input[form=picked])") ?? null;
+
 function go(step: number): void {
   const links = [
     ...document.querySelectorAll("tr:has(input[form=picked]) .name a, .tile > a:first-child"),

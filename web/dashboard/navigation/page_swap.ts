@@ -1,8 +1,8 @@
 // Puts a fetched page into the document, and does what a browser does after loading one: it sets
 // the title, runs the page's scripts, moves the focus, and has a screen reader read the title.
 
-import { loadScript } from "../page/elements.ts";
-import { emit } from "../page/events.ts";
+import { all, loadScript } from "../page/elements.ts";
+import { type Arrival, emit } from "../page/events.ts";
 import { htmx } from "../page/htmx.ts";
 import { goToFragment } from "./history_entries.ts";
 
@@ -14,21 +14,22 @@ export function isFramed(page: Document): boolean {
   return page.querySelector("body > .top") !== null;
 }
 
-/** Whether a page needs a new document: after an upgrade, for another user, or for its policy. */
+/** Whether a page needs a new document: after an upgrade, to begin to seed, or for its policy. */
 export function needsOwnDocument(next: Document): boolean {
   const basisOf = ({ head, body }: Document) => {
     const assets = [...head.querySelectorAll("script[src], link[href]")]
       .map((each) => each.getAttribute("src") ?? each.getAttribute("href") ?? "")
       .filter((address) => commonAssets.test(address));
-    return [assets, body.dataset["user"], Boolean(body.dataset["https"])].join();
+    return [assets, Boolean(body.querySelector("#seeding")), Boolean(body.dataset["https"])].join();
   };
   return basisOf(next) !== basisOf(document);
 }
 
 /** Replaces the body's content, except for the elements with `hx-preserve`. */
-export async function swapPage(next: Document, detail: { isRefusal: boolean }): Promise<void> {
+export async function swapPage(next: Document, arrival: Arrival): Promise<void> {
   const { body, documentElement: root } = document;
   emit("leave", null);
+  stopDownloads();
   if (isFramed(next)) {
     for (const name of ["data-login-mark", "data-https"]) copyAttribute(name, [next.body, body]);
     copyAttribute("data-theme", [next.documentElement, root]);
@@ -51,7 +52,7 @@ export async function swapPage(next: Document, detail: { isRefusal: boolean }): 
     const source = script.getAttribute("src") ?? "";
     if (!commonAssets.test(source)) void loadScript(source);
   }
-  emit("page", detail);
+  emit("page", arrival);
 }
 
 /** Makes the next Tab start at the top, and tells a screen reader which page this is. */
@@ -87,6 +88,15 @@ export function goToRefusal(top: number): void {
   dialog?.showModal();
   if (reason.tabIndex < 0) reason.tabIndex = -1;
   reason.focus();
+}
+
+/** A removed picture or player would keep one of the browser's few connections. */
+function stopDownloads(): void {
+  for (const element of all("img, video, audio")) {
+    if (element instanceof HTMLImageElement && element.complete) continue;
+    element.removeAttribute("src");
+    if (element instanceof HTMLMediaElement) element.load();
+  }
 }
 
 function copyAttribute(name: string, [from, to]: readonly (Element | null)[]): void {

@@ -135,15 +135,17 @@ async function request(
 async function show(answer: Answer, { kind }: Cause): Promise<void> {
   const { status, text, url } = answer;
   const next = parsePage(text);
+  const isOtherUser = next.body.dataset["user"] !== document.body.dataset["user"];
   const hasAddress = kind !== "form" || answer.isRedirected;
   if (!hasAddress) {
     // A login form or an error page would replace what the user has typed.
     const hasForm = status === 422 || isFramed(next) && !next.querySelector("main.failure");
     if (status >= 400 && !hasForm) return showFailure({ status, text, isChange: true });
+    if (isFramed(next) && isOtherUser) return location.reload();
   } else if (status >= 400 && status !== 401 && !isFramed(next)) {
     if (status >= 500 && root().hasAttribute("data-keeps-files")) return emit("unreachable", url);
     return showFailure({ status, text, isChange: false });
-  } else if (!isFramed(next) || needsOwnDocument(next) && !isUploading()) {
+  } else if (!isFramed(next) || isOtherUser || needsOwnDocument(next) && !isUploading()) {
     return loadDocument(url);
   }
   const top = scrollY;
@@ -158,7 +160,7 @@ async function show(answer: Answer, { kind }: Cause): Promise<void> {
       url: address ?? location.href,
     });
   }
-  await swapPage(next, { isRefusal });
+  await swapPage(next, { isRefusal, isReturn: kind === "traversal" });
   if (kind === "refresh") return scrollTo(0, top);
   announcePage();
   if (kind === "traversal") restorePlace();

@@ -3,12 +3,20 @@
 
 import type { TabOrder, WorkerWord } from "../../tab/messages.ts";
 
+/** How the user came to a page. */
+export interface Arrival {
+  /** The page has a form that the node has just refused. */
+  readonly isRefusal: boolean;
+  /** By Back or Forward. */
+  readonly isReturn: boolean;
+}
+
 /** The detail of each event. Its name in the document begins with `skyring-`. */
 interface Details {
   /** The current page is about to be replaced. */
   leave: null;
-  /** Another page is shown. `isRefusal` if it has a form that the node has just refused. */
-  page: { readonly isRefusal: boolean };
+  /** Another page is shown. */
+  page: Arrival;
   /** The node has accepted this form. */
   accepted: HTMLFormElement;
   /** This page could not be loaded. */
