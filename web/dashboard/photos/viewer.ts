@@ -36,6 +36,11 @@ const viewer = make(
 
 /** Makes a click on a tile open the viewer. */
 export function startViewer(): void {
+  // A browser may keep the entry's state when the same address is opened again.
+  const [load] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
+  if (load?.type !== "back_forward" && history.state?.photo !== undefined) {
+    history.replaceState({ ...history.state, photo: undefined }, "");
+  }
   document.addEventListener("click", (event) => {
     const link = closest<HTMLAnchorElement>(event, "a[data-photo]");
     if (link === null || !isPlainClick(event)) return;
