@@ -42,8 +42,14 @@ export interface Verdict<Key> {
 }
 
 interface Holding {
-  readonly bytes: number;
-  readonly shares: number;
+  bytes: number;
+  shares: number;
+}
+
+/** A granted demand, with the totals that it is part of. */
+interface Share extends Requester {
+  bytes: number;
+  readonly totals: Readonly<Record<keyof Requester, Holding>>;
 }
 
 interface Waiting<Key> extends Demand {
@@ -51,12 +57,12 @@ interface Waiting<Key> extends Demand {
   readonly since: number;
 }
 
-const nothing: Holding = { bytes: 0, shares: 0 };
+const nothing: Readonly<Holding> = { bytes: 0, shares: 0 };
 
 /** One budget. A key names a request. */
 export class MemoryBudget<Key> {
   readonly #limits: BudgetLimits;
-  readonly #shares = new Map<Key, Demand>();
+  readonly #shares = new Map<Key, Share>();
   readonly #held = { client: new Map<string, Holding>(), owner: new Map<string, Holding>() };
   /** In the order of arrival, as is each client's queue. */
   readonly #waiting = new Map<Key, Waiting<Key>>();
@@ -102,10 +108,10 @@ export class MemoryBudget<Key> {
    * applies, since a busy client is always at its own. @returns whether it did
    */
   grow(key: Key, demand: Demand): boolean {
-    const [before, wanted] = [this.#shares.get(key), this.#capped(demand)];
-    if (before !== undefined && before.bytes >= wanted.bytes) return true;
+    const wanted = this.#capped(demand);
+    if ((this.#shares.get(key)?.bytes ?? -1) >= wanted.bytes) return true;
     if (this.#waiting.has(key)) return false;
-    this.#remove(key);
+    const before = this.#remove(key);
     const hasPlace = this.#shares.size + this.#waiting.size < this.#limits.requestsMax;
     const fits = hasPlace && this.#fits(wanted, ["owner"]);
     const after = fits ? wanted : before;
@@ -115,8 +121,8 @@ export class MemoryBudget<Key> {
 
   /** Sets a share to the memory that its response occupies, even beyond the budget. */
   settle(key: Key, bytes: number): Verdict<Key>[] {
-    const before = this.#remove(key);
-    if (before !== undefined) this.#add(key, { client: before.client, owner: before.owner, bytes });
+    const share = this.#shares.get(key);
+    if (share !== undefined) this.#resize(share, bytes);
     return this.#startWaiting();
   }
 
@@ -149,7 +155,7 @@ export class MemoryBudget<Key> {
     return demand.bytes > most ? { ...demand, bytes: most } : demand;
   }
 
-  #holding(level: keyof Requester, who: Requester): Holding {
+  #holding(level: keyof Requester, who: Requester): Readonly<Holding> {
     return this.#held[level].get(who[level]) ?? nothing;
   }
 
@@ -227,26 +233,37 @@ export class MemoryBudget<Key> {
     if (queue.length === 0) this.#queues.delete(waiting.client);
   }
 
-  #add(key: Key, share: Demand): void {
+  #add(key: Key, { client, owner, bytes }: Demand): void {
+    const totals = { client: this.#join("client", client), owner: this.#join("owner", owner) };
+    const share = { client, owner, bytes: 0, totals };
     this.#shares.set(key, share);
-    this.#count(share, 1);
+    this.#resize(share, bytes);
   }
 
+  #join(level: keyof Requester, name: string): Holding {
+    let total = this.#held[level].get(name);
+    if (total === undefined) this.#held[level].set(name, total = { bytes: 0, shares: 0 });
+    total.shares++;
+    return total;
+  }
+
+  /** @returns what the request held */
   #remove(key: Key): Demand | undefined {
     const share = this.#shares.get(key);
     if (share === undefined) return undefined;
+    const { client, owner, bytes, totals } = share;
     this.#shares.delete(key);
-    this.#count(share, -1);
-    return share;
+    this.#resize(share, 0);
+    if (--totals.client.shares === 0) this.#held.client.delete(client);
+    if (--totals.owner.shares === 0) this.#held.owner.delete(owner);
+    return { client, owner, bytes };
   }
 
-  #count(share: Demand, sign: 1 | -1): void {
-    this.#heldBytes += sign * share.bytes;
-    for (const level of levels) {
-      const { bytes, shares } = this.#holding(level, share);
-      const after = { bytes: bytes + sign * share.bytes, shares: shares + sign };
-      if (after.shares === 0) this.#held[level].delete(share[level]);
-      else this.#held[level].set(share[level], after);
-    }
+  #resize(share: Share, bytes: number): void {
+    const more = bytes - share.bytes;
+    share.bytes = bytes;
+    share.totals.client.bytes += more;
+    share.totals.owner.bytes += more;
+    this.#heldBytes += more;
   }
 }

@@ -25,7 +25,7 @@ const wholeBodyBytesMax = 8 * MiB;
 /** What a node needs for itself: its code, caches, threads and the traffic of other nodes. */
 const ownBytes = 320 * MiB;
 /** A larger budget would serve no faster, since one thread moves all bytes. */
-const budgetBytes = { least: 64 * MiB, most: 640 * MiB } as const;
+const budgetBytes = { least: 64 * MiB, most: 512 * MiB } as const;
 /** The HTTP parser reads ahead of a waiting request. This allows for thrice what it buffers. */
 const budgetBytesPerWaiting = 384 * KiB;
 const requestsMax = { clients: 800, pages: 160 } as const;
@@ -54,7 +54,7 @@ const freePath = /^\/((health|ready|api\/(status|me|nodes|certificates))$|static
 const eventsPath = /^\/(api|ui)\/events$/;
 const longPollPath = /^\/api\/(changes|(syncs|jobs)\/[^/]+)$/;
 const pagePath = /^\/((login|logout|metrics|api\/health)?$|ui\/(?!preview\/)|invitation\/)/;
-const archivePath = /^\/(ui\/files\/archive|s\/.*\/)$/;
+const archivePath = /^\/(ui\/.*\/archive|s\/.*\/)$/;
 
 /** The limits of both lanes on a machine with this much memory. */
 export function budgetLimitsOf(machineBytes: number): Readonly<Record<Lane, BudgetLimits>> {

@@ -7,7 +7,7 @@ Deno.test("budgetLimitsOf() gives the sizes that docs/limits.md lists", () => {
     const { clients } = budgetLimitsOf(bytes);
     return [clients.bytes / MiB, clients.waitingMax];
   });
-  assert.deepEqual(sizes, [[96, 256], [352, 938], [640, 1706]]);
+  assert.deepEqual(sizes, [[96, 256], [352, 938], [512, 1365]]);
 });
 
 Deno.test("needOf() keeps checks, long polls and pages from waiting behind transfers", () => {
