@@ -261,7 +261,7 @@ simulatedTest(
     await run(node, "user add anna");
     const body = stamped({ name: "anna", subject: long });
     const linked = await node.fetch("/ui/forms/users/sso", { method: "POST", body });
-    assert.match(await linked.text(), /than 255/);
+    assert.match(await linked.text(), /the limit is 255/);
     await run(node, "address https://a..example", /misplaced dot/);
     await run(node, "address https://a.example:0", /its port/);
     await node.stop();

@@ -139,8 +139,11 @@ export class Visitor {
       body.set(name, isContent ? textOf(value) : String(value));
       return ["--data-urlencode", isContent ? `${name}@${this.file(value)}` : `${name}=${value}`];
     });
-    const cookie = this.who.kind === "login" ? { cookie: this.#secret } : {};
-    const headers = { ...cookie, origin: this.url };
+    const headers = {
+      ...this.who.kind === "login" && { cookie: this.#secret },
+      ...this.who.kind === "token" && { authorization: `Bearer ${this.#secret}` },
+      origin: this.url,
+    };
     const answer = await this.#send("POST", path, { headers, form: body, flags });
     return { ...answer, ok: answer.status === 303 || answer.ok && !!done?.test(answer.text) };
   }
