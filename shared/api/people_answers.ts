@@ -1,8 +1,7 @@
 // The requests and answers about users, groups, their keys and the audit log.
 
 import * as v from "valibot";
-import type { KeyLimits } from "../access/people/key_grants.ts";
-import { keyGrantShape } from "../access/people/key_grants.ts";
+import { keyGrantShape, type KeyLimits } from "../access/people/key_grants.ts";
 import { accessLevels, actions, callerKinds, type Maker, roles } from "../access/people/rights.ts";
 import { newQuota } from "../files/buckets/quota_values.ts";
 import { answer, bytes, link, listOf, type Shaped, text, texts, time } from "./fields.ts";
@@ -113,12 +112,6 @@ export const formerAccessField = v.pipe(
   ),
 );
 export type FormerAccess = Shaped<typeof formerAccessField>;
-
-/** That choice in a query or a form; undefined if nobody has made it. */
-export function formerAccessIn(fields: { get(name: string): unknown }): FormerAccess | undefined {
-  const choice = fields.get("formerAccess");
-  return v.is(formerAccessField, choice) ? choice : undefined;
-}
 
 /** A new user. Without a password, they need an invitation. */
 export const newUserShape = v.strictObject({

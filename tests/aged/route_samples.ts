@@ -279,7 +279,7 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "it is a measured key creation, with one short-lived record": /\/forms\/connect\//,
   "it reads no records": /\/(static|package|ipns|theme|help)\b/,
   "it reads and writes one internal record by its name":
-    /\/(address|backups|records|repair|password|logout|logins\/end|(second|require|reset)-factor)\b/,
+    /\/(address|backups|records|repair|password|logout|logins\/end|\w+-factor)\b/,
   "it reads only the records of edge keys": /\/edge\b/,
   "it is a measured upload in another encoding": /\/(imports|cars|upload)$|^POST \/s\/\*/,
   "it needs a hold, which the pool does not have":

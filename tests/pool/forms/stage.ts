@@ -27,7 +27,7 @@ export class Stage {
     this.values = { ...saved?.values };
   }
 
-  /** A browser that keeps its cookies. It asks the first node, or else the last one if that runs. */
+  /** A browser with its cookies. `isElsewhere` sends it to the last node, if that runs. */
   browser(role: Role, { isElsewhere = false } = {}): Ask {
     const last = this.pool.node(this.pool.nodes.length - 1);
     const { url } = isElsewhere && last.isRunning ? last : this.pool.node(0);

@@ -18,7 +18,7 @@ const exemptions: Exemptions = {
   "it has no field to type in":
     /\/(cancel|dismiss|forget|remove|revoke|logout|detach|paused|restore-kept|accept)$/,
   "it has only buttons and checkboxes":
-    /\/(health|undo|voters|users\/reinstate|computers\/(pause|folder|rate)|backup\/start|notify\/test)\b/,
+    /\/(health|undo|voters|users\/reinstate|computers\/(pause|folder|rate))\b/,
   "it repairs a record, and the office has no unreadable one": /\/records\/reset$/,
   "it stops the node, or replaces its credentials":
     /\/nodes\/(kill|leave|start|stop)$|\/(token|revocation)\//,

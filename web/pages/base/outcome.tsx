@@ -77,6 +77,12 @@ export function FormResult({ address, row, children }: {
 export function FormerAccessField({ value }: { readonly value?: string }) {
   const options = [["", "choose"], ["end", "revoke it"], ["keep", "keep it"]] as const;
   return (
-    <SelectField label="Existing access" name="formerAccess" {...{ value, options }} required />
+    <SelectField
+      label="Existing access"
+      name="formerAccess"
+      value={value}
+      options={options}
+      required
+    />
   );
 }

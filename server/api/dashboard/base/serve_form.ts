@@ -32,7 +32,7 @@ import {
 } from "./form_values.ts";
 import type { Ui } from "./page_routes.ts";
 
-/** A copy that arrives later than this was no double click, so its page says that it is a repeat. */
+/** A copy that arrives later than this was no double click, so its page calls it a repeat. */
 const doubleClickMs = 30_000;
 
 type Values<Spec extends FormSpec, Fields extends FormSpec["fields"] = Spec["fields"]> =

@@ -1,15 +1,14 @@
 // The route of "Add a disk". It changes nothing: the admin runs the command on the node's machine.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
-import { formatSize } from "../../../../shared/base/units.ts";
+import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
 import { colocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
 import { AddDiskPage, type DiskPlan } from "../../../../web/pages/pool/nodes/add_disk.tsx";
-import { capacityMin } from "../../../engine/upkeep/admin/resize.ts";
 import type { App } from "../../app/routes.ts";
 import { page, refusalText, type Ui } from "../base/page_routes.ts";
 import { bytesOf } from "./sizes.ts";
+import { atField } from "../base/form_values.ts";
 
 /** Adds the page. */
 export function routeAddDisk(app: App, ui: Ui): void {
@@ -30,7 +29,9 @@ export function routeAddDisk(app: App, ui: Ui): void {
         });
         return AddDiskPage({ frame, view: { ...view, plan } });
       } catch (error) {
-        return AddDiskPage({ frame, view: { ...view, refusal: refusalText(error) } });
+        if (!isRefusal(error)) throw error;
+        const refusal = { field: String(error.data["field"] ?? "node"), text: refusalText(error) };
+        return AddDiskPage({ frame, view: { ...view, refusal } });
       }
     }));
 }
@@ -46,14 +47,11 @@ async function planDisk(
   if (node === undefined) {
     throw new SkyringError("not_found", "Cannot find that node among the online ones");
   }
-  const bytes = bytesOf(size, node);
-  if (bytes < capacityMin) {
-    throw new SkyringError(
-      "bad_setting",
-      `Cannot use size: it must be at least ${formatSize(capacityMin)}`,
-    );
-  }
-  const start = await services.callNode(node.id, "disk.command", { folder, bytes });
+  const bytes = await atField("size", Promise.try(bytesOf, size, node));
+  const start = await atField(
+    "folder",
+    services.callNode(node.id, "disk.command", { folder, bytes }),
+  );
   const added = { id: "new", name: "the new disk", zone: node.zone, capacity: bytes, used: 0 };
   const nodes = [...services.nodes(), added];
   const question = { replicas: services.poolSettings.get("replicas"), changed: added.id };

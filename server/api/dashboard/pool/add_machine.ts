@@ -29,7 +29,7 @@ export function routeAddMachine(app: App, ui: Ui): void {
     spec: machineForm,
     async run({ values, request }) {
       const { server } = originsFor(request, services.config);
-      // If the admin is browsing on localhost, give the new machine this node's LAN address instead.
+      // If the admin browses on localhost, give the new machine this node's LAN address instead.
       // Only the WebSocket addresses are those of the HTTP port, which a router may not forward.
       const host = services.status().addresses.filter((address) => /\/wss?(\/|$)/.test(address))
         .map((address) => address.split("/")[2] ?? "").find((one) => !isLoopback(one));

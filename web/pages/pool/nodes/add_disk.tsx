@@ -4,9 +4,9 @@ import { formatSize } from "../../../../shared/base/units.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { StartCommand } from "../../../../shared/upkeep/admin/node_calls.ts";
 import type { ColocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
-import { SelectField, TextField } from "../../base/fields.tsx";
+import { refusalAttributes, SelectField, TextField } from "../../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
-import { Refusal, Section, TextNotice } from "../../base/picture.tsx";
+import { Section, TextNotice } from "../../base/picture.tsx";
 import { ColocationNotice } from "../orders/disk_notices.tsx";
 import { RestartCommand, restartSteps } from "./restart_command.tsx";
 
@@ -21,12 +21,17 @@ interface AddDiskView {
   readonly form: Readonly<Record<"node" | "folder" | "size", string>>;
   readonly nodes: readonly NodeSnapshot[];
   readonly plan: DiskPlan | null;
-  readonly refusal: string | null;
+  readonly refusal: { readonly field: string; readonly text: string } | null;
 }
 
 /** Asks for the machine, folder and size, and then shows the steps. */
 export function AddDiskPage({ view, frame }: PageProps<AddDiskView>) {
   const { form, nodes, plan, refusal } = view;
+  const field = (name: keyof typeof form) => ({
+    name,
+    value: form[name],
+    ...refusal?.field === name && refusalAttributes(refusal.text),
+  });
   return (
     <Page view={frame} title="Add a disk" page="nodes" look="narrow">
       <Head
@@ -35,26 +40,22 @@ export function AddDiskPage({ view, frame }: PageProps<AddDiskView>) {
         says="Each disk runs as a separate node, so that it can fail without affecting the others."
       />
       <form action="/ui/node/disk" class="stack">
-        <Refusal text={refusal} />
         <div class="fields">
           <SelectField
             label="On the same machine as"
-            name="node"
-            value={form.node}
+            {...field("node")}
             options={nodes.map(({ id, name }) => [id, name] as const)}
           />
           <TextField
             label="Space to use"
-            name="size"
-            value={form.size}
+            {...field("size")}
             placeholder="4TB"
             required
           />
         </div>
         <TextField
           label="New, empty folder on the disk"
-          name="folder"
-          value={form.folder}
+          {...field("folder")}
           placeholder="/mnt/disk2/skyring"
           required
         />

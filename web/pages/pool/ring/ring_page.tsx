@@ -12,6 +12,7 @@ import { Table } from "../../base/table.tsx";
 import { agreeing, counted, percent, whole } from "../../base/words.ts";
 import type { lookupAnswer } from "../../../../shared/api/ring_answers.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
+import { Hidden } from "../../base/fields.tsx";
 
 /** One node of the table, in ring order. */
 export interface RingRow {
@@ -136,7 +137,7 @@ function shareWords({ ring: shape }: RingPageView): string {
     `${counted(shape.replicas, "owner")}.${range}`;
 }
 
-function pictureOf({ pool, ring: shape, lookup, path, selected }: RingPageView): string {
+function pictureOf({ pool, ring: shape, key, lookup, path, selected }: RingPageView): string {
   const indexOf = (id: string) => shape.arcs.findIndex((arc) => arc.id === id);
   const asked = path.map(({ node }) => indexOf(node));
   const from = selected === null ? -1 : indexOf(selected.node);
@@ -146,7 +147,7 @@ function pictureOf({ pool, ring: shape, lookup, path, selected }: RingPageView):
       ? `The ring: ${counted(shape.arcs.length, "node")}`
       : `The ring with slot ${shown.slot} marked`,
     here: indexOf(pool.status.id),
-    hrefOf: (arc) => `/ui/ring?${new URLSearchParams({ node: arc.id })}#fingers`,
+    hrefOf: (arc) => `/ui/ring?${new URLSearchParams({ ...key && { key }, node: arc.id })}`,
     hops: asked.slice(1).map((to, index) => ({ from: asked[index] ?? to, to })),
     fingers: selected?.fingers?.map((id) => ({ from, to: indexOf(id) })) ?? [],
     ...(shown === undefined ? { centre: [whole(shape.slotCount), "slots"] } : {
@@ -164,6 +165,7 @@ function Lookup({ view }: { readonly view: RingPageView }) {
     <section class="fact">
       <search>
         <form action="/ui/ring">
+          {view.selected && <Hidden node={view.selected.node} />}
           <h2>
             <label for="key">Find a file or block</label>
           </h2>
