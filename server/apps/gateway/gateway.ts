@@ -125,9 +125,8 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     };
     return answerAtFront(request, { desk, connection, answer });
   };
-  const memory = new RequestMemory(budgetLimitsOf(nodeMemory()));
   const http = createHttpServer(handler, {
-    memory,
+    memory: new RequestMemory(budgetLimitsOf(nodeMemory())),
     host,
     port,
     log,
@@ -151,7 +150,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
       return nodes.token;
     },
     open: !options.lineAuth,
-    memory,
+    memory: http.memory,
     https,
     log,
   });
