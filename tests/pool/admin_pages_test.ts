@@ -17,7 +17,15 @@ simulatedTest(
     await pool.add(["--capacity=2GiB", `--read-token=${readToken}`]);
     await pool.settled();
     for (
-      const step of [settings, untouchedForms, notifications, savedSettings, maintenance, newToken]
+      const step of [
+        settings,
+        ringLookup,
+        untouchedForms,
+        notifications,
+        savedSettings,
+        maintenance,
+        newToken,
+      ]
     ) {
       await test.step(step.name, () => step(pool));
     }
@@ -39,6 +47,12 @@ async function settings(pool: LocalPool): Promise<void> {
   assert.match(words, /read-token secret, not shown the command line/);
   assert.match(words, /settings have the default.* keep Time until unused blocks/);
   for (const secret of [testToken, readToken]) assert.ok(!text.includes(secret));
+}
+
+/** Selecting a node keeps the lookup. A fragment would make the page scroll. */
+async function ringLookup(pool: LocalPool): Promise<void> {
+  const { text } = await at(pool.node(0))("GET /ui/ring?key=a.txt");
+  assert.match(text, /href="\/ui\/ring\?key=a\.txt&#38;node=[^"#]+"/);
 }
 
 async function untouchedForms(pool: LocalPool): Promise<void> {

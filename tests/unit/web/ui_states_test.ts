@@ -259,8 +259,3 @@ Deno.test("a file's page has its preview before its blocks, and a poll leaves it
   assert.match(polled, /<h1>.*id="blocks" hx-swap-oob/s);
   assert.doesNotMatch(polled, /class="preview"/);
 });
-
-Deno.test("selecting a node on the ring keeps the lookup, and the scroll position", async () => {
-  const html = await (await createFixture().ask("/ui/ring?key=a.txt")).text();
-  assert.match(html, /href="\/ui\/ring\?key=a\.txt&amp;node=[^"#]+"/);
-});
