@@ -6,12 +6,14 @@ import { logIn, password } from "../aged/aged_records.ts";
 import { needing } from "../gate/needs.ts";
 import { type Ask, teamAt } from "../http/team.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
+import { manageAccount } from "./account_journey.ts";
 import { shoot, withBrowser, withPage } from "./chromium.ts";
 
 const table = Deno.readTextFileSync(new URL("../golden/rights_table.txt", import.meta.url));
 const notPages = /\/(part|preview|events|offline|sso|export|archive|location)\b|\.svg/;
 /** These would end the test's login or node, or contact another server. */
-const notSent = /logout|token|sso|notify|network|\/revo(ke|cation)$|\/node\/|suspend|cluster/;
+const notSent =
+  /logout|logins\/end|token|sso|notify|network|\/revo(ke|cation)$|\/node\/|suspend|cluster/;
 
 /** Returns one URL for each kind of page that has a control which no earlier page has. */
 async function findPages(ask: Ask): Promise<string[]> {
@@ -199,6 +201,14 @@ Deno.test({
           await submitWhileUnreachable(page, url);
         })
       ));
+
+    await test.step("if the node refuses a member's key or password", async () => {
+      await teamAt(url).add("dora", { password });
+      const account = { url, name: "dora", password };
+      await withBrowser((browser) =>
+        withPage(browser, {}, ({ page }) => manageAccount(page, account))
+      );
+    });
 
     await test.step("if the login ends while a text is edited", () => editAfterLogouts(url));
 

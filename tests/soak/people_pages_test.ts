@@ -96,6 +96,8 @@ async function invite(team: Team): Promise<void> {
   await press(page, "Create group");
   await page.getByLabel("Folder, or").fill("shared");
   await press(page, "Grant access");
+  await page.getByLabel("Do it anyway").check(); // The folder does not exist yet.
+  await press(page, "Grant access");
   await seen(page, "the right", "table", /shared\//);
   for (const name of ["anna", "ben", "cleo"]) await page.getByLabel(name).check();
   await press(page, "Save");
