@@ -161,6 +161,12 @@ function editAfterLogouts(url: string): Promise<void> {
   });
 }
 
+async function manageNewAccount(url: string): Promise<void> {
+  const account = { url, name: "dora", password };
+  await teamAt(url).add(account.name, { password });
+  await withBrowser((browser) => withPage(browser, {}, ({ page }) => manageAccount(page, account)));
+}
+
 Deno.test({
   ...needing(["chromium"], "every button and form shows a failure"),
   ...inProcess,
@@ -202,13 +208,7 @@ Deno.test({
         })
       ));
 
-    await test.step("if the node refuses a member's key or password", async () => {
-      await teamAt(url).add("dora", { password });
-      const account = { url, name: "dora", password };
-      await withBrowser((browser) =>
-        withPage(browser, {}, ({ page }) => manageAccount(page, account))
-      );
-    });
+    await test.step("if the node refuses a key or a password", () => manageNewAccount(url));
 
     await test.step("if the login ends while a text is edited", () => editAfterLogouts(url));
 

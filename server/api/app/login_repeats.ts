@@ -13,7 +13,7 @@ const loginsMax = 256;
 const codesCookie = "skyring-codes";
 const codesShownMs = 10 * 60_000;
 
-/** The latest logins at one server. Without them, a double click would use a one-time code twice. */
+/** The latest logins at one server, so that a double click uses a one-time code only once. */
 export class LoginRepeats {
   readonly #recent = new RecentMap<string, { login: Promise<Login>; endedAt?: number }>(loginsMax);
 

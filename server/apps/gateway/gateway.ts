@@ -101,15 +101,8 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const ownCodes = new LoginCodes(() => performance.now());
   const codes = codesThrough(nodes, ownCodes);
   const [accounts, logIn] = [visitorsOf(nodes), loginThrough(nodes, log)];
-  const desk: LoginDesk = {
-    config,
-    codes,
-    now: Date.now,
-    log,
-    accounts,
-    logIn,
-    repeats: new LoginRepeats(),
-  };
+  const repeats = new LoginRepeats();
+  const desk: LoginDesk = { config, codes, now: Date.now, log, accounts, logIn, repeats };
   const s3 = { answer: createS3Forward(passing, config), domains: options };
   const handler: FetchHandler = (request, connection) => {
     const answer = ({ caller }: Authentication) => {

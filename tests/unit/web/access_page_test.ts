@@ -1,4 +1,4 @@
-// The page of access keys: only the form's result has a new secret, and a revoked key is gone from the list.
+// The page of access keys: only a form's result has a new secret, and a revoked key is unlisted.
 
 import assert from "node:assert/strict";
 import { createFixture, now } from "../../http/app_fixture.ts";
