@@ -100,7 +100,7 @@ export class MemoryShare {
       const budget = this.#memory.lanes[lane];
       this.#asked = { budget, who };
       this.#state = bytes === 0 ? "running" : "waiting";
-      const demand = { client: who.client, owner: who.owner, bytes };
+      const demand = { owner: who.owner, group: who.group, client: who.client, bytes };
       if (bytes > 0) this.#memory.apply(budget.ask(this, { demand, now: performance.now() }));
     }
     if (this.#state === "ended") throw overloaded();

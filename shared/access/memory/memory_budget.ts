@@ -3,6 +3,7 @@
 // A client (one credential) may hold as much as it leaves free, and an owner (all credentials of a
 // user) three times as much. So one client gets half of an idle budget, and several leave some for
 // the next. The number of shares obeys the same rule, because each one occupies a connection.
+// Strangers can pose as any number of clients, so those from one network also form a group.
 // Source: Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches"
 //
 // Invariants: no request waits while it holds a share, so shares cannot deadlock. Only settle()
@@ -12,15 +13,13 @@ import { assert } from "../../base/assert.ts";
 
 /** Shorter than the 30 seconds after which davfs2, several S3 SDKs and our library give up. */
 export const shareWaitMsMax = 20_000;
-/** How many times the free part a client and an owner may hold. */
-const factors = { client: 1, owner: 3 } as const;
-const levels = ["client", "owner"] as const;
+/** How many times the free part each level may hold. */
+const factors = { owner: 3, group: 2, client: 1 } as const;
+const levels = ["owner", "group", "client"] as const;
+type Level = typeof levels[number];
 
-/** Who sends a request. A client always has the same owner. */
-export interface Requester {
-  readonly client: string;
-  readonly owner: string;
-}
+/** Who sends a request. A client always has the same group, and a group the same owner. */
+export type Requester = Readonly<Record<Level, string>>;
 
 /** A request for a share. */
 export interface Demand extends Requester {
@@ -49,7 +48,7 @@ interface Holding {
 /** A granted demand, with the totals that it is part of. */
 interface Share extends Requester {
   bytes: number;
-  readonly totals: Readonly<Record<keyof Requester, Holding>>;
+  readonly totals: readonly Holding[];
 }
 
 interface Waiting<Key> extends Demand {
@@ -63,7 +62,11 @@ const nothing: Readonly<Holding> = { bytes: 0, shares: 0 };
 export class MemoryBudget<Key> {
   readonly #limits: BudgetLimits;
   readonly #shares = new Map<Key, Share>();
-  readonly #held = { client: new Map<string, Holding>(), owner: new Map<string, Holding>() };
+  readonly #held: Record<Level, Map<string, Holding>> = {
+    owner: new Map(),
+    group: new Map(),
+    client: new Map(),
+  };
   /** In the order of arrival, as is each client's queue. */
   readonly #waiting = new Map<Key, Waiting<Key>>();
   readonly #queues = new Map<string, Waiting<Key>[]>();
@@ -133,12 +136,18 @@ export class MemoryBudget<Key> {
     return this.#startWaiting();
   }
 
-  /** Evicts `stalled` holders for waiting clients that hold less, and ends overdue waits. */
+  /**
+   * Evicts `stalled` holders for waiting clients that hold less, and ends overdue waits. Those who
+   * hold most lose first, so that a single paused video outlasts a flood of stalled requests.
+   */
   step({ stalled, now }: { stalled: Iterable<Key>; now: number }): Verdict<Key>[] {
     const verdicts: Verdict<Key>[] = [];
-    for (const key of stalled) {
+    const victims = [...stalled].flatMap((key) => {
       const share = this.#shares.get(key);
-      if (share === undefined || !this.#heads().some((one) => this.#outranks(one, share))) continue;
+      return share === undefined ? [] : { key, share };
+    }).sort((one, other) => this.#compare(other.share, one.share));
+    for (const { key, share } of victims) {
+      if (!this.#heads().some((one) => this.#outranks(one, share))) continue;
       verdicts.push({ kind: "evict", key }, ...this.release(key));
     }
     for (const { key, since } of this.#waiting.values()) {
@@ -155,14 +164,14 @@ export class MemoryBudget<Key> {
     return demand.bytes > most ? { ...demand, bytes: most } : demand;
   }
 
-  #holding(level: keyof Requester, who: Requester): Readonly<Holding> {
+  #holding(level: Level, who: Requester): Readonly<Holding> {
     return this.#held[level].get(who[level]) ?? nothing;
   }
 
-  #fits(demand: Demand, limited: readonly (keyof Requester)[] = levels): boolean {
+  #fits(demand: Demand, limited: readonly Level[] = levels): boolean {
     const freeBytes = this.#limits.bytes - this.#heldBytes - demand.bytes;
     const freeShares = this.#limits.sharesMax - this.#shares.size - 1;
-    const isFair = (level: keyof Requester): boolean => {
+    const isFair = (level: Level): boolean => {
       const { bytes, shares } = this.#holding(level, demand);
       return shares === 0 || bytes + demand.bytes <= factors[level] * freeBytes &&
           shares + 1 <= factors[level] * freeShares;
@@ -172,18 +181,25 @@ export class MemoryBudget<Key> {
 
   /** Whether a waiting request has a better right to memory than a stalled share. */
   #outranks(waiting: Demand, share: Demand): boolean {
-    const level = waiting.owner === share.owner ? "client" : "owner";
+    const level = levels.find((one) => waiting[one] !== share[one]) ?? "client";
     const [own, other] = [this.#holding(level, waiting), this.#holding(level, share)];
     return own.shares === 0 || own.bytes + waiting.bytes <= other.bytes - share.bytes;
   }
 
   /** The next request of each waiting client, starting with those who hold least. */
   #heads(): Waiting<Key>[] {
-    const compare = (level: keyof Requester, one: Demand, other: Demand): number =>
-      this.#holding(level, one).bytes - this.#holding(level, other).bytes;
     return [...this.#queues.values()].flatMap(([head]) => head ?? []).sort((one, other) =>
-      compare("owner", one, other) || compare("client", one, other) || one.since - other.since
+      this.#compare(one, other) || one.since - other.since
     );
+  }
+
+  /** Orders requesters by what they hold, at the widest level where that differs. */
+  #compare(one: Requester, other: Requester): number {
+    for (const level of levels) {
+      const more = this.#holding(level, one).bytes - this.#holding(level, other).bytes;
+      if (more !== 0) return more;
+    }
+    return 0;
   }
 
   #startWaiting(): Verdict<Key>[] {
@@ -199,11 +215,16 @@ export class MemoryBudget<Key> {
   #nextToStart(): Waiting<Key> | undefined {
     if (this.#waiting.size === 0) return undefined;
     // Freed memory is kept for an owner who has none. Small shares would else starve a large one.
+    // Within an owner, the same holds for a group.
     let isReserved = false;
+    const reservedIn = new Set<string>();
     for (const head of this.#heads()) {
       const isNew = this.#holding("owner", head).shares === 0;
-      if ((isNew || !isReserved) && this.#fits(head)) return head;
+      const isNewGroup = this.#holding("group", head).shares === 0;
+      const mayPass = (isNew || !isReserved) && (isNewGroup || !reservedIn.has(head.owner));
+      if (mayPass && this.#fits(head)) return head;
       isReserved ||= isNew;
+      if (isNewGroup && head.group !== head.client) reservedIn.add(head.owner);
     }
     return undefined;
   }
@@ -212,13 +233,14 @@ export class MemoryBudget<Key> {
   #refuseExcess(): Verdict<Key>[] {
     const { waitingMax, requestsMax } = this.#limits;
     if (this.#waiting.size <= Math.min(waitingMax, requestsMax - this.#shares.size)) return [];
-    // The owner comes first, since strangers can pose as any number of clients.
-    const byOwner = Map.groupBy(this.#queues.values(), ([head]) => head?.owner);
     const lengthOf = (queues: readonly Waiting<Key>[][]): number =>
       queues.reduce((sum, queue) => sum + queue.length, 0);
-    const queues = [...byOwner.values()]
-      .reduce((most, each) => lengthOf(each) >= lengthOf(most) ? each : most);
-    const last = queues.reduce((most, each) => each.length >= most.length ? each : most).at(-1);
+    let queues = [...this.#queues.values()];
+    for (const level of levels) {
+      queues = Map.groupBy(queues, ([head]) => head?.[level]).values()
+        .reduce((most, each) => lengthOf(each) >= lengthOf(most) ? each : most);
+    }
+    const last = queues[0]?.at(-1);
     assert(last !== undefined, "no queue is empty");
     this.#dequeue(last.key);
     return [{ kind: "refuse", key: last.key }, ...this.#startWaiting()];
@@ -233,14 +255,15 @@ export class MemoryBudget<Key> {
     if (queue.length === 0) this.#queues.delete(waiting.client);
   }
 
-  #add(key: Key, { client, owner, bytes }: Demand): void {
-    const totals = { client: this.#join("client", client), owner: this.#join("owner", owner) };
-    const share = { client, owner, bytes: 0, totals };
+  #add(key: Key, demand: Demand): void {
+    const { owner, group, client, bytes } = demand;
+    const totals = levels.map((level) => this.#join(level, demand[level]));
+    const share = { owner, group, client, bytes: 0, totals };
     this.#shares.set(key, share);
     this.#resize(share, bytes);
   }
 
-  #join(level: keyof Requester, name: string): Holding {
+  #join(level: Level, name: string): Holding {
     let total = this.#held[level].get(name);
     if (total === undefined) this.#held[level].set(name, total = { bytes: 0, shares: 0 });
     total.shares++;
@@ -251,19 +274,20 @@ export class MemoryBudget<Key> {
   #remove(key: Key): Demand | undefined {
     const share = this.#shares.get(key);
     if (share === undefined) return undefined;
-    const { client, owner, bytes, totals } = share;
+    const { owner, group, client, bytes, totals } = share;
     this.#shares.delete(key);
     this.#resize(share, 0);
-    if (--totals.client.shares === 0) this.#held.client.delete(client);
-    if (--totals.owner.shares === 0) this.#held.owner.delete(owner);
-    return { client, owner, bytes };
+    for (const total of totals) total.shares--;
+    for (const level of levels) {
+      if (this.#holding(level, share).shares === 0) this.#held[level].delete(share[level]);
+    }
+    return { owner, group, client, bytes };
   }
 
   #resize(share: Share, bytes: number): void {
     const more = bytes - share.bytes;
     share.bytes = bytes;
-    share.totals.client.bytes += more;
-    share.totals.owner.bytes += more;
+    for (const total of share.totals) total.bytes += more;
     this.#heldBytes += more;
   }
 }

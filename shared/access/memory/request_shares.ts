@@ -52,7 +52,7 @@ export interface RequestHead {
 /** Checks, and what gateways ask their nodes. The responses are small or cached. */
 const freePath = /^\/((health|ready|api\/(status|me|nodes|certificates))$|static\/)/;
 const eventsPath = /^\/(api|ui)\/events$/;
-const longPollPath = /^\/api\/(changes|(syncs|jobs)\/[^/]+)$/;
+const longPollPath = /^\/api\/(changes|(syncs|jobs|copy|undo)\/[^/]+)$/;
 const pagePath = /^\/((login|logout|metrics|api\/health)?$|ui\/(?!preview\/)|invitation\/)/;
 const archivePath = /^\/(ui\/.*\/archive|s\/.*\/)$/;
 
@@ -111,15 +111,16 @@ export function transferNeedOf({ method, bodyBytes, contentType }: RequestHead):
 /** The requester for a verified credential. */
 export function requesterOf({ kind, id, keyId, sessionId, mayWrite }: Caller): Requester {
   const client = `${kind} ${id ?? ""} ${keyId ?? sessionId ?? mayWrite}`;
-  return { client, owner: id ?? client };
+  return { owner: id ?? client, group: client, client };
 }
 
 /**
  * The requester for a request without a verified credential. `claimed` is the link or key that it
- * names. Anybody can invent those, so all strangers have one owner.
+ * names. Anybody can invent those, so all strangers have one owner, and a network one group.
  */
 export function strangerAt(address: string, claimed: string = ""): Requester {
-  return { client: `stranger ${networkOf(address)} ${claimed}`, owner: "strangers" };
+  const group = `stranger ${networkOf(address)}`;
+  return { owner: "strangers", group, client: `${group} ${claimed}` };
 }
 
 assert(

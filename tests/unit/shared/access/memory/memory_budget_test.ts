@@ -10,8 +10,10 @@ import { fc } from "../../../../property.ts";
 
 const limits: BudgetLimits = { bytes: 100, sharesMax: 12, waitingMax: 8, requestsMax: 16 };
 
-/** A client's name starts with the letter of its owner. */
-const demandOf = (client: string, bytes: number): Demand => ({ client, owner: client[0], bytes });
+/** A client's name starts with the letter of its owner. A stranger's is "s", network, "/", link. */
+function demandOf(client: string, bytes: number): Demand {
+  return { owner: client[0], group: client.split("/")[0], client, bytes };
+}
 
 /** A budget, and what a server would know of it from the verdicts alone. */
 function observed(given: BudgetLimits = limits) {
@@ -68,7 +70,7 @@ function observed(given: BudgetLimits = limits) {
   };
 }
 
-const clients = fc.constantFrom("a1", "a2", "a3", "b1", "b2", "c1", "d1");
+const clients = fc.constantFrom("a1", "a2", "a3", "b1", "b2", "c1", "s1/a", "s1/b", "s2/a");
 const sizes = fc.oneof(fc.integer({ min: 1, max: 10 }), fc.integer({ min: 1, max: 200 }));
 const steps = fc.array(
   fc.record({
@@ -162,4 +164,34 @@ Deno.test("MemoryBudget does not evict a client's slow requests for its own wait
   for (let count = 0; count < 8; count++) seen.ask("a1", 10);
   seen.step(1_000, [...seen.running.keys()]);
   assert.deepEqual(seen.ended, []);
+});
+
+Deno.test("MemoryBudget serves a visitor while one network invents any number of links", () => {
+  for (const [bytes, wanted] of [[1, 1], [10, 5], [10, 30]]) {
+    const seen = observed();
+    let links = 0;
+    const flood = () => {
+      for (let count = 0; count < 40; count++) seen.ask(`s1/${links++}`, bytes);
+    };
+    flood();
+    const key = seen.ask("s2/album", wanted);
+    // Its transfers never stall, and it replaces each one that ends.
+    for (const ended of [...seen.running.keys()].filter((one) => one !== key)) {
+      flood();
+      seen.release(ended);
+    }
+    assert.ok(seen.running.has(key), `${wanted} bytes among shares of ${bytes}`);
+  }
+});
+
+Deno.test("MemoryBudget evicts the stalled requests of the client that holds most", () => {
+  const seen = observed();
+  const video = seen.ask("a1", 5);
+  for (const client of ["b1", "b2", "c1"]) {
+    for (let count = 0; count < 3; count++) seen.ask(client, 10);
+  }
+  const key = seen.ask("z1", 40);
+  assert.ok(seen.waiting.has(key));
+  seen.step(1_000, [...seen.running.keys()]);
+  assert.deepEqual([seen.running.has(key), seen.running.has(video)], [true, true]);
 });
