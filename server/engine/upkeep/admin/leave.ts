@@ -51,6 +51,8 @@ export const proposedMark = "proposed";
 /** How long a plan waits until the node knows which blocks are referenced. */
 export const referencesWaitMs = 20_000;
 const pollMs = 200;
+/** Each check reads all records of every node. */
+const recheckMs = 10_000;
 
 /** How long to wait for the references. A question has a limit, a job has none. */
 export interface ReferencesWait {
@@ -121,12 +123,27 @@ async function handOffFirst(ports: LeavePorts, run: JobRun): Promise<void> {
   if (!hasBegunHandOff(run)) {
     assertPlan(await planLeave(ports, { ...run, withinMs: Infinity }), { force });
   }
-  // This node may have the last intact copy of a record that is damaged on a node that stays.
-  const records = await ports.checkRecords(signal);
-  if (!force) assertRepaired(records);
+  await checkRecords(ports, run);
   ports.setHandingOff(true);
   const others = () => membersOf(ports).filter(({ id }) => id !== ports.ring.self);
   await handOffWhenKnown(ports, { ...run, members: others, force, stillOwns: true });
+}
+
+/** This node may have the last intact copy of a record that is damaged on a node that stays. */
+async function checkRecords(ports: LeavePorts, { params, signal, report }: JobRun): Promise<void> {
+  for (;;) {
+    report({ state: "running", note: "checking the records of all nodes" });
+    const check = await ports.checkRecords(signal);
+    if (params["force"] === true) return;
+    assertRepaired(check);
+    const { length } = membersOf(ports)
+      .filter(({ id }) => id !== ports.ring.self && check.silent.includes(id));
+    if (length === 0) return;
+    const note = `waiting for ${counted(length, "node")} to finish checking records`;
+    report({ state: "waiting", note });
+    await ports.clock.sleep(recheckMs, signal);
+    signal.throwIfAborted();
+  }
 }
 
 /** Has the members confirm every block, now that this node is out of the roster. */

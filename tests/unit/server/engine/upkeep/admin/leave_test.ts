@@ -52,6 +52,7 @@ async function setUp(clock, { nodes = 3, replicas = Array(20).fill(1) } = {}) {
     exchange: { ...base.exchange, put },
     consensus: { roster: () => roster, status, propose },
     offered: () => assert.ok(++hooks.asked < 1_000, "the job spins") ?? state.offered,
+    checkRecords: () => ({ unrepaired: [], silent: state.silent ?? [self] }),
     referencesKnown: () => state.known,
     endCatalogRebuild: () => events.push("rebuilt"),
     listQuarantined: () => [],
@@ -135,6 +136,16 @@ Deno.test("runLeave() waits for each of its conditions, and says which is missin
       assert.match(await run(runLeave, { mark }), note);
       assert.deepEqual([...new Set(events)], expected, note.source);
     }
+  }));
+
+Deno.test("runLeave() waits until the nodes that stay have checked their records", () =>
+  inVirtualTime(async (clock) => {
+    const { run, state, events, roster } = await setUp(clock);
+    state.silent = roster.members.map(({ id }) => id);
+    assert.equal(await run(runLeave), "waiting for 2 nodes to finish checking records");
+    assert.deepEqual(events, []);
+    await run(runLeave, { params: { force: true } });
+    assert.deepEqual(events, ["leave, safe", "mark, true"]);
   }));
 
 Deno.test("runLeave() takes its turn again if it has lost it during the hand-off", () =>
