@@ -36,6 +36,8 @@ Deno.test("names with the last code point appear once in each REST and WebDAV li
     for (const ask of [admin, bob]) {
       assert.deepEqual(await listed(ask, "/api/files?prefix=bob/"), names);
       assert.deepEqual(await listed(ask, "/api/files?prefix=bob/&words=txt"), [`bob/${last}.txt`]);
+      const ninthWord = `words=${"txt+".repeat(8)}absent`;
+      assert.deepEqual(await listed(ask, `/api/files?prefix=bob/&${ninthWord}`), []);
       const inFolder = async (folder) => {
         const { text } = await ask(`PROPFIND /dav/${folder}`, { headers: { depth: "1" } });
         const found = [...text.matchAll(/<D:href>\/dav\/([^<]*)/g)].slice(1);

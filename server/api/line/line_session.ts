@@ -9,7 +9,7 @@ import { isSame } from "../../engine/access/auth/signing.ts";
 import { requesterOf, transferNeedOf } from "../../../shared/access/memory/request_shares.ts";
 import { tokenHolder } from "../../../shared/access/people/rights.ts";
 import { hasCode, messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import { lineAuthMs, lineIdleMs } from "../../../shared/base/limits.ts";
+import { lineAuthMs, lineBytesMax, lineIdleMs } from "../../../shared/base/limits.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
 import { type LineCommand, LineReader, parseLine } from "./line_command.ts";
 import { adminTokens } from "../http/auth.ts";
@@ -86,7 +86,9 @@ async function step(session: Session): Promise<After> {
     session.onBusy(false);
     return after;
   }
-  if (read.kind === "too_long") return await refuse(session, "line is too long", "end");
+  if (read.kind === "too_long") {
+    return await refuse(session, `line is too long: the limit is ${lineBytesMax} bytes`, "end");
+  }
   const piece = await socket.read(session.idleMs ?? lineIdleMs);
   if (piece === "idle") return await refuse(session, "connection is idle", "end");
   if (piece !== "end") {

@@ -20,8 +20,7 @@ import type { Services } from "../../app/services.ts";
 
 type ListQuery = Parsed<typeof fileApi.listFiles>["query"];
 
-/** Most words in one search. */
-const wordsMax = 8;
+/** Characters of one search. */
 export const wordsCharactersMax = 256;
 
 /** GET /api/files. @throws {SkyringError} bad_setting, bad_request */
@@ -61,14 +60,14 @@ export async function listPast(
   return jsonResponse({ items, next: encodeCursor(next), unknown, withheld }, { headers });
 }
 
-/** Words that names must hold: those of `words`, the first eight. @throws never */
+/** The words that names must contain. @throws never */
 export function wordsOf(url: string, parameter = "words"): string[] {
   return wordsIn(new URL(url).searchParams.get(parameter) ?? "");
 }
 
 function wordsIn(given: string): string[] {
   const text = given.slice(0, wordsCharactersMax);
-  return text.split(/\s+/).filter((word) => word !== "").slice(0, wordsMax);
+  return text.split(/\s+/).filter((word) => word !== "");
 }
 
 /** GET /api/files/{name}?view=... @throws {SkyringError} bad_setting, not_found */

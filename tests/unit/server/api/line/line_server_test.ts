@@ -202,7 +202,7 @@ Deno.test("a line session closes what a web page sends before anything runs", as
 
 Deno.test("a line session has limits: a long line, an idle client, a stalled body", async () => {
   await withLine(async ({ port, talk }) => {
-    assert.equal(await talk("X".repeat(5_000)), "ERR line is too long\n");
+    assert.equal(await talk("X".repeat(5_000)), "ERR line is too long: the limit is 4096 bytes\n");
     assert.equal(await converse(port, ["NODE PING\n"], false), "PONG\nERR connection is idle\n");
     assert.equal(await converse(port, ["FILE PUSH 9 f\nabc"], false), "ERR connection is idle\n");
   }, { limits: { idleMs: 200 } });
@@ -305,7 +305,7 @@ Deno.test("transfers draw on the memory budget, and a refused push skips its bod
   const memory = new RequestMemory({ pages, clients: { ...clients, sharesMax: 1, waitingMax: 0 } });
   const other = new MemoryShare(memory, { movedIfWaiting: () => undefined, cut: assert.fail });
   return withLine(async ({ talk }) => {
-    other.take({ client: "other", owner: "other" }, { lane: "clients", bytes: 1 });
+    other.take({ owner: "other", group: "other", client: "other" }, { lane: "clients", bytes: 1 });
     assert.match(
       await talk("FILE PUSH 3 a\nabc", "NODE PING\n"),
       /^ERR .* retry in 2 seconds\nPONG\n$/,
