@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";
 import { type Office, withOffice } from "./office.ts";
+import { testToken } from "./token_fetch.ts";
 
 async function putInTrash({ bob }: Office, names: string[], operation = "a"): Promise<void> {
   for (const name of names) {
@@ -52,4 +53,20 @@ Deno.test("a request without `wait` restores one page", () =>
     assert.equal((await office.bob("POST /api/trash/undo")).status, 422);
     const { json } = await office.bob("POST /api/trash?operation=a&limit=1");
     assert.deepEqual([json.files, typeof json.next], [1, "string"]);
+  }));
+
+Deno.test("with hidden names, a purge or a restore takes only the files that the trash lists", () =>
+  withOffice(async (office) => {
+    await putInTrash(office, ["bob/plain"]);
+    const { files } = new SkyringClient(office.endpoint, { token: testToken, nameSecret: "words" });
+    for (const name of ["top", "a/one", "a/once/more", "a/two", "b/three"]) {
+      await files.put(name, "x");
+      await files.delete(name);
+    }
+    assert.equal((await files.trash.empty("a/on")).files, 2);
+    assert.equal((await files.trash.restore("b")).files, 1);
+    assert.equal((await files.trash.empty()).files, 2);
+    assert.equal((await files.trash.restore()).files, 0);
+    const { items } = (await office.admin("GET /api/trash")).json;
+    assert.deepEqual(items.map(({ name }: { name: string }) => name), ["bob/plain"]);
   }));
