@@ -4,7 +4,7 @@ import type { FlagsOf } from "../../command/verb_flags.ts";
 
 /** The flags of `import`. */
 export const importFlags = {
-  "--force": "overwrites existing files with those of a CAR",
+  "--force": "lets a CAR overwrite files, or lifecycle rules expire the pool's own files",
   "--id ID": "source access key with full read permission",
   "--secret-file FILE": "the key's secret, or the provider's credentials file (default: prompt)",
   "--region NAME": "source region (default: the one that the source reports)",

@@ -8,9 +8,9 @@ import { lengthOf } from "../../../shared/files/buckets/versioning.ts";
 import { isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
 import { callApi } from "../../../web/client/api_call.ts";
 import { childrenOf, element, parseXml, text, textOf } from "../../api/http/xml.ts";
-import { lifecycleRuleIn } from "../../api/s3/lifecycle.ts";
 import { allUsers } from "../../api/s3/object_acls.ts";
 import { attempt, type BucketImport, ifThere, lose, needing } from "./bucket_import.ts";
+import { expiryRefusal, rulesIn } from "./expiry_check.ts";
 import { type Setting, settings } from "./portable_settings.ts";
 import { statusOf } from "../s3/store_errors.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
@@ -58,7 +58,7 @@ export async function prepareBucket(run: BucketImport): Promise<BucketFacts> {
     isMinio: /^minio/i.test(String(headers["server"])),
     withVersions: Boolean(status) && !args.flags.has("latest"),
     hasLock: lock !== undefined,
-    rules: childrenOf(parseXml(await inPool(run, "lifecycle") ?? ""), "Rule").map(lifecycleRuleIn),
+    rules: rulesIn(await inPool(run, "lifecycle")),
   };
 }
 
@@ -125,6 +125,8 @@ async function importSetting(
     lose: (why) => lose(run, name, why),
     note: (line) => notes.add(`${name}: ${line}`),
   });
+  const loss = query === "lifecycle" && body && await expiryRefusal(run, body);
+  if (loss) return lose(run, name, loss);
   const restriction = body && restrictionOn(query, { documents, isMinio: run.isMinio });
   if (restriction) lose(run, name, restriction);
   else if (body) return await putSetting(run, { query, body });

@@ -139,6 +139,25 @@ Deno.test("import goes on after a closed bucket, a damaged version and an expire
     assert.equal((await pool.stat("box/db")).versionId, "v4");
   }));
 
+Deno.test("import needs --force for a lifecycle rule that covers files which only the pool has", () =>
+  withMove(async ({ bench, answers, line }) => {
+    const expiring = (prefix: string) => {
+      const filter = el("Filter", text("Prefix", prefix));
+      const rule = text("Status", "Enabled") + filter + el("Expiration", text("Days", 30));
+      answers["box?lifecycle"] = el("L", el("Rule", rule));
+    };
+    const expires = async () => /expire.*30 days/.test((await bench.run("bucket", "box")).said);
+    await bench.run("upload", "secret", "box/own");
+    expiring("d");
+    await bench.run(...line);
+    expiring("");
+    assert.match(await failureOf(bench, ...line), /lifecycle of box.*box\/own.*--force/);
+    assert.equal(await expires(), false);
+    await bench.run(...line, "--force");
+    assert.equal(await expires(), true);
+    await bench.run(...line);
+  }));
+
 Deno.test("import keeps checksums and redirects, and refuses bytes with another checksum", () =>
   withMove(async ({ bench, pool, headers, ids, line }) => {
     const sum = hashOf("sha256", "v1", "base64");
