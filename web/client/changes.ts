@@ -6,7 +6,7 @@ import {
   changeWaitSecondsMax,
   unlessRenamedHeader,
 } from "../../shared/api/change_answers.ts";
-import { syncApi } from "../../shared/api/endpoints/sync_endpoints.ts";
+import { changeApi } from "../../shared/api/endpoints/change_endpoints.ts";
 import type { Shaped } from "../../shared/api/fields.ts";
 import { checkAnswer } from "./answer_shape.ts";
 import { requestFor } from "./api_call.ts";
@@ -73,7 +73,7 @@ export async function fetchChanges(
     checkpoint,
     replay,
   };
-  const request = requestFor(syncApi.listChanges, {
+  const request = requestFor(changeApi.listChanges, {
     ...call,
     query,
     quietMs: wait * 1_000 + responseMs,

@@ -2,7 +2,7 @@
 // were lost, a `resync` tells the reader to read everything again.
 // Source: HTML Living Standard, 9.2.6 (interpreting an event stream)
 
-import { syncApi } from "../../shared/api/endpoints/sync_endpoints.ts";
+import { changeApi } from "../../shared/api/endpoints/change_endpoints.ts";
 import { unreachable } from "./answer_error.ts";
 import { requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
@@ -30,7 +30,7 @@ export async function* eventsOf(
   for (;;) {
     const headers: Record<string, string> = { accept: "text/event-stream" };
     if (last !== undefined) headers["last-event-id"] = last;
-    const answer = await connection.ask(...requestFor(syncApi.streamEvents, {
+    const answer = await connection.ask(...requestFor(changeApi.streamEvents, {
       ...call,
       headers,
       insists: broken !== undefined,

@@ -11,6 +11,7 @@ import { flushContents } from "../../platform/disk/flush.ts";
 import { type BuildName, builtPathOf } from "../../platform/program/built_node.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
 import { checkout } from "./bundled_folder.ts";
+import { withLazyBuiltins } from "./lazy_builtins.ts";
 import { withMergedImports } from "./merged_imports.ts";
 import { minify } from "./minify.ts";
 
@@ -87,19 +88,23 @@ async function buildBrowserScripts(folder: string, signal: AbortSignal): Promise
 }
 
 function buildNode(parent: string, signal: AbortSignal): Promise<string> {
-  return buildScripts(parent, serverEntries, signal);
+  return buildScripts(parent, { args: serverEntries, signal });
 }
 
 /** The client is split into several files, so that common commands do not load all the others. */
 function buildCli(parent: string, signal: AbortSignal): Promise<string> {
-  return buildScripts(parent, ["--code-splitting", "server/apps/cli/main.ts"], signal);
+  const args = ["--code-splitting", "server/apps/cli/main.ts"];
+  return buildScripts(parent, { args, signal, adapt: withLazyBuiltins });
 }
 
 /** @returns a new folder in `parent`. Its scripts work once it has moved to `built/`. */
 async function buildScripts(
   parent: string,
-  args: readonly string[],
-  signal: AbortSignal,
+  { args, signal, adapt = (script) => script }: {
+    readonly args: readonly string[];
+    readonly signal: AbortSignal;
+    readonly adapt?: (script: string) => string;
+  },
 ): Promise<string> {
   const folder = join(parent, "scripts");
   await bundle(folder, ["--platform", "deno", ...args], signal);
@@ -108,7 +113,7 @@ async function buildScripts(
   for (const name of names) {
     const toCheckout = relative(dirname(join(parent, name)), checkout).replaceAll("\\", "/");
     const script = withSourceUrls(await Deno.readTextFile(join(folder, name)), toCheckout);
-    await Deno.writeTextFile(join(folder, name), minify(withMergedImports(script)));
+    await Deno.writeTextFile(join(folder, name), minify(withMergedImports(adapt(script))));
   }
   await flushContents(names.map((name) => join(folder, name)));
   return folder;

@@ -6,6 +6,7 @@ export type Change = readonly [RegExp, (match: string, ...groups: string[]) => s
 
 const builtin = (name: string): string => `globalThis.process.getBuiltinModule("node:${name}")`;
 
+/** The changes, for a script as the bundler writes it. */
 export const lazyBuiltins: readonly Change[] = [
   [
     /import \{ createRequire as (\w+) \} from "node:module";\s+var __require = \1.*/g,
@@ -21,7 +22,7 @@ export const lazyBuiltins: readonly Change[] = [
   ],
   // Only functions can be wrapped, so an import with a class or a constant is left unchanged.
   [
-    /import \{ ((?:(?:\w+Sync|isatty)(?: as \w+)?,? )+)\} from "node:(fs|tty)";/g,
+    /import \{ ((?:(?:\w+Sync|isatty)(?: as \w+)?,? )+)\} from "node:(fs|tty|child_process)";/g,
     (_, list, module) =>
       list.trim().split(", ").map((entry) => {
         const [name, alias = name] = entry.split(" as ");
@@ -29,3 +30,8 @@ export const lazyBuiltins: readonly Change[] = [
       }).join("\n"),
   ],
 ];
+
+/** Applies them to a script. */
+export function withLazyBuiltins(script: string): string {
+  return lazyBuiltins.reduce((text, [pattern, replace]) => text.replace(pattern, replace), script);
+}

@@ -1,6 +1,6 @@
 // The route of the change feed, with which a client keeps a listing up to date.
 
-import { syncApi } from "../../../../shared/api/endpoints/sync_endpoints.ts";
+import { changeApi } from "../../../../shared/api/endpoints/change_endpoints.ts";
 import type { App } from "../../app/routes.ts";
 import { serve } from "../../app/serve.ts";
 import type { Services } from "../../app/services.ts";
@@ -14,7 +14,7 @@ export const waitedHeader = "skyring-waited";
 
 /** Adds the route. */
 export function routeChanges(app: App, { changes, caller }: Services): void {
-  serve(app, syncApi.listChanges, async ({ query, request }) => {
+  serve(app, changeApi.listChanges, async ({ query, request }) => {
     const { prefix, cursor, limit, wait, checkpoint, replay } = query;
     const { stale, ...page } = await changes.read(caller, {
       prefix,

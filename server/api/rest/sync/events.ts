@@ -2,7 +2,7 @@
 // client has a bounded queue.
 // Source: HTML Living Standard, 9.2 (server-sent events)
 
-import { syncApi } from "../../../../shared/api/endpoints/sync_endpoints.ts";
+import { changeApi } from "../../../../shared/api/endpoints/change_endpoints.ts";
 import { eventHeartbeatMs } from "../../../../shared/base/limits.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import type { App } from "../../app/routes.ts";
@@ -12,7 +12,7 @@ import type { Services } from "../../app/services.ts";
 
 /** Adds the route. */
 export function routeEvents(app: App, services: Services): void {
-  serve(app, syncApi.streamEvents, ({ request }) => {
+  serve(app, changeApi.streamEvents, ({ request }) => {
     const lastId = request.headers.get("last-event-id") ?? undefined;
     return eventResponse(eventStream(services.events, lastId));
   });

@@ -14,7 +14,7 @@ import {
   lastingAttachments,
   withFormerAccessFlag,
 } from "../../../command/folder_reports.ts";
-import { type Consent, withConsent } from "../../../command/question.ts";
+import { type Consent, withConsent } from "../../../command/loss_consent.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";

@@ -11,7 +11,7 @@ import {
 import { callApi, type ResultOf } from "../../../../web/client/api_call.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
-import { type Consent, withConsent } from "../../../command/question.ts";
+import { type Consent, withConsent } from "../../../command/loss_consent.ts";
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";

@@ -24,7 +24,7 @@ import {
   withFormerAccessFlag,
 } from "../../../command/folder_reports.ts";
 import { namingEndedKeys } from "./key_reports.ts";
-import { type Consent, withConsent } from "../../../command/question.ts";
+import { type Consent, withConsent } from "../../../command/loss_consent.ts";
 import { newPassword } from "../base/new_password.ts";
 import { grantOf, type Orders, runOrder } from "./orders.ts";
 import { loginOrders } from "./user_login_orders.ts";

@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import process from "node:process";
-import { lazyBuiltins } from "../../../../../server/apps/package/lazy_builtins.ts";
-
-const rewrite = (script: string) =>
-  lazyBuiltins.reduce((text, [pattern, replace]) => text.replace(pattern, replace), script);
+import { withLazyBuiltins } from "../../../../../server/apps/package/lazy_builtins.ts";
 
 Deno.test("a packaged script loads a built-in module on first use", async () => {
-  const script = rewrite(`
+  const script = withLazyBuiltins(`
+    import { spawnSync } from "node:child_process";
     import crypto2 from "node:crypto";
     import { existsSync as existsSync2, statSync } from "node:fs";
     export const isFolder = (path) => existsSync2(path) && statSync(path).isDirectory();
@@ -28,5 +26,5 @@ Deno.test("a packaged script loads a built-in module on first use", async () => 
 
 Deno.test("a packaged script keeps an import that includes a constant", () => {
   const script = 'import { closeSync, constants, openSync } from "node:fs";';
-  assert.equal(rewrite(script), script);
+  assert.equal(withLazyBuiltins(script), script);
 });
