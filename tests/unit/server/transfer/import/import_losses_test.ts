@@ -140,21 +140,21 @@ Deno.test("import goes on after a closed bucket, a damaged version and an expire
   }));
 
 Deno.test("import needs --force for a lifecycle rule that covers files which only the pool has", () =>
-  withMove(async ({ bench, answers, line }) => {
+  withMove(async ({ bench, own, answers, line }) => {
     const expiring = (prefix: string) => {
       const filter = el("Filter", text("Prefix", prefix));
       const rule = text("Status", "Enabled") + filter + el("Expiration", text("Days", 30));
       answers["box?lifecycle"] = el("L", el("Rule", rule));
     };
-    const expires = async () => /expire.*30 days/.test((await bench.run("bucket", "box")).said);
+    const covered = async () => (await own.get(bucketRecords, "box"))?.value.lifecycle?.[0]?.prefix;
     await bench.run("upload", "secret", "box/own");
     expiring("d");
     await bench.run(...line);
     expiring("");
     assert.match(await failureOf(bench, ...line), /lifecycle of box.*box\/own.*--force/);
-    assert.equal(await expires(), false);
+    assert.equal(await covered(), "d");
     await bench.run(...line, "--force");
-    assert.equal(await expires(), true);
+    assert.equal(await covered() ?? "", "");
     await bench.run(...line);
   }));
 
