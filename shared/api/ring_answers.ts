@@ -10,28 +10,33 @@ const place = { slot: count, owners: texts, path: v.array(hop), node: v.nullable
 const contentPlace = v.object({ ...place, cid, replicas: count, holders: texts });
 
 /** Who owns which slots. */
-export const ringAnswer = answer(
-  "Ring",
-  v.object({
-    epoch: count,
-    slotCount: count,
-    chord: v.nullable(anyObject),
-    walk: v.exactOptional(v.nullable(anyObject)),
-    nodes: v.array(v.object({
-      id: text,
-      name: text,
-      /** SHA-256 of the peer id, hex: the place on the Chord ring. */
-      position: text,
-      tokens: count,
-      predecessor: v.nullable(text),
-      successor: v.nullable(text),
-    })),
-    /** Zones with their share of all copies and of the capacity. A `tooSmall` one fills first. */
-    zones: v.array(v.object({ zone: text, share, fair: share, tooSmall: v.boolean() })),
-    /** Slots [from, to] have these owners, nearest first. */
-    slots: v.array(v.object({ from: count, to: count, owners: texts })),
-  }),
-);
+export const ringShape = v.object({
+  epoch: count,
+  slotCount: count,
+  chord: v.nullable(anyObject),
+  nodes: v.array(v.object({
+    id: text,
+    name: text,
+    /** SHA-256 of the peer id, hex: the place on the Chord ring. */
+    position: text,
+    tokens: count,
+    predecessor: v.nullable(text),
+    successor: v.nullable(text),
+  })),
+  /** Zones with their share of all copies and of the capacity. A `tooSmall` one fills first. */
+  zones: v.array(v.object({ zone: text, share, fair: share, tooSmall: v.boolean() })),
+  /** Slots [from, to] have these owners, nearest first. */
+  slots: v.array(v.object({ from: count, to: count, owners: texts })),
+});
+
+/** The answer of /api/ring?walk=1: the nodes in their order, and where the ring breaks. */
+export const walkShape = v.object({
+  steps: v.array(hop),
+  broken: v.nullable(v.object({ at: text, next: v.nullable(text), reason: text })),
+});
+
+/** The ring, or with `walk` the way around it. */
+export const ringAnswer = answer("Ring", v.union([ringShape, walkShape]));
 
 /** Where a key belongs, and the way there. */
 export const lookupAnswer = answer(
@@ -54,9 +59,3 @@ export const providersAnswer = answer(
     Providers: v.array(v.object({ Schema: text, ID: text, Addrs: texts, Protocols: texts })),
   }),
 );
-
-/** The answer of /api/ring?walk=1: the nodes in their order, and where the ring breaks. */
-export const walkShape = v.object({
-  steps: v.array(hop),
-  broken: v.nullable(v.object({ at: text, next: v.nullable(text), reason: text })),
-});

@@ -87,6 +87,15 @@ Deno.test("/api/ring.dot?walk=1 draws the way of a walk, and where it broke", as
   assert.match(torn, /B" -> "12D3KooWA" \[style=dashed, color=red, label="its successor does not/);
 });
 
+Deno.test("OpenAPI describes the result of /api/ring with and without a walk", async () => {
+  const { ask } = createFixture({}, { walk: () => Promise.resolve({ steps: [], broken: null }) });
+  const { anyOf } = (await (await ask("/api/openapi.json")).json()).components.schemas.Ring;
+  for (const [index, query] of ["", "?walk=1"].entries()) {
+    const fields = Object.keys(await (await ask(`/api/ring${query}`)).json());
+    assert.deepEqual(fields.sort(), anyOf[index].required.sort());
+  }
+});
+
 Deno.test("/api/ring?walk=1 answers 503 while the node is not on the ring", async () => {
   const { ask } = createFixture();
   assert.equal((await ask("/api/ring?walk=1")).status, 503);

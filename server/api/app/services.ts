@@ -2,7 +2,7 @@
 
 import type { DamagedRecords } from "../../engine/jobs/resets/damage_resets.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
-import type { ringAnswer } from "../../../shared/api/ring_answers.ts";
+import type { ringShape } from "../../../shared/api/ring_answers.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
@@ -74,7 +74,7 @@ export interface MissingBlock {
 }
 
 /** The ring as /api/ring shows it; slots as runs of equal owners. */
-export interface RingSnapshot extends Omit<Shaped<typeof ringAnswer>, "walk"> {
+export interface RingSnapshot extends Shaped<typeof ringShape> {
   /** This node's own pointers on the Chord ring; null before it has joined. */
   readonly chord: ChordPointers | null;
 }

@@ -16,7 +16,7 @@ import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { gatewayAnswerBytesMax, linePageFiles } from "../../../shared/base/limits.ts";
 import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { inRingOrder } from "../../../shared/cluster/ring/token.ts";
-import { ringAnswer, walkShape } from "../../../shared/api/ring_answers.ts";
+import { ringShape, walkShape } from "../../../shared/api/ring_answers.ts";
 import { nodeAnswer, statusAnswer } from "../../../shared/api/node_answers.ts";
 import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
 import { healReportShape } from "../../../shared/api/job_answers.ts";
@@ -33,7 +33,7 @@ export interface LineServiceOptions {
 }
 
 const memberSchema = fieldsOf(nodeAnswer, ["id", "line", "state"]);
-const ringSchema = fieldsOf(ringAnswer, ["slots"]);
+const ringSchema = fieldsOf(ringShape, ["slots"]);
 const fileSchema = v.object({
   ...fieldsOf(fileAnswer, ["name", "size", "blocks", "replicas"]).entries,
   cid: v.pipe(fileAnswer.entries.cid, v.transform(asCid)),

@@ -6,13 +6,11 @@ import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts"
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { keyBytesMax } from "../../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
-import type { walkShape } from "../../../../shared/api/ring_answers.ts";
-import type { Shaped } from "../../../../shared/api/fields.ts";
 import { serve } from "../../app/serve.ts";
 import { parseCid } from "../../http/requests.ts";
 import type { Walk } from "../../../engine/cluster/chord/ring_walk.ts";
 import type { App } from "../../app/routes.ts";
-import { inOtherForm, jsonResponse, textResponse } from "../../http/responses.ts";
+import { jsonResponse, textResponse } from "../../http/responses.ts";
 import type { RingSnapshot, Services } from "../../app/services.ts";
 
 /** Adds the routes. */
@@ -27,8 +25,7 @@ export function routeRing(app: App, services: Services): void {
     return jsonResponse(await lookup(key, cidOf(key)));
   });
   serve(app, healthApi.getRing, async ({ query }) => {
-    if (!query.walk) return jsonResponse(ring());
-    return inOtherForm(jsonResponse<Shaped<typeof walkShape>>(await walkOf(services)));
+    return jsonResponse(query.walk ? await walkOf(services) : ring());
   });
   serve(app, healthApi.getRingGraph, async ({ query }) => {
     const walk = query.walk ? await walkOf(services) : null;

@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
-import { walkShape } from "../../../../shared/api/ring_answers.ts";
+import { ringShape, walkShape } from "../../../../shared/api/ring_answers.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
 import { counted, listed, sinceText } from "../../../../shared/base/words.ts";
@@ -148,7 +148,7 @@ export const ringVerb: Verb<typeof ringFlags> = {
 async function ring(command: Command<RingFlags>): Promise<ExitCode | void> {
   const { client, terminal } = command;
   if (command.args.flags.has("walk")) return await walk(command);
-  const answer = await callApi(client, healthApi.getRing);
+  const answer = checkAnswer(ringShape, await client.json(...requestFor(healthApi.getRing)));
   const { nodes: members } = answer;
   const nameOf = new Map(members.map(({ id, name }) => [id, name]));
   const rows = [["position", "name", "tokens", "successor"]];
