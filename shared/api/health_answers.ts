@@ -7,17 +7,30 @@ import { cappedSize } from "./inputs.ts";
 
 const nodes = v.array(v.object({ id: text, name: text }));
 
+const link = v.pipe(v.tuple([text, text]), v.description("A label and a path in the dashboard"));
+const phrase = v.object({
+  text,
+  link: v.optional(link),
+  lead: v.optional(text),
+  hasButton: v.optional(v.boolean()),
+});
+const remedy = v.pipe(
+  v.object({ wording: v.array(v.union([text, phrase])), link }),
+  v.description("The action in parts, and the page on which to begin"),
+);
+
 /** One thing that is not as it should be. */
 export const problemAnswer = answer(
   "HealthProblem",
   v.object({
     code: text,
-    id: v.optional(v.pipe(text, v.description("For mass_change: the ID of the change"))),
+    id: v.optional(v.pipe(text, v.description("The ID of the mass change, backup or computer"))),
     severity: v.picklist(["critical", "warning", "info"]),
     nodes,
     files: texts,
     message: text,
     action: text,
+    remedy: v.optional(remedy),
     forget: nodes,
   }),
 );

@@ -71,7 +71,12 @@ Deno.test("an idle hour with 50 shares writes nothing, and then silence is flagg
     const grants = Array.from({ length: 50 }, (_, at) => ({ folder: `job-${at}`, access: "read" }));
     await order("PATCH /api/groups/jobs", { add: ["dora"], grants });
     const idle = { questions: [], shares: { deselected: [shareKey("job-7/")], replaces: "c" } };
-    await dora("POST /api/syncs", reportWith(idle));
+    const report = (details: object) => ({
+      ...reportWith({ ...idle, failedFolders: 0, ...details }),
+      failed: 0,
+      isWaiting: false,
+    });
+    await dora("POST /api/syncs", report({}));
     let last = (await dora("GET /api/syncs/b?all=1")).json;
     assert.equal(last.instructions.shares.length, 51);
     const poll = async () => {
@@ -86,7 +91,7 @@ Deno.test("an idle hour with 50 shares writes nothing, and then silence is flagg
       clock.aheadMs += 50_000;
       bytes += await poll();
       const progress = { files: index, filesTotal: 99, bytes: 0, bytesTotal: 0 };
-      if (index % 12 === 0) await dora("POST /api/syncs", reportWith({ ...idle, progress }));
+      if (index % 12 === 0) await dora("POST /api/syncs", report({ progress }));
     }
     assert.deepEqual(writes.map((write) => write.mock.callCount()), [0, 0]);
     assert.ok(bytes < 100_000, `${bytes} bytes`);

@@ -34,6 +34,7 @@ import { hideSecrets } from "../../platform/work/recent_log.ts";
 import type { CredentialUpkeep } from "../../engine/access/revocation/credential_upkeep.ts";
 import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
 import { recordKinds, subjectOf } from "../../engine/jobs/resets/record_kinds.ts";
+import { computerRecords } from "../../engine/access/people/computer_records.ts";
 
 /** The health report of a node, with its loops. */
 export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange" | "noteKill"> {
@@ -63,6 +64,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   let settled = false;
   const backups = () => sortedById(engines.own.localIndex(backupRecords).all());
   const earlyPurges = () => sortedById(engines.own.localIndex(earlyPurgeRecords).all());
+  const computers = () => [...engines.own.localIndex(computerRecords).all()];
   const unreadable = engines.own.watch(recordKinds);
   const jobs = followJobs(engines.catalog);
   const renames = followUnfinishedRenames(engines);
@@ -88,6 +90,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       refusal: view.refusal(),
       connected: network.host.connected(),
       backups: backups().map(({ value }) => value),
+      computers: computers(),
       earlyPurges: earlyPurges().map(({ value }) => value),
       retentionMs: parts.live.retention.periodMs(),
       jobs: jobs(),
@@ -121,7 +124,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     accept: (isOn) => watch.accept(isOn),
     workers: { health: watch.worker(), notify: notifier.worker() },
     preload() {
-      for (const load of [backups, earlyPurges, jobs, renames]) load();
+      for (const load of [backups, computers, earlyPurges, jobs, renames]) load();
       unreadable.all().catch((error) => log.warn("records_not_checked", { error }));
     },
   };

@@ -1,15 +1,28 @@
-// Backups that have failed or are overdue. A pool that was never backed up has no such problem.
+// Backups that have failed, are overdue, or have lost their node. A pool that was never backed up
+// has no such problem.
 
-import { type BackupReport, conditionOf, lastFault } from "../../backup/backup_report.ts";
+import { backupIdOf, conditionOf, lastFault } from "../../backup/backup_report.ts";
 import { sinceText } from "../../base/words.ts";
 import { type Problem, problem } from "./problem.ts";
+import { run, tools } from "./remedy.ts";
+import type { PoolFacts } from "./facts.ts";
 
-const forget = "If you no longer use this backup, run `skyring backup --forget TARGET`.";
+const forget = [" If you no longer use this backup, ", run(tools.forgetBackup), "."];
 
 /** One problem for each backup that has one. */
-export function backupProblems(reports: readonly BackupReport[], now: number): Problem[] {
-  return reports.flatMap((report) => {
+export function backupProblems({ backups = [], members, now }: PoolFacts): Problem[] {
+  return backups.flatMap((report) => {
     const { target, since, hasSucceeded, everyMs = 0 } = report;
+    if (report.node !== undefined && members.every(({ id }) => id !== report.node)) {
+      return problem("backup_orphaned", {
+        id: backupIdOf(target),
+        message: `No node runs the backup to ${target}, because its node is not in the pool.`,
+        action: [
+          "Set it up on another node with its recovery key, on the dashboard's Backup page.",
+          ...forget,
+        ],
+      });
+    }
     const inDashboard = report.node && "Open the dashboard's Backup page to see what to fix.";
     const fault = lastFault(report, now);
     if (fault !== undefined) {
@@ -18,7 +31,7 @@ export function backupProblems(reports: readonly BackupReport[], now: number): P
         message: `The last backup to ${target} ${what}. ${
           fault.error ?? "No reason was reported"
         }.`,
-        action: inDashboard ?? `Fix the cause, and run the backup again. ${forget}`,
+        action: inDashboard ?? ["Fix the cause, and run the backup again.", ...forget],
       });
     }
     if (conditionOf(report, now) !== "overdue") return [];
@@ -28,7 +41,7 @@ export function backupProblems(reports: readonly BackupReport[], now: number): P
     return problem("backup_overdue", {
       message: `A backup to ${target} is due every ${sinceText(everyMs)}. ${last}.`,
       action: inDashboard ??
-        `Check \`skyring service status\` on the computer that runs the backup. ${forget}`,
+        ["Check `skyring service status` on the computer that runs the backup.", ...forget],
     });
   });
 }

@@ -3,12 +3,12 @@
 
 import { capital, counted, listed, percent } from "../../base/words.ts";
 import { formText, nodesOfForm } from "../policies/form.ts";
-import { orAccept } from "./copy_problems.ts";
 import type { CodeFacts } from "./facts.ts";
 import { shareOf } from "./layout.ts";
 import { type Problem, problem } from "./problem.ts";
 import type { Survey } from "./survey.ts";
 import { withZoneNames } from "../../cluster/membership/zone_names.ts";
+import { orAccept, tools } from "./remedy.ts";
 
 /** Folders in one sentence. */
 const namedMax = 3;
@@ -27,7 +27,7 @@ export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
         `${counted(narrow?.blocks ?? 0, "block", "uses")} an erasure code that needs ${needed} ` +
         `nodes, but the pool has ${members.length}. The affected files can survive fewer node ` +
         "failures than intended.",
-      action: `${add}, or convert the files with \`skyring policy\`.`,
+      action: [`${add}, or convert the files with `, tools.policy, "."],
     })];
   }
   const spare = members.length - widest.need;
@@ -43,7 +43,7 @@ export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
       `nodes, but the pool has ${members.length}. ${capital(state)}.`,
     action: spare < 0 && narrow !== undefined
       ? "Restart the removed nodes with their original disks."
-      : `${add}, or choose a smaller code with \`skyring policy\`.`,
+      : [`${add}, or choose a smaller code with `, tools.policy, "."],
   })];
 }
 
@@ -68,8 +68,12 @@ export function codeZoneProblems({ codes, members }: Survey): Problem[] {
         `${counted(worst.code.replicas - 1, "shard")} per block, but ${place} stores more ` +
         `than that for ${percent(worst.share)} of the blocks. If that zone fails, the affected ` +
         "files are lost.",
-      action: `Add nodes outside of ${place}, or choose another code with ` +
-        `\`skyring policy\`. ${orAccept}`,
+      action: [
+        `Add nodes outside of ${place}, or choose another code with `,
+        tools.policy,
+        ".",
+        orAccept,
+      ],
     })];
   });
 }

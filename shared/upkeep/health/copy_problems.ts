@@ -11,6 +11,7 @@ import { type Problem, problem } from "./problem.ts";
 import { isFull } from "./room.ts";
 import { namesOf, shortSoFar, type Survey, verbFor } from "./survey.ts";
 import { withZoneNames } from "../../cluster/membership/zone_names.ts";
+import { links, orAccept, run, tools } from "./remedy.ts";
 
 /** Blocks that cannot be read, have too few copies, or move. */
 export function copyProblems(pool: Survey): Problem[] {
@@ -44,7 +45,10 @@ function unavailable(pool: Survey): Problem[] {
         "node that should hold them is offline.",
     action: nodes.length > 0
       ? `Start ${namesOf(nodes)} again, with ${verbFor(nodes, ["its disk", "their disks"])}.`
-      : "Run `skyring heal`. If files are still unreadable, upload them again or delete them.",
+      : [
+        run(tools.heal, "Run"),
+        ". If files are still unreadable, upload them again or delete them.",
+      ],
   })];
 }
 
@@ -119,7 +123,7 @@ function missing(pool: Survey): Problem[] {
     ? [away, `Start ${namesOf(away)} again.`]
     : wanted > 0
     ? [fetching, `Wait for the repair: ${fetch}.`]
-    : [[], "Wait for the repair, or start it now with `skyring heal`."];
+    : [[], ["Wait for the repair, or start it now with ", tools.heal, "."]];
   const have = short === 1 ? "has" : "have";
   const message = `${counted(short, "block")} ${have} too few ${parts}${worst}.`;
   return [problem("copies_missing", { nodes, message, action })];
@@ -138,27 +142,24 @@ export function designProblems(pool: Survey): Problem[] {
   ];
 }
 
-/** The end of the advice for a problem of design. */
-export const orAccept = "To keep the pool as it is, run `skyring health --accept`.";
-
 function fewCopies(pool: Survey): Problem[] {
   const { members, replicas } = pool;
   if (members.length >= replicas && replicas > 1) return [];
   const more = counted(Math.max(1, replicas - members.length), "more node");
   const action = replicas === 1
-    ? `${
-      pool.hasShards
-        ? "Choose more copies with `skyring policy`"
-        : "Run `skyring settings set replicas 3`"
-    }. ${orAccept}`
-    : `Add ${more} (see \`skyring invite\`). ${orAccept}`;
+    ? pool.hasShards
+      ? ["Choose more copies with ", tools.policy, ".", orAccept]
+      : ["Run `skyring settings set replicas 3`.", orAccept]
+    : [`Add ${more} (see `, tools.invite, ").", orAccept];
+  // With enough nodes, only the setting keeps files at one copy.
+  const link = members.length > replicas ? links.copies : undefined;
   const elder = elderWords(pool);
   const message = members.length === 1
     ? `${namesOf(members)} is the only node: if its disk fails, all files are lost.`
     : replicas === 1
     ? "Files have one copy: if any disk fails, some files are lost."
     : `Files have ${members.length} of ${replicas} copies${elder ? `, and ${elder}` : ""}.`;
-  return [problem("few_copies", { nodes: members, message, action })];
+  return [problem("few_copies", { nodes: members, message, action, link })];
 }
 
 /** What a pool of two cannot do without its elder. */
@@ -187,13 +188,15 @@ function singleZone(pool: Survey): Problem[] {
           ? "All nodes are on one machine or in one zone: if it fails, all files are lost."
           : `${capital(percent(shareOf(groups)))} of all blocks have every copy in ${place}: ` +
             "if it fails, the affected files are lost.",
-        action: `${
+        link: isAll ? undefined : links.capacities,
+        action: [
           isAll
             ? "Start a node on another machine."
             : replicas < separatedCopies
             ? "Keep three copies, or add space on other machines."
-            : "Copies move to another machine once all nodes are upgraded and online."
-        } ${orAccept}`,
+            : "Copies move to another machine once all nodes are upgraded and online.",
+          orAccept,
+        ],
       });
     },
   );
@@ -208,8 +211,11 @@ function confined({ copies, members }: Survey): Problem[] {
     nodes: full,
     message: `At least ${counted(files, "file")} would be lost with one machine or zone, because ` +
       `${namesOf(full)} ${verbFor(full, ["has", "have"])} no space for a copy.`,
-    action: `Enlarge ${namesOf(full, "or")}, start a node on another machine, or delete files. ` +
+    link: full.length < members.length ? links.capacities : undefined,
+    action: [
+      `Enlarge ${namesOf(full, "or")}, start a node on another machine, or delete files.`,
       orAccept,
+    ],
   })];
 }
 
@@ -240,7 +246,7 @@ function neededZones({ members, layout, roster }: Survey): Problem[] {
       message:
         `${namesOf(nodes)} are on one machine or in one zone: while it is offline, ${what} be ` +
         "saved.",
-      action: `${advice} ${orAccept}`,
+      action: [advice, orAccept],
     })];
   });
 }

@@ -12,9 +12,6 @@ import { type Advice, type Problem, problem } from "./problem.ts";
 /** Long enough for a purge on a Friday night to be seen on Monday. */
 const reportedMs = 3 * 86_400_000;
 
-/** The code of the advice that a quota has purged versions early. */
-export const quotaPurgeCode = "quota_shortened_retention";
-
 /** The internal records of the last early purges. */
 export const earlyPurgeRecords = {
   folder: earlyPurgeFolder,
@@ -61,7 +58,7 @@ export function quotaPurgeAdvice(facts: PurgeFacts): Advice[] {
   return recentPurges(facts)
     .filter(({ quotaFolder }) => quotaFolder !== undefined)
     .map(({ at, ageMs, quotaFolder }) => ({
-      code: quotaPurgeCode,
+      code: "quota_shortened_retention",
       message: `Some earlier versions or deleted files in ${quotaFolder}/ were purged after ` +
         `${sinceText(ageMs)} instead of ${spellDuration(retentionMs)}, because ` +
         "they exceeded the folder's quota.",

@@ -13,6 +13,7 @@ import type { Refusal } from "./readiness.ts";
 import type { BacklogTrend } from "./zone_backlog.ts";
 import type { EarlyPurge } from "./early_purge.ts";
 import type { RevocationFacts } from "./revocation_problems.ts";
+import type { ComputerFacts } from "./computer_problems.ts";
 
 /** What the netmap says of a member, and what the member reports. */
 export interface MemberFacts extends
@@ -76,6 +77,7 @@ export interface PoolFacts {
   readonly connected: readonly string[];
   readonly acceptance: Acceptance | undefined;
   readonly backups?: readonly BackupReport[];
+  readonly computers?: readonly ComputerFacts[];
   readonly revocation?: RevocationFacts | undefined;
   readonly jobs?: readonly PoolJob[];
   /** Renames of folders that have begun and not ended, with the job that ran each one last. */

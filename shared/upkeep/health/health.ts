@@ -15,7 +15,8 @@ import { jobProblems } from "./job_problems.ts";
 import { numericAddresses, singleRelays } from "./link_problems.ts";
 import { memberProblems } from "./member_problems.ts";
 import { nodeProblems, ownProblems, unreadyProblems } from "./node_problems.ts";
-import { type HealthReport, isCalmChange, type Problem, problem, problemCodes } from "./problem.ts";
+import { type HealthReport, isCalmChange, type Problem, problem } from "./problem.ts";
+import { problemCodes } from "./problem_kinds.ts";
 import { roomOf } from "./room.ts";
 import { surveyOf } from "./survey.ts";
 import { backlogProblems, zoneBacklogOf } from "./zone_backlog.ts";
@@ -29,6 +30,7 @@ import {
 import { colocationAdvice } from "./disk_advice.ts";
 import { revocationProblems } from "./revocation_problems.ts";
 import { recordProblems } from "./record_problems.ts";
+import { computerProblems } from "./computer_problems.ts";
 
 /** Judges a pool. */
 export function healthOf(facts: PoolFacts): HealthReport {
@@ -52,7 +54,8 @@ export function healthOf(facts: PoolFacts): HealthReport {
     ...narrowProblems(pool),
     ...nodeProblems(pool, room),
     ...overdueProblems(pool),
-    ...backupProblems(facts.backups ?? [], facts.now),
+    ...backupProblems(facts),
+    ...computerProblems(facts.computers ?? []),
     ...jobProblems(facts),
     ...recordProblems(facts.unreadableRecords ?? []),
     ...revocationProblems(facts.revocation),

@@ -14,6 +14,7 @@ import {
 } from "../../jobs/undo/hold.ts";
 import { type Problem, problem } from "./problem.ts";
 import { isoTime } from "../../base/times.ts";
+import { byButton, type Link } from "./remedy.ts";
 
 /** One problem for each change. */
 export function holdProblems(holds: readonly Hold[]): Problem[] {
@@ -21,13 +22,22 @@ export function holdProblems(holds: readonly Hold[]): Problem[] {
     ...problem("mass_change", {
       files: [hold.folder],
       message: `${holdWords(hold)}.${verdictWords(hold)}`,
-      action: `The pool keeps the earlier versions until ${utcText(hold.until)}, even if it gets ` +
-        `full. ${adviceOn(hold)}`,
+      action: [
+        `The pool keeps the earlier versions until ${utcText(hold.until)}, even if it gets full.`,
+        byButton(` ${adviceOn(hold)}`),
+      ],
+      link: linkTo(hold),
     }),
     ...!isUrgent(hold) && { severity: "info" },
     // A change that 0.5.0 has recorded was posted without an id, and must not be posted again.
     ...hold.grade !== undefined && { id: hold.id },
   }));
+}
+
+function linkTo(hold: Hold): Link {
+  const change = hold.grade !== undefined && { change: hold.id };
+  const query = new URLSearchParams({ folder: hold.folder, ...change });
+  return [isUrgent(hold) ? "Recover…" : "Review…", `/ui/undo?${query}`];
 }
 
 function adviceOn(hold: Hold): string {

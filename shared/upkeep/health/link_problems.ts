@@ -6,6 +6,7 @@ import { reportedNodesMax } from "../../cluster/membership/node_report.ts";
 import type { MemberFacts } from "./facts.ts";
 import { type HealthReport, type Problem, problem } from "./problem.ts";
 import { namesOf, type Survey } from "./survey.ts";
+import { byButton, orAccept } from "./remedy.ts";
 
 /** The members that alone connect some others. The owner may accept them. */
 export function singleRelays({ present }: Survey): Problem[] {
@@ -15,9 +16,11 @@ export function singleRelays({ present }: Survey): Problem[] {
       message:
         `${relay.name} is the only relay between ${namesOf(nodes)}. If it stops, they cannot ` +
         "reach each other.",
-      action: "Forward the --p2p-port of one of them, and start it with " +
-        "--advertise /dns4/NAME/tcp/PORT, or add a second node that all nodes can reach. " +
-        "To keep the pool as it is, run `skyring health --accept`.",
+      action: [
+        "Forward the --p2p-port of one of them, and start it with " +
+        "--advertise /dns4/NAME/tcp/PORT, or add a second node that all nodes can reach.",
+        orAccept,
+      ],
     })
   );
 }
@@ -29,8 +32,10 @@ export function numericAddresses({ present }: Survey): Problem[] {
     nodes,
     message: `Other sites reach this pool only at the public IP address of ${namesOf(nodes)}. ` +
       "If that address changes, they cannot reconnect.",
-    action: "Set up dynamic DNS on that router, and use --advertise /dns4/NAME/tcp/PORT. " +
-      "If the address is static, run `skyring health --accept`.",
+    action: [
+      "Set up dynamic DNS on that router, and use --advertise /dns4/NAME/tcp/PORT.",
+      byButton(" If the address is static, run `skyring health --accept`."),
+    ],
   })];
 }
 

@@ -11,6 +11,7 @@ import { shareOf } from "./layout.ts";
 import { brokenLinks } from "./link_problems.ts";
 import { type NamedNode, type Problem, problem } from "./problem.ts";
 import { forgetCommand, mayForget, namesOf, type Survey, verbFor } from "./survey.ts";
+import { byButton, run, tools } from "./remedy.ts";
 
 /** All problems of membership. */
 export function memberProblems(pool: Survey): Problem[] {
@@ -34,18 +35,19 @@ function noQuorum(pool: Survey): Problem {
     : `${needed} of ${namesOf(nodes)} are back`;
   // From here, a dead machine and a broken network look the same. So the advice names no node.
   const otherwise = nodes.length > 0 && nodes.every(({ state }) => state === "left")
-    ? ""
-    : " If a machine will never return, run `skyring forget --force NODE`.";
+    ? []
+    : [" If a machine will never return, ", run(tools.forceForget), "."];
   const isRefused = nodes.some(({ refused }) => refused !== undefined);
   const offline = nodes.length === 0 ? "the offline nodes" : verbFor(nodes, ["it", "them"]);
   return problem("no_quorum", {
     nodes,
     message: `Nothing can be saved, and reads may fail, until ${who}.`,
-    action: isRefused
-      ? "Upgrade the nodes that run the older version. Keep their data folders."
-      : `Start ${offline} again, or fix the network connection of ${pool.self.name}. If the ` +
-        `addresses have changed, start ${pool.self.name} once with \`--join\` and the new ` +
-        `address of another node.${otherwise}`,
+    action: isRefused ? "Upgrade the nodes that run the older version. Keep their data folders." : [
+      `Start ${offline} again, or fix the network connection of ${pool.self.name}. If the ` +
+      `addresses have changed, start ${pool.self.name} once with \`--join\` and the new ` +
+      "address of another node.",
+      ...otherwise,
+    ],
   });
 }
 
@@ -60,14 +62,14 @@ function namesBlocked(pool: Survey): Problem[] {
     ? `${namesOf(nodes, "or")} is back`
     : `more of ${namesOf(nodes)} are back`;
   const commands = listed(forget.slice(0, 3).map((node) => forgetCommand(pool, node)));
-  const otherwise = forget.length === 0
-    ? ""
-    : ` If ${verbFor(forget, ["its disk is", "their disks are"])} lost, run ${commands}.`;
+  const otherwise = forget.length === 0 ? [] : [
+    byButton(` If ${verbFor(forget, ["its disk is", "their disks are"])} lost, run ${commands}.`),
+  ];
   return [problem("names_blocked", {
     nodes,
     forget,
     message: `${some} be read or changed until ${until}.`,
-    action: `Start ${namesOf(nodes, nodes.length <= 2 ? "or" : "and")} again.${otherwise}`,
+    action: [`Start ${namesOf(nodes, nodes.length <= 2 ? "or" : "and")} again.`, ...otherwise],
   })];
 }
 
@@ -113,18 +115,25 @@ function away(pool: Survey, node: MemberFacts): Problem {
     });
   }
   const forget = mayForget(pool, node) ? [node] : [];
-  const otherwise = forget.length === 0
-    ? ""
-    : " If it stays offline, the pool removes it. If its disk is lost, run " +
-      `${forgetCommand(pool, node)}.`;
+  const otherwise = forget.length === 0 ? [] : [
+    " If it stays offline, the pool removes it. If its disk is lost, ",
+    run({
+      text: forgetCommand(pool, node),
+      link: [`Forget ${name}`, `/ui/node?order=forget&node=${node.id}`],
+    }),
+    ".",
+  ];
   return problem("node_down", {
     nodes: [node],
     forget,
     message: lastSeenAt > 0
       ? `${name} has not responded for ${sinceText(pool.now - lastSeenAt)}.`
       : `${name} is not responding.`,
-    action: `If ${name} has exited, start it again; its log shows whether a fault or a failure ` +
-      `drill stopped it. Otherwise check its power and network connection.${otherwise}`,
+    action: [
+      `If ${name} has exited, start it again; its log shows whether a fault or a failure ` +
+      "drill stopped it. Otherwise check its power and network connection.",
+      ...otherwise,
+    ],
   });
 }
 
@@ -170,8 +179,10 @@ function expelled(pool: Survey): Problem[] {
       // Neither a new node nor an acceptance frees the names that wait for it.
       action: pool.undecided.waitsFor.some(({ id }) => id === node.id)
         ? `Start ${node.name} again. Some files cannot be saved without it.`
-        : `Start ${node.name} again, or add another node. To continue without it, run ` +
-          "`skyring health --accept`.",
+        : [
+          `Start ${node.name} again, or add another node.`,
+          byButton(" To continue without it, run `skyring health --accept`."),
+        ],
     })
   );
 }

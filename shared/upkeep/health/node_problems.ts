@@ -5,17 +5,26 @@ import { formatDuration, formatSize } from "../../base/units.ts";
 import { capital, counted, listed, percent, sinceText } from "../../base/words.ts";
 import { formWords } from "../policies/form.ts";
 import type { MemberFacts } from "./facts.ts";
-import { type Problem, problem, type ProblemCode, type Room } from "./problem.ts";
+import { type Problem, problem, type Room } from "./problem.ts";
+import type { ProblemCode } from "./problem_kinds.ts";
 import { capacityOf, isDiskNearlyFull, isFull } from "./room.ts";
 import { namesOf, type Survey, verbFor } from "./survey.ts";
+import { type Link, run, tools, type Wording } from "./remedy.ts";
 
 const metadataLowShare = 0.8;
-const diskAction = "Free some space on that disk, or delete files and run `skyring trash --empty`.";
+const diskAction = [
+  "Free some space on that disk, or delete files and ",
+  run(tools.emptyTrash),
+  ".",
+];
 /** A disk that damaged blocks stays suspect for a day after their repair. */
 export const badBlocksMs = 24 * 3_600_000;
 
-/** The message and the action, if the node has this problem. */
-type Rule = (node: MemberFacts, pool: Survey) => readonly [string, string] | undefined;
+/** The message, the action and any link of its own, if the node has this problem. */
+type Rule = (
+  node: MemberFacts,
+  pool: Survey,
+) => readonly [string, string | Wording, Link?] | undefined;
 
 const rules: Partial<Record<ProblemCode, Rule>> = {
   disk_full: ({ name, report }) =>
@@ -26,7 +35,8 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
   node_full: (node) =>
     !isFull(node) || node.report?.diskFull ? undefined : [
       `${node.name} is full, so it accepts no new copies.`,
-      "Give it more space with `skyring resize`, add a node, or delete files.",
+      ["Give it more space with ", tools.resize, ", add a node, or delete files."],
+      [`Resize ${node.name}…`, `/ui/node?node=${node.id}&order=resize`],
     ],
   // A node with a full disk saves files through the others.
   metadata_full: (node) =>
@@ -84,13 +94,16 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
   collector_waits: ({ name, report }) =>
     report?.collectorWaits && [
       `${name} is not deleting unused blocks, because ${report.collectorWaits.reason}.`,
-      "Run `skyring rescue` to inspect these blocks. `skyring collect --force` deletes them.",
+      ["Run `skyring rescue` to inspect these blocks. ", tools.collect, " deletes them."],
     ],
   // On a full disk, work fails now and then. That is the same problem, with the same remedy.
   worker_stopped: ({ name, report }) =>
     !report?.stoppedWorkers || report.diskFull ? undefined : [
       `Background work on ${name} is paused or failing: ${listed(report.stoppedWorkers)}.`,
-      "Run `skyring workers` on that node. It shows the error, and can resume a paused worker.",
+      [
+        run(tools.workers, "Run"),
+        " on that node. It shows the error, and can resume a paused worker.",
+      ],
     ],
   certificate_bad: ({ name, report }) =>
     !report?.certificateUnusable ? undefined : [
@@ -148,9 +161,9 @@ const clockAction = "Enable clock synchronization, for example with `timedatectl
 export function nodeProblems(pool: Survey, room: Room): Problem[] {
   const ofEach = pool.present.flatMap((node) =>
     Object.entries(rules).flatMap(([code, rule]) => {
-      const [message, action] = rule(node, pool) ?? [];
+      const [message, action, link] = rule(node, pool) ?? [];
       if (message === undefined || action === undefined) return [];
-      return [problem(code as ProblemCode, { nodes: [node], message, action })];
+      return [problem(code as ProblemCode, { nodes: [node], message, action, link })];
     })
   );
   return [...ofEach, ...space(pool, room), ...oldKeys(pool), ...versions(pool), ...underWay(pool)];
@@ -188,7 +201,11 @@ export function unreadyProblems(pool: Survey, others: readonly Problem[]): Probl
       problem("starting", {
         nodes: [node],
         message: `${node.name} is not ready, so requests through it may fail.`,
-        action: "Wait. If this lasts more than a few minutes, run `skyring health` on that node.",
+        action: [
+          "Wait. If this lasts more than a few minutes, ",
+          run(tools.health),
+          " on that node.",
+        ],
       })
     );
 }
@@ -199,8 +216,13 @@ function metadataShare({ metadata, report }: MemberFacts): number {
 
 function space({ present, members, replicas }: Survey, room: Room): Problem[] {
   const full = present.filter(isFull);
-  const action = "Add a node, enlarge a node with `skyring resize`, or delete files and run " +
-    "`skyring trash --empty`.";
+  const action = [
+    "Add a node, enlarge a node with ",
+    tools.resize,
+    ", or delete files and ",
+    run(tools.emptyTrash),
+    ".",
+  ];
   const copiesMin = Math.min(replicas, members.length <= 2 ? 1 : 2);
   if (full.length > 0 && present.length - full.length < copiesMin) {
     const message = `No file can be saved: ${namesOf(full)} ${verbFor(full, ["is", "are"])} full.`;

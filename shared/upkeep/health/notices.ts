@@ -8,6 +8,7 @@
 
 import { sha256Text, toHex } from "../../base/hash.ts";
 import { isCalmChange, type Problem } from "./problem.ts";
+import { problemKinds } from "./problem_kinds.ts";
 
 /** A problem must last this long to be posted, and be gone this long to count as ended. */
 const steadyMs = 10_000;
@@ -146,25 +147,9 @@ function isWorthPosting({ severity, code }: Problem): boolean {
   return code === "mass_change" || severity !== "info" && code !== "notify_failed";
 }
 
-/** Problems of the whole pool stay the same problem while the nodes that they name change. */
-const poolCodes: ReadonlySet<string> = new Set([
-  "no_quorum",
-  "blocks_unavailable",
-  "names_blocked",
-  "pool_full",
-  "copies_missing",
-  "space_low",
-  "version_differs",
-  "few_copies",
-  "single_zone",
-  "zone_breaks_code",
-  "zone_needed",
-  "single_relay",
-]);
-
 function keyOf({ code, id, nodes, files }: Problem): string {
-  const ids = poolCodes.has(code) ? [] : nodes.map(({ id }) => id).sort();
-  const folders = code === "mass_change" ? [...files, ...id === undefined ? [] : [id]] : [];
+  const ids = problemKinds[code].isPoolWide ? [] : nodes.map(({ id }) => id).sort();
+  const folders = [...code === "mass_change" ? files : [], ...id === undefined ? [] : [id]];
   return toHex(sha256Text([code, ...ids, ...folders].join(" "))).slice(0, keyLength);
 }
 

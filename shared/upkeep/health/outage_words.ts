@@ -4,6 +4,7 @@ import { agreeing } from "../../base/plurals.ts";
 import { counted, sinceText, whole } from "../../base/words.ts";
 import type { LostNode, Obstacle, Outage } from "./outage.ts";
 import { namesOf } from "./survey.ts";
+import { byButton, type Wording } from "./remedy.ts";
 
 /** The name of each stage. */
 export const stageWords = {
@@ -13,6 +14,7 @@ export const stageWords = {
   stuck: "Cannot heal",
 } as const;
 
+const heal = [byButton("Run `skyring heal`.")];
 const dayMs = 86_400_000;
 
 /** An outage in words. */
@@ -22,7 +24,7 @@ export interface OutageWords {
   /** What else happened, in sentences; "" if `sentence` says it all. */
   readonly background: string;
   /** What an admin should do; "" if nothing. */
-  readonly action: string;
+  readonly action: string | Wording;
 }
 
 /** Describes an outage. `viewer` is the reader's user name, or "" for the admin token. */
@@ -98,7 +100,7 @@ function describeObstacle(
     case "unreadable":
       return {
         sentence: `No online node has ${counted(obstacle.blocks, "block")} that files need.`,
-        action: missing.length > 0 ? `${start}.` : "Run `skyring heal`.",
+        action: missing.length > 0 ? `${start}.` : heal,
       };
     case "full":
       return {
@@ -106,7 +108,7 @@ function describeObstacle(
         action: "Add space or a node, or delete files.",
       };
     case "stalled":
-      return { sentence: "The repair is making no progress.", action: "Run `skyring heal`." };
+      return { sentence: "The repair is making no progress.", action: heal };
   }
 }
 

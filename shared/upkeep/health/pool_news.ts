@@ -7,6 +7,7 @@ import type { NodeSnapshot } from "../../cluster/membership/status.ts";
 import { describeOutage, stageWords } from "./outage_words.ts";
 import type { Outage } from "./outage.ts";
 import { type HealthReport, isByDesign, isFault, isOfOutage, type Problem } from "./problem.ts";
+import { plainText } from "./remedy.ts";
 
 /** A problem is told when it has lasted this long, and so is its end. */
 const steadyMs = 3_000;
@@ -91,7 +92,7 @@ export class PoolNews {
     if (!isDue) return [];
     this.#toldStage = isHealed ? undefined : key;
     const { sentence, background, action } = describeOutage(outage);
-    const parts = [`${stageWords[outage.stage]}:`, sentence, background, action];
+    const parts = [`${stageWords[outage.stage]}:`, sentence, background, plainText(action)];
     return [parts.filter((part) => part !== "").join(" ")];
   }
 
@@ -139,5 +140,7 @@ function hasName({ id, name }: PoolLook["nodes"][number]): boolean {
 
 function keyOf({ code, id, nodes, files }: Problem): string {
   if (code === "mass_change") return [code, id, ...files].join(" ");
-  return code === "copies_missing" ? code : [code, ...nodes.map(({ id }) => id).sort()].join(" ");
+  return code === "copies_missing"
+    ? code
+    : [code, id, ...nodes.map(({ id }) => id).sort()].join(" ");
 }

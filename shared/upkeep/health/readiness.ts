@@ -1,7 +1,7 @@
 // Whether one node can serve, and why not. This is the part of its health that /ready and every
 // write ask for, so it costs nothing and names no other node: strangers may read it.
 
-import type { ProblemCode } from "./problem.ts";
+import type { ProblemCode } from "./problem_kinds.ts";
 
 /** Why a node does not serve. The health report has a problem for it. */
 export interface Refusal {

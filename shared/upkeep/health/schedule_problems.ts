@@ -7,6 +7,7 @@ import { sleepGraceDays } from "../admin/pool_settings.ts";
 import type { MemberFacts } from "./facts.ts";
 import { type Advice, type Problem, problem, type ScrubPeriod } from "./problem.ts";
 import { namesOf, type Survey, verbFor } from "./survey.ts";
+import { tools } from "./remedy.ts";
 
 /** What each periodic worker does. The phrase follows "has not finished". */
 const activities: Readonly<Record<string, string>> = {
@@ -36,7 +37,7 @@ function overdueScrub(node: MemberFacts, now: number): Problem[] {
   return [problem("scrub_overdue", {
     nodes: [node],
     message: state + reasonSentence(task),
-    action: "Check the scrubber in `skyring workers` on that node, and leave the node running.",
+    action: ["Check the scrubber in ", tools.workers, " on that node, and leave the node running."],
   })];
 }
 
@@ -53,9 +54,11 @@ function overdueTasks(node: MemberFacts, now: number): Problem[] {
   return [problem("task_overdue", {
     nodes: [node],
     message: sentences.join(" "),
-    action: `Keep all nodes online until ${node.name} has caught up. ` +
-      "`skyring workers` on that node shows " +
-      `the state of ${listed(tasks.map(({ name }) => `"${name}"`))}.`,
+    action: [
+      `Keep all nodes online until ${node.name} has caught up. `,
+      tools.workers,
+      ` on that node shows the state of ${listed(tasks.map(({ name }) => `"${name}"`))}.`,
+    ],
   })];
 }
 

@@ -28,9 +28,11 @@ import {
   short,
 } from "../shared/upkeep/health/outage_follower.ts";
 import { NextSteps } from "../../../web/pages/pool/overview/next_steps.tsx";
-import { problem, problemCodes } from "../../../shared/upkeep/health/problem.ts";
+import { problem } from "../../../shared/upkeep/health/problem.ts";
+import { problemCodes } from "../../../shared/upkeep/health/problem_kinds.ts";
 import { Advice } from "../../../web/pages/pool/status/advice.tsx";
 import { acceptCommand } from "../../../shared/jobs/undo/hold.ts";
+import { plainText } from "../../../shared/upkeep/health/remedy.ts";
 
 function view(changes: Changes = {}, rest: Partial<PoolView> = {}): PoolView {
   const pool = new OutageFollower("a b c");
@@ -57,7 +59,7 @@ function viewOf({ facts = poolOf("a"), outage }: OutageFollower, rest = {}): Poo
   };
 }
 
-const textOf = ({ sentence, because }: Headline) => `${sentence} ${because}`;
+const textOf = ({ sentence, because }: Headline) => `${sentence} ${plainText(because)}`;
 
 /** The same pool with all nodes on loopback addresses. */
 function onLoopback(pool: PoolView): PoolView {
@@ -155,7 +157,7 @@ Deno.test("headlineOf() tells how far a leave has come", () => {
   const phase = { phase: "leaving" as const, since: now, because: "" };
   const headline = headlineOf(view({ of: { c: { phase } } }, { jobs: [handOver] }));
   assert.equal(headline.sentence, "c is moving its copies to other nodes.");
-  assert.match(headline.because, /So far 130 of 1,901, 14 s left\.$/);
+  assert.match(plainText(headline.because), /So far 130 of 1,901, 14 s left\.$/);
 });
 
 Deno.test("createSteadyHeadline() hides a moment of counting, but no bad news", () => {
@@ -175,9 +177,9 @@ Deno.test("headlineOf() gives the last verdict with its age during a recount", (
   const pool = new OutageFollower("a b c d");
   pool.see("a b c d", { of: { d: dead }, count: short(8) });
   pool.see("a b c", { ...removed("d"), count: null, afterMs: 12_000 });
-  assert.match(headlineOf(viewOf(pool)).because, /readable at the last count, 12 s ago/);
+  assert.match(textOf(headlineOf(viewOf(pool))), /readable at the last count, 12 s ago/);
   const ring = { copies: { ...short(0), at: now - 18_000 } } as PoolView["ring"];
-  assert.match(headlineOf(view({ count: null }, { ring })).because, /20 s ago, no block lacked/);
+  assert.match(textOf(headlineOf(view({ count: null }, { ring }))), /20 s ago, no block lacked/);
 });
 
 Deno.test("headlineOf() shows Healed unless a problem puts copies at risk", () => {
@@ -283,6 +285,8 @@ Deno.test("cliCommand() quotes what a shell would read", () => {
 
 Deno.test("Advice does not let a folder's name end the command around it", () => {
   const text = `Check it. Run \`${acceptCommand({ folder: "a`. Run `it's $(x)" })}\`. Done.`;
-  assert.equal(String(Advice({ text })), 'Check it. Use <a href="/">Undo or accept</a>. Done.');
-  assert.equal(String(Advice({ text, hasButtons: true })), "Check it. Done.");
+  assert.match(
+    String(Advice({ text })),
+    /^Check it\. Run <code>[^<]*\$\(x\)[^<]*<\/code>\. Done\.$/,
+  );
 });

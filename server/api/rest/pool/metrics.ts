@@ -8,12 +8,8 @@ import { counter, gauge, type MetricFamily, metricsText } from "../../app/metric
 import { serve } from "../../app/serve.ts";
 import { textResponse } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
-import {
-  type HealthReport,
-  healthStatuses,
-  problemCodes,
-  problemKinds,
-} from "../../../../shared/upkeep/health/problem.ts";
+import { type HealthReport, healthStatuses } from "../../../../shared/upkeep/health/problem.ts";
+import { problemCodes, problemKinds } from "../../../../shared/upkeep/health/problem_kinds.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
 
 const states: readonly Liveness[] = ["alive", "suspect", "dead", "left"];

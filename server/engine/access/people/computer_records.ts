@@ -13,6 +13,8 @@ const shape = v.object({
   report: syncReportShape,
   /** When the computer last contacted the pool, not counting heartbeats, which are not stored. */
   seenAt: v.number(),
+  /** See sync_trouble.ts. */
+  troubledAt: v.optional(v.number()),
   keyId: v.optional(v.string()),
   answers: v.array(syncAnswerShape),
   requests: v.optional(v.array(syncRequestShape)),

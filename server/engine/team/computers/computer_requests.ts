@@ -23,6 +23,10 @@ import {
   storedComputer,
 } from "../../access/people/computer_records.ts";
 import type { Presence } from "./presence.ts";
+import {
+  confirmsTrouble,
+  troubledAtAfter,
+} from "../../../../shared/team/computers/sync_trouble.ts";
 
 export interface ComputerPorts {
   readonly own: OwnRecords;
@@ -66,8 +70,10 @@ export async function receiveReport(ports: ComputerPorts, report: SyncReport): P
     ...withReport(old, report),
     keyId: caller.keyId,
     seenAt: at,
+    troubledAt: troubledAtAfter(old, { report, now: at }),
   });
-  const isDue = (hasExited || !report.isContinuous) && at - (stored?.seenAt ?? 0) > storeSeenMs;
+  const isDue = (hasExited || !report.isContinuous) && at - (stored?.seenAt ?? 0) > storeSeenMs ||
+    stored && confirmsTrouble(stored, at);
   if (stored && !isDue && contentOf(edit(stored)) === contentOf(stored)) return;
   await own.change(computerRecords, { id, edit, isLikelyNew: stored === undefined });
   for (const other of displaced) await own.remove(computerRecords, other.id);
@@ -98,15 +104,15 @@ export async function pollUpdate(
   };
   const { stored, tag: currentTag } = read();
   if (stored) presence.note(id, { seenAt: now() });
+  if (stored && confirmsTrouble(stored, now())) saveContact(ports, id);
   const signal = AbortSignal.any([wait.signal, watch.signal]);
   const waitMs = tag === currentTag ? wait.waitMs : 0;
   const found = watchesFolders
     ? await changedFolders(ports, { ...wait, waitMs, signal, stored })
     : await waitFor(waitMs, signal).then(() => ({ changed: [] }));
+  // A file has just changed, so saving the computer's last-seen time wakes no sleeping disk.
   if (stored && found.changed?.length && now() - stored.seenAt > storeSeenMs) {
-    // Save the computer's last-seen time. A file has just changed, so this wakes no sleeping disk.
-    own.changeIfThere(computerRecords, { id, edit: (old) => ({ ...old, seenAt: now() }) })
-      .catch((error) => ports.accounts.options.log.debug("contact_not_stored", { id, error }));
+    saveContact(ports, id);
   }
   const { instructions, tag: nextTag } = read();
   const update = { ...found, tag: nextTag, now: now() };
@@ -146,6 +152,11 @@ async function mayAccess(
  * Merges a sync report into a computer's stored record, omitting transient fields such as progress.
  * Drops the user's answers and requests once the computer has applied them.
  */
+function saveContact({ own, accounts, now }: ComputerPorts, id: string): void {
+  own.changeIfThere(computerRecords, { id, edit: (old) => ({ ...old, seenAt: now() }) })
+    .catch((error) => accounts.options.log.debug("contact_not_stored", { id, error }));
+}
+
 function withReport(
   old: StoredComputer | undefined,
   report: SyncReport,
@@ -177,8 +188,8 @@ function withReport(
   };
 }
 
-function contentOf({ report: { details, ...summary }, keyId }: StoredComputer): string {
-  return JSON.stringify([summary, details, keyId]);
+function contentOf({ report: { details, ...summary }, keyId, troubledAt }: StoredComputer): string {
+  return JSON.stringify([summary, details, keyId, troubledAt]);
 }
 
 /**

@@ -6,7 +6,8 @@ import type { healthAnswer } from "../../../../shared/api/health_answers.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
-import { isFault, type ProblemCode } from "../../../../shared/upkeep/health/problem.ts";
+import { isFault } from "../../../../shared/upkeep/health/problem.ts";
+import { kindOf } from "../../../../shared/upkeep/health/problem_kinds.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { urlAddress } from "../../../platform/net/address.ts";
 import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
@@ -29,27 +30,6 @@ const reachMsMax = 3_000;
 /** Round trips to reach a node: TCP and TLS handshakes, the request, and one retransmission. */
 const reachRoundTrips = 4;
 
-/** The column in which a problem appears, by its code. */
-const subjects: Readonly<Record<string, readonly string[]>> = {
-  writing: ["no_quorum", "node_read_only", "handover", "zone_needed"],
-  names: ["names_blocked", "handover_stuck", "link_broken"],
-  network: ["single_relay", "numeric_address"],
-  members: ["node_down", "node_stopped", "node_expelled", "node_leaving", "version_refused"],
-  copies: [
-    "blocks_unavailable",
-    "copies_missing",
-    "few_copies",
-    "single_zone",
-    "code_too_wide",
-    "zone_breaks_code",
-    "counting",
-  ],
-  space: ["pool_full", "disk_full", "node_full", "space_low", "metadata_full", "metadata_low"],
-  disk: ["disk_slow", "database_slow", "bad_blocks", "index_failed", "scrub_overdue"],
-  clock: ["clock_wrong"],
-  versions: ["version_differs"],
-} satisfies Record<string, readonly ProblemCode[]>;
-
 /** All findings. A node that asks gives its id as `self`, and does not try its own ports. */
 export async function examinePool(
   report: Health,
@@ -69,10 +49,17 @@ export function findingsOf(
   members: number,
 ): Finding[] {
   const found = problems.map((problem): Finding => {
-    const { code, message, action } = problem;
-    const what = Object.keys(subjects).find((key) => subjects[key]?.includes(code)) ?? "health";
+    const { code, message, action, remedy } = problem;
+    const what = kindOf(code)?.subject ?? "health";
     const state = isFault(problem) ? "bad" : "warning";
-    return { what, state, found: message, todo: action, code };
+    return {
+      what,
+      state,
+      found: message,
+      todo: action,
+      code,
+      ...remedy && { wording: remedy.wording },
+    };
   });
   // A node that has just started knows nothing that it could call good.
   if (problems.some(({ code }) => code === "starting")) return found;

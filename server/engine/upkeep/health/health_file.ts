@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import * as v from "valibot";
 import { problemAnswer } from "../../../../shared/api/health_answers.ts";
-import { problemCodes } from "../../../../shared/upkeep/health/problem.ts";
+import { problemCodes } from "../../../../shared/upkeep/health/problem_kinds.ts";
 import { acceptanceShape } from "../../../../shared/cluster/membership/node_report.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";

@@ -91,6 +91,7 @@ export interface PoolHealthPorts extends OutagePorts {
     | "unreadableRecords"
     | "holds"
     | "backups"
+    | "computers"
     | "revocation"
     | "earlyPurges"
     | "retentionMs"

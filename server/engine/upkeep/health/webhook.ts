@@ -8,7 +8,7 @@ import { unescape } from "node:querystring";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import type { Notice } from "../../../../shared/upkeep/health/notices.ts";
-import { problemKinds } from "../../../../shared/upkeep/health/problem.ts";
+import { problemKinds } from "../../../../shared/upkeep/health/problem_kinds.ts";
 
 const answerMsMax = 10_000;
 /** Discord refuses a longer message. */

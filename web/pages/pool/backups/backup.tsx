@@ -42,7 +42,8 @@ interface ListedBackup extends BackupReport {
 }
 
 /** The worst first. */
-const titles: Readonly<Record<BackupCondition | "laterStep", string>> = {
+const titles: Readonly<Record<BackupCondition | "laterStep" | "orphaned", string>> = {
+  orphaned: "A backup has no node to run it.",
   failed: "A backup has failed.",
   overdue: "A backup is overdue.",
   laterStep: "A backup completed, but a later step failed.",
@@ -88,6 +89,7 @@ export function BackupPage({ view, frame }: PageProps<BackupView>) {
 /** The part that a poll replaces. */
 export function BackupPart({ view: { items, now, notifies } }: { readonly view: BackupView }) {
   const conditions: readonly string[] = items.map((report) => {
+    if (report.node && !report.plan && !report.error) return "orphaned";
     if (lastFault(report, now)?.state === "done") return "laterStep";
     const condition = conditionOf(report, now);
     return condition === "waiting" && report.plan?.task ? "running" : condition;

@@ -6,7 +6,7 @@ import {
   isCalmChange,
   type NamedNode,
   type Problem,
-  type ProblemCode,
+  wordingOf,
 } from "../../../../shared/upkeep/health/problem.ts";
 import { Advice } from "../status/advice.tsx";
 import { lookOf } from "../status/health.ts";
@@ -15,10 +15,11 @@ import { Notice } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { fileHref } from "../../base/words.ts";
 import { startPath } from "./start_help.tsx";
-import { recordsPath } from "../../base/unreadable_notice.tsx";
 import { clusterForm } from "../orders/cluster.tsx";
 import { ActionButton, buttonForm, Form } from "../../base/form.tsx";
 import type { FormSpec } from "../../base/form_spec.ts";
+import { type Link, links } from "../../../../shared/upkeep/health/remedy.ts";
+import { problemKinds } from "../../../../shared/upkeep/health/problem_kinds.ts";
 
 /** Accepts the pool's design as it is, or asks for its warnings again. */
 export const acceptForm = {
@@ -27,60 +28,6 @@ export const acceptForm = {
   fields: { accepts: v.boolean() },
 } as const satisfies FormSpec;
 
-/** The label and address of a button. */
-export type Remedy = readonly [label: string, href: string];
-
-export const addMachine: Remedy = ["Add a machine…", "/ui/node/add"];
-const backups: Remedy = ["Review backups…", "/ui/backup"];
-export const capacities: Remedy = ["Review capacities", "/ui/nodes"];
-const freeSpace: Remedy = ["Free up space…", "/ui/space"];
-export const heal: Remedy = ["Heal…", "/ui/maintenance#heal"];
-const jobs: Remedy = ["Show jobs", "/ui/jobs"];
-const maintenance: Remedy = ["Review…", "/ui/maintenance"];
-const network: Remedy = ["Review access…", "/ui/network"];
-const wanted: Remedy = ["Show wanted blocks", "/ui/wanted"];
-
-/** Without an entry, the button opens the affected node, which has its log and settings. */
-const remedies: Partial<Record<ProblemCode, Remedy>> = {
-  pool_full: freeSpace,
-  space_low: freeSpace,
-  retention_shortened: freeSpace,
-  zone_backlog_growing: wanted,
-  copies_missing: wanted,
-  blocks_unavailable: heal,
-  code_too_wide: addMachine,
-  few_copies: addMachine,
-  single_zone: addMachine,
-  zone_breaks_code: addMachine,
-  zone_needed: addMachine,
-  single_relay: network,
-  numeric_address: network,
-  backup_failed: backups,
-  backup_overdue: backups,
-  record_damaged: ["Review…", recordsPath],
-  record_unreadable: ["Review…", recordsPath],
-  revocation_open: ["Review…", "/ui/revocation"],
-  rename_unfinished: ["Open files", "/ui/files"],
-  keys_old_secret: ["Review keys…", "/ui/access"],
-  notify_failed: ["Open settings", "/ui/settings"],
-  collector_waits: maintenance,
-  scrub_overdue: maintenance,
-  task_overdue: maintenance,
-  version_differs: ["Show nodes", "/ui/nodes"],
-  version_refused: ["Show nodes", "/ui/nodes"],
-  node_leaving: jobs,
-  job_waiting: jobs,
-  moving_copies: wanted,
-};
-
-const ofOfflineNodes: readonly ProblemCode[] = [
-  "no_quorum",
-  "blocks_unavailable",
-  "names_blocked",
-  "node_down",
-  "node_stopped",
-  "node_expelled",
-];
 /** More buttons would crowd out the text. The Nodes page has all. */
 const nodeButtonsMax = 3;
 
@@ -97,7 +44,7 @@ export function ProblemNotice({ problem, view }: ProblemProps) {
     <Notice {...lookOf(problem)}>
       <div data-problem={problem.code}>
         <p>
-          <b>{problem.message}</b> <Advice text={problem.action} hasButtons />
+          <b>{problem.message}</b> <Advice text={wordingOf(problem)} hasButtons />
         </p>
         <Remedies problem={problem} view={view} />
       </div>
@@ -122,13 +69,14 @@ export function AffectedFiles({ problem: { code, files } }: Pick<ProblemProps, "
 
 /** The buttons of a problem. Forget shows what it would lose before it acts. */
 export function Remedies({ problem, view }: ProblemProps) {
-  const { code, forget, nodes } = problem;
-  const offline = ofOfflineNodes.includes(code) ? startable(nodes, view) : [];
+  const { code, forget, nodes, remedy } = problem;
+  const { group } = problemKinds[code];
+  const offline = group === "absence" || group === "outage" ? startable(nodes, view) : [];
   return (
     <div class="acts">
       {offline.length > 0
         ? offline.slice(0, nodeButtonsMax).map((node) => <StartButton node={node} view={view} />)
-        : <RemedyButton remedy={remedyOf(problem, view)} isMain={isAlarm(problem)} />}
+        : <RemedyButton remedy={remedy?.link ?? links.maintenance} isMain={isAlarm(problem)} />}
       {forget.slice(0, nodeButtonsMax).map(({ id, name }) => (
         <a class="btn btn-bare" href={orderHref(id, "forget")} aria-label={`Forget ${name}…`}>
           {forget.length === 1 ? "Forget…" : `Forget ${name}…`}
@@ -141,7 +89,7 @@ export function Remedies({ problem, view }: ProblemProps) {
 
 /** A button that leads to the page of a remedy. */
 export function RemedyButton(
-  { remedy: [label, href], isMain = false }: { readonly remedy: Remedy; readonly isMain?: boolean },
+  { remedy: [label, href], isMain = false }: { readonly remedy: Link; readonly isMain?: boolean },
 ) {
   return <a class={isMain ? "btn btn-main" : "btn"} href={href}>{label}</a>;
 }
@@ -188,20 +136,4 @@ function hasEnded(name: string, { cluster }: Pool): boolean {
 
 function isAlarm(problem: Problem): boolean {
   return problem.code === "mass_change" && !isCalmChange(problem);
-}
-
-function remedyOf(problem: Problem, view: Pool): Remedy {
-  const { code, id, files, nodes } = problem;
-  const node = view.nodes.find((member) => member.id === nodes[0]?.id);
-  if (code === "mass_change") {
-    const query = new URLSearchParams({ folder: files[0] ?? "", ...id && { change: id } });
-    return [isAlarm(problem) ? "Recover…" : "Review…", `/ui/undo?${query}`];
-  }
-  if (code === "node_full" && node) return [`Resize ${node.name}…`, orderHref(node.id, "resize")];
-  if (code === "single_zone" && nodes.length < view.nodes.length) return capacities;
-  // With enough nodes, only the setting keeps files at one copy.
-  if (code === "few_copies" && view.health.room.copies < view.nodes.length) {
-    return ["Choose copies…", "/ui/policies"];
-  }
-  return remedies[code] ?? (node ? [`Check ${node.name}`, `/ui/nodes/${node.id}`] : maintenance);
 }

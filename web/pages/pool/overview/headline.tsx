@@ -10,14 +10,13 @@ import type { Headline } from "../status/health.ts";
 import { orderHref } from "../orders/order.tsx";
 import { OutageStages } from "./outage_stages.tsx";
 import {
-  addMachine,
   AffectedFiles,
-  heal,
   Remedies,
   RemedyButton,
   startable,
   StartButton,
 } from "../nodes/remedies.tsx";
+import { links } from "../../../../shared/upkeep/health/remedy.ts";
 
 interface HeadlineProps {
   readonly view: PoolView;
@@ -67,7 +66,7 @@ function outageButton(outage: Outage, view: PoolView) {
   const obstacle = outage.stage === "stuck" ? outage.obstacle : undefined;
   const full = obstacle?.kind === "full" ? obstacle.nodes[0] : undefined;
   if (full) return <RemedyButton remedy={[`Resize ${full.name}…`, orderHref(full.id, "resize")]} />;
-  if (obstacle?.kind === "stalled") return <RemedyButton remedy={heal} />;
+  if (obstacle?.kind === "stalled") return <RemedyButton remedy={links.heal} />;
   const missing = outage.nodes.filter(({ state }) =>
     state === "offline" || state === "removed" && obstacle !== undefined
   );
@@ -75,6 +74,6 @@ function outageButton(outage: Outage, view: PoolView) {
   const node = startable(missing, view).at(-1) ??
     missing.find(({ state }) => state === "offline" && view.cluster === null);
   if (node) return <StartButton node={node} view={view} />;
-  if (obstacle?.kind === "unreadable") return <RemedyButton remedy={heal} />;
-  return obstacle ? <RemedyButton remedy={addMachine} /> : null;
+  if (obstacle?.kind === "unreadable") return <RemedyButton remedy={links.heal} />;
+  return obstacle ? <RemedyButton remedy={links.addMachine} /> : null;
 }

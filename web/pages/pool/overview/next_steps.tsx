@@ -8,12 +8,13 @@ import { capacityDefaultBytes } from "../../../../shared/base/disk_limits.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
 import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
-import { quotaPurgeCode } from "../../../../shared/upkeep/health/early_purge.ts";
 import {
   type Advice as HealthAdvice,
+  adviceLinks,
   isByDesign,
   isFault,
   type Problem,
+  wordingOf,
 } from "../../../../shared/upkeep/health/problem.ts";
 import type { Sign, Tone } from "../../../charts/glyph.ts";
 import { Glyph, Section } from "../../base/picture.tsx";
@@ -27,14 +28,13 @@ import {
   AcceptButton,
   acceptForm,
   AffectedFiles,
-  capacities,
   Remedies,
-  type Remedy,
   RemedyButton,
 } from "../nodes/remedies.tsx";
 import { poolSettingForm } from "../settings/setting_forms.ts";
 import { dismissBackupForm } from "../backups/backup_specs.ts";
 import { ActionButton, buttonForm, Form } from "../../base/form.tsx";
+import { type Link, links } from "../../../../shared/upkeep/health/remedy.ts";
 
 /** A node with the default capacity, and the most that its disk could hold. */
 export interface SpareSpace {
@@ -124,7 +124,7 @@ function stepsOf(
   ];
 }
 
-function buttonFor(remedy: Remedy, dismissal?: Child) {
+function buttonFor(remedy: Link, dismissal?: Child) {
   return (
     <div class="acts">
       <RemedyButton remedy={remedy} />
@@ -134,11 +134,11 @@ function buttonFor(remedy: Remedy, dismissal?: Child) {
 }
 
 function problemStep(problem: Problem, view: PoolView): Step {
-  const { code, message, action } = problem;
+  const { code, message } = problem;
   // The buttons say all that the advice of a removed node says.
   const text = code !== "node_expelled" && (
     <>
-      <Advice text={action} hasButtons />
+      <Advice text={wordingOf(problem)} hasButtons />
       <AffectedFiles problem={problem} />
     </>
   );
@@ -210,16 +210,8 @@ function adviceStep({ code, message, action, graceDays }: HealthAdvice): Step {
       ),
     };
   }
-  const remedies: Readonly<Record<string, Remedy>> = {
-    [colocatedCode]: capacities,
-    [quotaPurgeCode]: ["Review quotas", "/ui/buckets"],
-    clock_unconfirmed: ["Show nodes", "/ui/nodes"],
-  };
-  const remedy = remedies[code];
-  if (remedy === undefined) {
-    const buttons = buttonFor(["Review the pool's address", "/ui/settings#address"]);
-    return { title: message, buttons };
-  }
+  const remedy = adviceLinks[code] ?? links.maintenance;
+  if (remedy === links.address) return { title: message, buttons: buttonFor(remedy) };
   const look = code === colocatedCode && { look: { sign: "suspect", tone: "wanted" } as const };
   return { ...look, title: message, text: <Advice text={action} />, buttons: buttonFor(remedy) };
 }

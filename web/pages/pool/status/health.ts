@@ -14,10 +14,13 @@ import {
   isFault,
   isOfOutage,
   type Problem,
+  wordingOf,
+} from "../../../../shared/upkeep/health/problem.ts";
+import {
   type ProblemCode,
   problemCodes,
   problemKinds,
-} from "../../../../shared/upkeep/health/problem.ts";
+} from "../../../../shared/upkeep/health/problem_kinds.ts";
 import { holdersMinimum } from "../../../../shared/upkeep/replication/push_rule.ts";
 import { countTabs } from "../../../../shared/cluster/membership/tab_count.ts";
 import type { Phase } from "../../../../shared/cluster/membership/phase.ts";
@@ -27,11 +30,12 @@ import { answers, isPaused } from "./node_sign.ts";
 import type { BriefState } from "../../base/pool_state.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { agreeing, counted, listed, percent, sinceText, whole } from "../../base/words.ts";
+import type { Wording } from "../../../../shared/upkeep/health/remedy.ts";
 
 /** What the overview says first. */
 export interface Headline extends BriefState {
   readonly sentence: string;
-  readonly because: string;
+  readonly because: string | Wording;
   /** The problem whose buttons it has, or the outage that it describes. */
   readonly problem?: Problem | undefined;
   readonly outage?: Outage;
@@ -71,26 +75,6 @@ export const doingWords: Partial<Record<Phase, string>> = {
   "leaving": "is leaving the pool",
 };
 
-const signs: Partial<Record<ProblemCode, Sign>> = {
-  no_quorum: "readonly",
-  node_read_only: "readonly",
-  names_blocked: "readonly",
-  blocks_unavailable: "dead",
-  node_down: "dead",
-  node_expelled: "dead",
-  node_stopped: "stopped",
-  pool_full: "full",
-  disk_full: "full",
-  node_full: "full",
-  space_low: "full",
-  copies_missing: "fetching",
-  moving_copies: "fetching",
-  starting: "looking",
-  node_leaving: "leaving",
-  handover: "metadata",
-  counting: "picking",
-};
-
 const stageSigns = {
   waiting: "suspect",
   repairing: "fetching",
@@ -111,7 +95,7 @@ const mayBlockWrites: readonly ProblemCode[] = ["handover_stuck", "disk_full", "
 /** The colour and the sign of a problem. */
 export function lookOf({ code, severity }: Problem): { readonly tone: Tone; readonly sign: Sign } {
   const tones = { critical: "risk", warning: "wanted", info: "off" } as const;
-  return { tone: tones[severity], sign: signs[code] ?? "suspect" };
+  return { tone: tones[severity], sign: problemKinds[code].sign ?? "suspect" };
 }
 
 /** The headline of a pool, for one visitor. */
@@ -149,7 +133,9 @@ function outageHeadline(view: HeadlineView, viewer: string): Words | undefined {
     code === "node_expelled" ? !isOver : isOfOutage(code) || routineCodes.includes(code)
   );
   const { sentence, background, action } = describeOutage(outage, viewer);
-  const because = [background, isHealed ? "" : describeAvailability(view), action];
+  const because = [background, isHealed ? "" : describeAvailability(view)].filter(Boolean).join(
+    " ",
+  );
   return {
     tone: isHealed ? "held" : "wanted",
     sign: stageSigns[outage.stage],
@@ -157,7 +143,7 @@ function outageHeadline(view: HeadlineView, viewer: string): Words | undefined {
     figure: figureOf(outage),
     isNews: true,
     sentence,
-    because: because.filter((part) => part !== "").join(" "),
+    because: action === "" ? because : [because && `${because} `, action].flat(),
     outage,
     covered,
   };
@@ -180,7 +166,7 @@ function withAvailability(words: Words, view: HeadlineView): Words {
     one.code === "mass_change" && !isCalmChange(one)
   );
   if (!hasOutage || hasAlarm) return words;
-  const because = `${words.sentence} ${words.because}`;
+  const because = [`${words.sentence} `, words.because].flat();
   return { ...words, sentence: describeAvailability(view), because };
 }
 
@@ -243,7 +229,7 @@ function problemHeadline(view: HeadlineView, isTrial: boolean): Words {
     word: problemKinds[problem.code].title,
     isNews: isFault(problem),
     sentence: problem.message,
-    because: `${problem.action}${progressOf(problem, view)}`,
+    because: [...wordingOf(problem), progressOf(problem, view)],
     problem,
     covered: [problem],
   };
@@ -273,7 +259,7 @@ function routineHeadline(
     sign: "fetching",
     word: routineWord,
     sentence: "The nodes are updating their copies.",
-    because: `${problem.message}${verdict ?? ""} ${problem.action}`,
+    because: [`${problem.message}${verdict ?? ""} `, ...wordingOf(problem)],
     covered,
   };
 }

@@ -74,7 +74,7 @@ export function HealButton() {
   );
 }
 
-function FindingRow({ state, what, found, todo }: Finding) {
+function FindingRow({ state, what, found, todo, wording }: Finding) {
   const [sign, tone] = looks[state];
   return (
     <li>
@@ -87,7 +87,7 @@ function FindingRow({ state, what, found, todo }: Finding) {
         {found}
         {todo !== undefined && (
           <span class="soft">
-            <Advice text={capital(todo)} />
+            <Advice text={wording ?? capital(todo)} />
           </span>
         )}
       </span>

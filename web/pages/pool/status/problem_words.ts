@@ -1,21 +1,16 @@
 // The health report is worded for commands and programs. Where that names IDs which mean nothing on
-// a page, the dashboard has its own sentences.
+// a page, the problem's row has other sentences for the dashboard.
 
-import type { Problem, ProblemCode } from "../../../../shared/upkeep/health/problem.ts";
-
-const pageWords: Readonly<Partial<Record<ProblemCode, Pick<Problem, "message" | "action">>>> = {
-  revocation_open: {
-    message: "The revocation is not finished.",
-    action: "Review the credentials that a lost machine or a former admin may still know.",
-  },
-};
+import { type Problem, problem } from "../../../../shared/upkeep/health/problem.ts";
+import { problemKinds } from "../../../../shared/upkeep/health/problem_kinds.ts";
 
 /** The report with its problems as the dashboard words them. */
 export function withPageWords<Report extends { readonly problems: readonly Problem[] }>(
   report: Report,
 ): Report {
-  return {
-    ...report,
-    problems: report.problems.map((one) => ({ ...one, ...pageWords[one.code] })),
-  };
+  const problems = report.problems.map((one) => {
+    const { onPage } = problemKinds[one.code];
+    return onPage ? problem(one.code, { ...one, ...onPage }) : one;
+  });
+  return { ...report, problems };
 }

@@ -8,10 +8,11 @@ import { Picture, Section } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { Table } from "../../base/table.tsx";
 import { agreeing, counted, listed, sinceText, whole } from "../../base/words.ts";
-import type { ProblemCode } from "../../../../shared/upkeep/health/problem.ts";
+import type { ProblemCode } from "../../../../shared/upkeep/health/problem_kinds.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
 import { Advice } from "./advice.tsx";
+import { wordingOf } from "../../../../shared/upkeep/health/problem.ts";
 
 export interface WantedPageView {
   readonly pool: PoolView;
@@ -92,7 +93,7 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
           />
           {problem && (
             <p>
-              <Advice text={problem.action} />
+              <Advice text={wordingOf(problem)} />
             </p>
           )}
           <Files view={view} />
@@ -104,7 +105,7 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
         <div class="empty">
           <h1>{problem.message}</h1>
           <p>
-            No node is fetching copies right now. <Advice text={problem.action} />
+            No node is fetching copies right now. <Advice text={wordingOf(problem)} />
           </p>
         </div>
       );

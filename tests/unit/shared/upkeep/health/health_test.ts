@@ -12,10 +12,11 @@ import type { MemberFacts, PoolFacts } from "../../../../../shared/upkeep/health
 import { layoutOf } from "../../../../../shared/upkeep/health/layout.ts";
 import { healthOf } from "../../../../../shared/upkeep/health/health.ts";
 import type { BackupReport } from "../../../../../shared/backup/backup_report.ts";
-import { problemCodes, problemKinds } from "../../../../../shared/upkeep/health/problem.ts";
+import { problemCodes, problemKinds } from "../../../../../shared/upkeep/health/problem_kinds.ts";
 import type { NodeReport } from "../../../../../shared/cluster/membership/node_report.ts";
 import type { Phase } from "../../../../../shared/cluster/membership/phase.ts";
 import { type Changes, MiB, named, now, poolOf, withCode } from "./sample_pool.ts";
+import type { SyncReport } from "../../../../../shared/team/computers/sync_report.ts";
 
 const three = "home attic desk";
 const dead = { state: "dead", lastSeenAt: now - 18_000 } as const;
@@ -301,6 +302,19 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "version_differs",
     "The nodes run different versions: 1.0.0 on attic and home; 1.1.0 on desk.",
   ],
+  [withBackup({ node: named("desk").id }), "", "Every block"],
+  [
+    withBackup({ node: named("gone").id, everyMs: 1, since: 0 }),
+    "backup_orphaned",
+    "No node runs the backup to usb",
+  ],
+  [
+    withComputers(1, now - 60_000),
+    "sync_stopped",
+    "The computer lap cannot sync 2 files: disk full.",
+  ],
+  [withComputers(1, now - 1_000), "", "Every block"],
+  [withComputers(40, 0), Array(7).fill("sync_stopped").join(" "), "The computer lap"],
   [desk(inPhase("leaving")), "node_leaving", "desk is moving its copies to other nodes."],
   [desk(inPhase("joining")), "starting", "desk is joining the pool."],
   [desk({ ready: false }), "starting", "desk is not ready"],
@@ -332,6 +346,14 @@ Deno.test("healthOf() names each fault, the worst first", () => {
     assert.equal(report.status, report.problems[0]?.severity ?? "ok");
   }
 });
+
+function withComputers(length: number, troubledAt: number): PoolFacts {
+  const report = { computer: "lap", failed: 2, details: { errors: ["disk full"] } } as SyncReport;
+  const value = { report, troubledAt, seenAt: now };
+  return poolOf(three, {
+    computers: Array.from({ length }, (_, id) => ({ id: `u.${id}`, value })),
+  });
+}
 
 function withBackup(report: Partial<BackupReport>): PoolFacts {
   const backups = [{ target: "usb", since: now, hasSucceeded: true, runs: [], ...report }];

@@ -2,11 +2,8 @@
 
 import assert from "node:assert/strict";
 import { Notices } from "../../../../../shared/upkeep/health/notices.ts";
-import {
-  type Problem,
-  problem,
-  type ProblemCode,
-} from "../../../../../shared/upkeep/health/problem.ts";
+import { type Problem, problem } from "../../../../../shared/upkeep/health/problem.ts";
+import type { ProblemCode } from "../../../../../shared/upkeep/health/problem_kinds.ts";
 import { named } from "./sample_pool.ts";
 
 const about = (code: ProblemCode, name = "x") =>

@@ -4,6 +4,7 @@ import type { PoolFacts } from "../../../../../shared/upkeep/health/facts.ts";
 import { followOutage, type OutageMemory } from "../../../../../shared/upkeep/health/outage.ts";
 import { describeOutage, stageWords } from "../../../../../shared/upkeep/health/outage_words.ts";
 import { type Changes, named, now, poolOf } from "./sample_pool.ts";
+import { plainText } from "../../../../../shared/upkeep/health/remedy.ts";
 
 export const dead = { state: "dead", lastSeenAt: now - 18_000 } as const;
 
@@ -63,7 +64,9 @@ export class OutageFollower {
     });
     if (this.outage === undefined) return "";
     const { sentence, background, action } = describeOutage(this.outage, this.#viewer);
-    return [`${stageWords[this.outage.stage]}:`, sentence, background, action].filter(Boolean)
+    return [`${stageWords[this.outage.stage]}:`, sentence, background, plainText(action)].filter(
+      Boolean,
+    )
       .join(" ");
   }
 }

@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { type PoolLook, PoolNews } from "../../../../../shared/upkeep/health/pool_news.ts";
-import {
-  type Problem,
-  problem,
-  type ProblemCode,
-} from "../../../../../shared/upkeep/health/problem.ts";
+import { type Problem, problem } from "../../../../../shared/upkeep/health/problem.ts";
+import type { ProblemCode } from "../../../../../shared/upkeep/health/problem_kinds.ts";
 import { healthOf } from "../../../../../shared/upkeep/health/health.ts";
 import { dead, OutageFollower, removed, short } from "./outage_follower.ts";
 
