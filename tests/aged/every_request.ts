@@ -23,9 +23,9 @@ const hugeSamples: readonly Sample[] = [
   ["POST /api/files", { names: ["$huge"] }],
   ["POST /api/shares", { name: "$huge", expires: "$tomorrow" }, { url: "url" }],
   ["HEAD $url"],
-  ["POST /ui/share", { ...huge, days: 1 }],
+  ["POST /ui/forms/file/share", { name: huge.name, days: 1 }],
   ["POST /api/parts", { name: "$huge", size: 1 }],
-  ["POST /ui/file/rename", { ...huge, to: "$huge.old" }],
+  ["POST /ui/forms/file/rename", { ...huge, as: "huge.img.old" }],
   ["PUT /api/files/$huge?from=$oldCid&formerly=$huge.old&move=1"],
 ];
 

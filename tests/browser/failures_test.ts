@@ -198,11 +198,11 @@ Deno.test({
           assert.deepEqual(silent, []);
 
           await page.goto(`${url}/ui/file?name=team/sub/b.txt`);
-          await page.route("**/ui/share", async (route) => {
-            await route.continue({ postData: "name=team/gone.txt&days=7" });
+          await page.route("**/ui/forms/file/share", async (route) => {
+            await route.continue({ postData: "name=team/sub/b.txt&days=7" });
           });
           await page.getByRole("button", { name: "Create link" }).click();
-          assert.match(await page.locator("#failure").innerText(), /Cannot .*gone\.txt/);
+          assert.match(await page.locator("#failure").innerText(), /Cannot use this form/);
           await shoot(page, "failure");
           await submitWhileUnreachable(page, url);
         })

@@ -132,7 +132,7 @@ export async function sheets(browser: Browser, base: string): Promise<void> {
     assert.equal(await page.locator("dialog[open]").count(), 0);
     // A click that comes before the script shows the sheet by its address.
     const sheet = await page.getByRole("link", { name: "Delete…" }).getAttribute("href") ?? "";
-    await page.goto(page.url() + sheet);
+    await page.goto(page.url().replace(/#.*/, "") + sheet);
     await page.getByRole("link", { name: "Cancel" }).last().click();
     await page.locator(sheet).waitFor({ state: "hidden" });
     await page.getByRole("link", { name: "Delete…" }).click();
@@ -256,7 +256,7 @@ async function moveByMenu(page: Page): Promise<void> {
   await seen(page, "the new folder", "#picker h2", /^deep$/);
   assert.deepEqual(await faults(page), [], "moving");
   await page.getByRole("button", { name: "Move here" }).click();
-  await seen(page, "the file elsewhere", "main", /deep\n.*nine\.txt/s);
+  await seen(page, "the file elsewhere", "main", /1 file was moved\..*Open the folder/s);
   await page.locator(".form-result:focus").waitFor();
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
 import { type Office, rename, withOffice } from "./office.ts";
 import { moment, put, textOf } from "./past_steps.ts";
+import { postForm } from "./html_forms.ts";
 
 const file = "team/offers/a.txt";
 const offers = { from: "team/offers/", to: "team/2026/" };
@@ -40,7 +41,7 @@ Deno.test("a member cannot purge a colleague's deleted file from the Space page"
   withOffice(async ({ anna, bob }) => {
     await anna(`DELETE /api/files/${file}`);
     const body = new URLSearchParams({ folder: offers.from });
-    assert.equal((await bob("POST /ui/space/purge", { body })).status, 403);
+    assert.equal((await postForm(bob, "/ui/forms/space/purge", body)).status, 403);
     await anna(`POST /api/trash?prefix=${file}`);
     assert.equal(await textOf(anna, file), "a.txt");
   }));
@@ -91,7 +92,7 @@ Deno.test("the Space page cannot purge files during a hold", () =>
     await undo.reportWithheld({ id: "a", folder: "anna/docs", files: 120 });
     await anna("DELETE /api/files/anna/docs/a");
     const body = new URLSearchParams({ folder: "anna/docs/" });
-    await anna("POST /ui/space/purge", { body });
+    await postForm(anna, "/ui/forms/space/purge", body);
     await anna("POST /api/trash?prefix=anna/docs/");
     assert.equal(await textOf(anna, "anna/docs/a"), "a");
   }));

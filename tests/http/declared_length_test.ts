@@ -6,7 +6,7 @@ Deno.test("a route with a small body refuses a large Content-Length without read
   const [json, form] = ["application/json", "application/x-www-form-urlencoded"];
   const routes = [
     ["POST", "/login", form],
-    ["POST", "/ui/files/archive", form],
+    ["POST", "/ui/forms/files/archive", form],
     ["POST", "/api/links", json],
     ["POST", "/api/uploads", "application/octet-stream"],
     ["PUT", "/api/kv/a", json],

@@ -63,7 +63,7 @@ officeTest(
       () => order("DELETE /api/folders?name=site&pause=1"),
       () => client.folders.delete("site"),
       () => withCommandLine(office, ({ run }) => run("rm", "-r", "--json", "site").then(() => {})),
-      () => admin("POST /ui/files/delete", { body: new URLSearchParams({ pick: "site/" }) }),
+      () => postForm(admin, "/ui/forms/files/delete", { pick: "site/" }),
     ];
     for (const remove of ways) {
       await remove();
@@ -113,7 +113,7 @@ officeTest(
     await office.order("PATCH /api/buckets/site", { public: "download" });
     await office.order("DELETE /api/folders?name=site");
     const body = new URLSearchParams({ folder: "site/", choice: "revoke" });
-    await office.admin("POST /ui/files/paused", { body });
+    await postForm(office.admin, "/ui/forms/files/paused", body);
     await office.order("POST /api/trash?prefix=site/");
     assert.deepEqual(await readers("a"), []);
   },

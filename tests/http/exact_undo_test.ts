@@ -1,15 +1,17 @@
 // Every Undo that Skyring prints or shows reverts one operation, and nothing else.
 
 import assert from "node:assert/strict";
-import { revertingOperation } from "../../server/api/dashboard/files/undo_offers.ts";
+import { revertingOperation } from "../../server/api/dashboard/files/reverts.ts";
 import type { Caller } from "../../shared/access/people/rights.ts";
 import { until } from "../e2e/until.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
-import { fieldsOfForm, submit } from "./html_forms.ts";
+import { fieldsOfForm, postForm, sendForm } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
+import { readSubmission, valuesOf } from "../../server/api/dashboard/base/form_values.ts";
+import { undoForm } from "../../web/pages/files/list_forms.ts";
 
-const revert = "/ui/files/undo";
+const revert = "/ui/forms/files/undo";
 
 Deno.test("the command that `rm` prints restores neither earlier nor later deletions", () =>
   withOffice((office) =>
@@ -107,14 +109,19 @@ for (const [when, method, to] of cancellations) {
       const [before, isStalled] = [await office.names(), stall(office, method)];
       const as = to.split("/").at(-2);
       const body = new URLSearchParams(`pick=anna/p/&into=team/offers&as=${as}`);
-      const moving = anna("POST /ui/files/move", { body });
+      const moving = postForm(anna, "/ui/forms/files/move", body);
       const job = async () => (await anna("GET /api/jobs")).json.items[0];
       await until("the job", async () => isStalled() && /moved/.test((await job())?.note));
       const { id } = await job();
       const page = async () => (await anna(`GET /ui/job?id=${id}`)).text;
       assert.match(await page(), /Cancel and undo/);
-      if (as === "p") await submit(anna, await page(), "/ui/job/cancel");
-      assert.match((await submit(anna, await page(), revert)).text, /files were moved back\.</);
+      if (as === "p") {
+        await sendForm(anna, { page: await page(), action: "/ui/forms/files/cancel-job" });
+      }
+      assert.match(
+        (await sendForm(anna, { page: await page(), action: revert })).text,
+        /files were moved back\.</,
+      );
       await moving;
       assert.deepEqual(await office.names(), before);
       assert.deepEqual(await names(bob, "trash"), []);
@@ -135,7 +142,7 @@ Deno.test("undoing an interrupted rename removes the share from the new name", (
     const body = { from: "anna/p/", to: "anna/q/" };
     const { id } = (await anna("POST /api/moves?wait=1500", { body })).json.job;
     await until("the job", isStalled);
-    await submit(anna, (await anna(`GET /ui/job?id=${id}`)).text, revert);
+    await sendForm(anna, { page: (await anna(`GET /ui/job?id=${id}`)).text, action: revert });
     assert.deepEqual(await attached("anna/"), before);
     assert.deepEqual(await names(anna, "files?prefix=anna/"), ["anna/p/a", "anna/p/e"]);
   }));
@@ -151,7 +158,7 @@ Deno.test("a following link returns to its folder when an interrupted rename is 
     const { id } = (await anna("POST /api/moves?wait=1500", { body })).json.job;
     await until("the job", async () => isStalled() && (await listed()).names[0] === "anna/q/a");
     const { text } = await anna(`GET /ui/job?id=${id}`);
-    await submit(anna, text, revert);
+    await sendForm(anna, { page: text, action: revert });
     const { names, isFileDeleted } = await listed();
     assert.deepEqual([names, isFileDeleted], [["anna/p/a"], undefined]);
     assert.ok((await anna("GET /ui/sharing?name=anna/p/")).text.includes(link.id));
@@ -161,10 +168,13 @@ Deno.test("Undo of many selected files skips a name that another file has taken"
   withOffice(async ({ anna, bob }) => {
     for (let at = 0; at < 40; at++) await put(anna, { [`anna/${at}`]: `private ${at}` });
     const body = new URLSearchParams("all=anna/&into=team/offers");
-    const { text } = await anna("POST /ui/files/move", { body });
+    const { text } = await postForm(anna, "/ui/forms/files/move", body);
     await bob("DELETE /api/files/team/offers/7");
     await put(bob, { "team/offers/7": "his" });
-    assert.match((await submit(anna, text, revert)).text, /39 files were moved back\. 1 file was/);
+    assert.match(
+      (await sendForm(anna, { page: text, action: revert })).text,
+      /39 files were moved back\. 1 file was/,
+    );
     assert.equal((await names(bob, "files?prefix=team/")).length, 3);
     assert.deepEqual(await names(bob, "trash"), ["team/offers/7"], "the file that he deleted");
   }));
@@ -213,14 +223,14 @@ for (const [why, { before, during }] of Object.entries(hindrances)) {
       const pageOf = async (id: string) => (await anna(`GET /ui/job?id=${id}`)).text;
       const page = await pageOf(id);
       const warning = /The undo is incomplete: 1 file is still readable in team\/offers/;
-      assert.match((await submit(anna, page, revert)).text, warning);
+      assert.match((await sendForm(anna, { page, action: revert })).text, warning);
       // Repeat the undo as a background job, and check that the job fails with the same warning.
       // When an undo takes long, the job's status page is all that the user sees.
       const caller = await callerOf(office, "anna");
-      const job = await services.operations.start(
-        caller,
-        revertingOperation(fieldsOfForm(page, revert), caller),
-      );
+      const { subject, ...sent } = readSubmission(undoForm, fieldsOfForm(page, revert));
+      const values = valuesOf(undoForm, { subject, ...sent });
+      const operation = revertingOperation({ subject, values, force: false }, caller);
+      const job = await services.operations.start(caller, operation);
       await until("the failed job", async () => /data-state="failed"/.test(await pageOf(job.id)));
       assert.match(await pageOf(job.id), warning);
     }));
@@ -234,30 +244,36 @@ Deno.test("Undo asks before it takes other people's later work to another folder
   withOffice(async (office) => {
     const { anna, bob } = office;
     const moveBy = async (query: string) =>
-      (await anna("POST /ui/files/move", { body: new URLSearchParams(query) })).text;
+      (await postForm(anna, "/ui/forms/files/move", new URLSearchParams(query))).text;
     await put(anna, { "anna/p/a": "a", "anna/single": "s" });
     const page = await moveBy("pick=anna/p/&pick=anna/single&into=team/offers");
     await put(bob, { "team/offers/p/his": "added", "team/offers/single": "edited" });
     const before = await office.names();
-    const { status, text } = await submit(anna, page, revert);
+    const { status, text } = await sendForm(anna, { page, action: revert });
     assert.deepEqual([status, await office.names()], [409, before]);
     assert.match(
       text,
       /2 files that others.*offers\/p\/his \(bob\) moves to anna\/p\/his.*single/s,
     );
-    assert.match((await submit(anna, text, revert)).text, /3 files were moved back\.</);
+    assert.match(
+      (await sendForm(anna, { page: text, action: revert })).text,
+      /3 files were moved back\.</,
+    );
     assert.deepEqual(await names(bob, "trash"), ["team/offers/p/his", "team/offers/single"]);
 
     const renamed = await moveBy("pick=team/offers/sub/&into=team/offers&as=new");
     await put(bob, { "team/offers/new/his": "same readers" });
-    assert.match((await submit(anna, renamed, revert)).text, /2 files were moved back\.</);
+    assert.match(
+      (await sendForm(anna, { page: renamed, action: revert })).text,
+      /2 files were moved back\.</,
+    );
   }));
 
 Deno.test("an Undo stops before its commit if its user loses access", () =>
   withOffice(async ({ anna, bob, order, ports: { pool } }) => {
     for (const name of "abcdefgh") await put(anna, { [`anna/p/${name}`]: name });
     const body = new URLSearchParams("pick=anna/p/&into=team/offers");
-    const { text } = await anna("POST /ui/files/move", { body });
+    const { text } = await postForm(anna, "/ui/forms/files/move", body);
     const { rename } = pool;
     // Revoke anna's access during the undo job. Then delay the job until it has published its
     // progress, because a job rechecks permissions only at that point.
@@ -268,7 +284,7 @@ Deno.test("an Undo stops before its commit if its user loses access", () =>
       await until("the job", isListed);
       return await rename(file, options);
     };
-    assert.equal((await submit(anna, text, revert)).status, 403);
+    assert.equal((await sendForm(anna, { page: text, action: revert })).status, 403);
     assert.equal(await textOf(bob, "team/offers/p/h"), "h");
   }));
 
@@ -299,8 +315,11 @@ for (
       await put(admin, { "private/p/a": "secret", "media/other": "other" });
       await order("PATCH /api/buckets/media", { versioning });
       const body = new URLSearchParams({ pick, into: "media/" });
-      const { text } = await admin("POST /ui/files/move", { body });
-      assert.match((await submit(admin, text, revert)).text, /1 file was moved back\.</);
+      const { text } = await postForm(admin, "/ui/forms/files/move", body);
+      assert.match(
+        (await sendForm(admin, { page: text, action: revert })).text,
+        /1 file was moved back\.</,
+      );
       const { items } = await order("GET /api/versions?prefix=media/");
       assert.deepEqual(items.filter(({ name }) => !name.endsWith("/")).map(({ name }) => name), [
         "media/other",
@@ -326,7 +345,10 @@ for (const edit of ["signed", "changed"]) {
       assert.equal(before.length, 1);
       await moment();
       const body = new URLSearchParams({ pick: "plain/a", into: "records/" });
-      await submit(admin, (await admin("POST /ui/files/move", { body })).text, revert);
+      await sendForm(admin, {
+        page: (await postForm(admin, "/ui/forms/files/move", body)).text,
+        action: revert,
+      });
       assert.deepEqual(await keptIds(), before);
       assert.equal(await textOf(admin, "plain/a"), edit);
     }));

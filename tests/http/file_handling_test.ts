@@ -5,9 +5,10 @@ import { canSeed } from "../../server/api/app/tab_bundle.ts";
 import { postForm } from "./html_forms.ts";
 import { withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
+import { sendForm } from "./html_forms.ts";
 
 async function send(ask: Ask, path: string, query: string): Promise<string> {
-  return (await ask(`POST /ui/${path}`, { body: new URLSearchParams(query) })).text;
+  return (await postForm(ask, `/ui/forms/${path}`, new URLSearchParams(query))).text;
 }
 
 /** The words between two marks of a page. */
@@ -17,8 +18,8 @@ function wordsIn(html: string, part: RegExp): string {
 
 /** The form of the page's "Undo" button, as a query; "" without one. */
 function undoOn(html: string): string {
-  const form = /action="\/ui\/files\/undo".*?<\/form>/s.exec(html)?.[0] ?? "";
-  const fields = [...form.matchAll(/name="(\w+)" value="(.*?)"/g)];
+  const form = /action="\/ui\/forms\/files\/undo".*?<\/form>/s.exec(html)?.[0] ?? "";
+  const fields = [...form.matchAll(/name="([a-z]+)" value="(.*?)"/g)];
   return String(new URLSearchParams(fields.map(([, name = "", value = ""]) => [name, value])));
 }
 
@@ -32,11 +33,11 @@ Deno.test("the picker offers only folders that the user may write, and creates o
     for (const name of ["a.txt", "in/x", "picked/x"]) {
       await anna(`PUT /api/files/anna/${name}`, { body: name });
     }
-    const step = async (query: string, more = "") =>
-      wordsIn(
-        await send(anna, `files/move?${query}`, `folder=anna/&pick=anna/picked/${more}`),
-        /<div id="picker".*?<\/ul>/s,
-      );
+    const picker = "/ui/files/target?folder=anna/&pick=anna/picked/";
+    const foldersIn = (page: string) => wordsIn(page, /<div id="picker".*?<\/ul>/s);
+    const step = async (query: string) => foldersIn((await anna(`GET ${picker}&${query}`)).text);
+    const create = (name: string) =>
+      sendForm(anna, { page: `${picker}&open=anna/in/`, action: "/ui/forms/files/folder", edits: { name } });
     assert.equal(await step(""), "All files / My files in");
     for (const open of ["", "carl/", "team/"]) {
       assert.equal(
@@ -46,9 +47,9 @@ Deno.test("the picker offers only folders that the user may write, and creates o
       );
     }
     assert.equal(await step("open=team/offers/"), "All files / offers sub");
-    assert.match(await step("open=anna/in/&create=1", "&newFolder=new"), /in \/ new No folders/);
+    assert.match(foldersIn((await create("new")).text), /in \/ new No folders/);
     assert.equal(await step("open=anna/in/"), "All files / My files / in new");
-    assert.match(await step("open=anna/in/&create=1", "&newFolder=.."), /^Cannot .* in new$/);
+    assert.match((await create("..")).text, /id="picker".*value="\.\.".*Cannot /s);
   }));
 
 Deno.test("Undo reverses a move or a deletion, and nothing else", () =>
@@ -71,7 +72,7 @@ Deno.test("Undo reverses a move or a deletion, and nothing else", () =>
     assert.deepEqual(await files(), ["anna/to/in/y"]);
     assert.match(await send(anna, "files/undo", undo), /2 files were restored/);
     assert.deepEqual(await files(), before, "earlier deletions stay in the trash");
-    await send(anna, "files/move", "pick=anna/in/&into=anna/&as=to&rename=1");
+    await send(anna, "files/rename", "pick=anna/in/&as=to");
     assert.deepEqual(await files(), before, "a rename never merges two folders");
     const merged = await send(anna, "files/move", `${picks}&into=anna/to/`);
     assert.match(merged, /2 files were moved/);
@@ -80,7 +81,7 @@ Deno.test("Undo reverses a move or a deletion, and nothing else", () =>
 
 Deno.test("Undo never merges a folder into a new one that has its old name", () =>
   withOffice(async ({ anna, carl }) => {
-    const rename = () => send(anna, "files/move", "pick=anna/draft/&into=anna/&as=final&rename=1");
+    const rename = () => send(anna, "files/rename", "pick=anna/draft/&as=final");
     await anna("PUT /api/files/anna/draft/private", { body: "private" });
     const undo = undoOn(await rename());
     await anna("PUT /api/files/anna/draft/new", { body: "new" });
@@ -109,7 +110,7 @@ Deno.test("Undo restores only the visitor's deletions, and reports what is missi
     assert.deepEqual(await inFolder(), [`${folder}x`, `${folder}y`]);
     assert.equal((await anna(`GET /api/files/${folder}x`)).text, "first");
     const partly = await remove(admin);
-    await send(admin, "trash-selection/delete", `pick=${folder}x`);
+    await send(admin, "trash/delete", `pick=${folder}x`);
     assert.match(await send(admin, "files/undo", partly), /1 file was restored\. 1 file is no l/);
     const purged = await remove(anna);
     await send(admin, "trash/empty", `prefix=${folder}`);
@@ -137,12 +138,12 @@ Deno.test("a rename to a name that is taken offers the typed name again", () =>
       await anna(`PUT /api/files/anna/${name}`, { body: "" });
     }
     for (const [from, as] of [["a", "b"], ["c/", "d"]]) {
-      const form = `folder=anna/&pick=anna/${from}&into=anna/&as=${as}&rename=1&stay=1`;
+      const form = `folder=anna/&pick=anna/${from}&as=${as}`;
       const offer = new RegExp(
-        `was not renamed.*value="anna/${from}".*name="as" value="${as}"`,
+        `value="anna/${from}".*name="as"[^>]* value="${as}".*id="refusal"`,
         "s",
       );
-      assert.match(await send(anna, "files/move", form), offer);
+      assert.match(await send(anna, "files/rename", form), offer);
     }
   }));
 
@@ -207,10 +208,10 @@ Deno.test("the trash has folders, pages and a search, and acts only on the selec
     assert.match(await shown(prefix), /^project 102 files, 102 B .* bob .* older\.bak 1 B .* anna/);
     assert.match(await shown(`${prefix}project/&from=100`), /Previous page 101 to 102 of 102/);
     assert.match(await shown("q=PROJECT+101"), /^101 in team\/offers\/project 1 B [^B]*$/);
-    assert.match(await send(bob, "trash-selection/delete", prefix), /No file is selected/);
+    assert.match(await send(bob, "trash/delete", prefix), /No file is selected/);
     const picks = "pick=team/offers/older&pick=team/offers/project/1";
     assert.match(
-      await send(anna, "trash-selection/restore", `${prefix}&${picks}`),
+      await send(anna, "trash/restore", `${prefix}&${picks}`),
       /Restored 2 files/,
     );
     assert.deepEqual((await names()).filter((name) => /older|project\/./.test(name)), [
@@ -237,8 +238,8 @@ Deno.test("the picker marks shared folders, and says who can read the open one",
     }
     await share(anna, "anna/clients/");
     const step = async (open: string) =>
-      wordsIn(await send(anna, `files/move?open=${open}`, "pick=anna/a"), /<div id="picker".*/s);
-    assert.match(await step("anna/"), /clients Shared: carl own Create/);
+      wordsIn((await anna(`GET /ui/files/target?open=${open}&pick=anna/a`)).text, /<div id="picker".*/s);
+    assert.match(await step("anna/"), /clients Shared: carl own Name of a new folder/);
     assert.match(await step("anna/clients/acme/"), /This folder is shared with carl\./);
     assert.match(await step("team/offers/"), /This folder is shared\. Everyone/);
     assert.doesNotMatch(await step("anna/own/"), /is shared/);
@@ -275,7 +276,7 @@ Deno.test("Undo of a move into a shared folder purges the files there, or says t
     await bob("PUT /api/files/team/offers/d/added", { body: "added since" });
     assert.match(await send(anna, "files/undo", undo), /Nothing has been moved back yet/);
     assert.match(
-      await send(anna, "files/undo", `${undo}&confirm=1`),
+      (await postForm(anna, "/ui/forms/files/undo", new URLSearchParams(undo), { accepts: true })).text,
       /3 files were moved back\.</,
     );
     const { items } = (await bob("GET /api/files/team/offers/report?view=versions")).json;

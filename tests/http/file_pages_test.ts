@@ -5,8 +5,9 @@ import { Buffer } from "node:buffer";
 import { renderMarkdown } from "../../server/api/dashboard/views/markdown.ts";
 import { now } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";
+import { postForm, sendForm, stamped } from "./html_forms.ts";
 
-const form = (fields: Record<string, string>) => ({ body: new URLSearchParams(fields) });
+const form = (fields: Record<string, string>) => ({ body: stamped(fields) });
 
 Deno.test("a folder of pictures is a grid in the order of people, and all can be selected", () =>
   withRealFixture(async ({ send }) => {
@@ -20,7 +21,7 @@ Deno.test("a folder of pictures is a grid in the order of people, and all can be
     assert.match((await send("GET /ui/files")).text, /table-files/);
     const one = (await send("GET /ui/file?name=a/10.jpg")).text;
     assert.match(one, /rel="prev" href="[^"]*9\.JPG".*rel="next" href="[^"]*b\.png"/s);
-    const deleted = await send("POST /ui/files/delete", form({ all: "a/", folder: "a/" }));
+    const deleted = await postForm(send, "/ui/forms/files/delete", { all: "a/", folder: "a/" });
     assert.match(deleted.text, /4 files were deleted/);
     assert.equal((await send("GET /api/files/ab.txt")).status, 200);
   }));
@@ -67,7 +68,10 @@ Deno.test("an edit keeps the end of each line that it does not change", () =>
     await send("PUT /api/files/a.txt", { body: "a\r\nb\n10 %\r20 %\nb\r\nlast" });
     const { cid } = await pool.stat("a.txt");
     const text = ["a", "new", "b", "10 %", "20 %", "b", "last"].join("\r\n");
-    assert.equal((await send("POST /ui/edit", form({ name: "a.txt", cid, text }))).status, 303);
+    assert.equal(
+      (await send("POST /ui/forms/file/save", form({ name: "a.txt", cid, text }))).status,
+      303,
+    );
     const saved = await send("GET /api/files/a.txt");
     assert.equal(saved.text, "a\r\nnew\r\nb\n10 %\r20 %\nb\r\nlast");
   }));
@@ -76,7 +80,8 @@ Deno.test("an edit replaces only the version that it began with, and never loses
   withRealFixture(async ({ send, ask, services: { pool } }) => {
     const name = "a.txt";
     const cidIn = (page: string) => /name="cid" value="(\w*)"/.exec(page)?.[1] ?? "none";
-    const save = (cid: string, text: string) => send("POST /ui/edit", form({ name, cid, text }));
+    const save = (cid: string, text: string) =>
+      send("POST /ui/forms/file/save", form({ _page: `/ui/edit?name=${name}`, name, cid, text }));
     await send(`PUT /api/files/${name}?mode=100600&replicas=1`, { body: "\ufeffone\r\n" });
     await pool.setHeaders(name, () => ({ "x-amz-meta-a": "b", "skyring-sum": "crc32 old" }));
     const first = cidIn((await send(`GET /ui/edit?name=${name}`)).text);
@@ -103,6 +108,20 @@ Deno.test("an edit replaces only the version that it began with, and never loses
     assert.doesNotMatch((await send(`GET /ui/file?name=${name}`)).text, /ui\/edit/);
   }));
 
+Deno.test("a save follows the rename of its folder, and a missing text saves nothing", () =>
+  withRealFixture(async ({ send }) => {
+    await send("PUT /api/files/old/a.txt", { body: "one" });
+    const editor = {
+      page: (await send("GET /ui/edit?name=old/a.txt")).text,
+      action: "/ui/forms/file/save",
+    };
+    await send("POST /api/moves", { body: { from: "old/", to: "new/" } });
+    assert.equal((await sendForm(send, { ...editor, edits: { text: undefined } })).status, 400);
+    assert.match((await sendForm(send, { ...editor, edits: { text: "two" } })).text, /was saved/);
+    assert.equal((await send("GET /api/files/new/a.txt")).text, "two");
+    assert.equal((await send("GET /api/files/old/a.txt")).status, 404);
+  }));
+
 Deno.test("Markdown has front matter, links to headings, task boxes and footnotes", async () => {
   const text = "---\r\ntitle: 'A <b>'\r\ntags:\r\n  - x\r\n---\r\n" +
     "[a](#Größe-1) [b](b.md#end)[^1]\n\n- [x] map\n- [ ] tent\n\n# Größe\n# Größe\n[^1]: note";
@@ -127,7 +146,10 @@ Deno.test("a text is shown and edited in its own encoding", () =>
       "Makefile": (text: string) => Buffer.from(text),
     };
     const save = async (name: string, fields: Record<string, string>) =>
-      await send("POST /ui/edit", form({ name, cid: (await pool.stat(name)).cid, ...fields }));
+      await send(
+        "POST /ui/forms/file/save",
+        form({ _page: `/ui/edit?name=${name}`, name, cid: (await pool.stat(name)).cid, ...fields }),
+      );
     const bytesOf = async (name: string) =>
       Buffer.from(await (await ask(`/api/files/${name}`)).bytes());
     for (const [name, encode] of Object.entries(encodings)) {
@@ -148,11 +170,11 @@ Deno.test("a text is shown and edited in its own encoding", () =>
 
 Deno.test("a new text file exists once it is saved, also if the login ends in between", () =>
   withRealFixture(async ({ send, askAsStranger }) => {
-    const create = () => send("POST /ui/files/text", form({ folder: "a/", name: "b.md" }));
+    const create = () => send("POST /ui/forms/files/text", form({ folder: "a/", name: "b.md" }));
     assert.equal((await create()).status, 303);
     assert.match((await send("GET /ui/edit?name=a/b.md&new=1")).text, /name="cid" value=""/);
     const edit = form({ name: "a/b.md", cid: "", text: "</textarea>mine" });
-    const late = await askAsStranger("/ui/edit", {
+    const late = await askAsStranger("/ui/forms/file/save", {
       method: "POST",
       headers: { accept: "text/html" },
       ...edit,
@@ -160,7 +182,7 @@ Deno.test("a new text file exists once it is saved, also if the login ends in be
     assert.equal(late.status, 401);
     assert.match(await late.text(), /not saved yet.*reload this\s+page/s);
     assert.equal((await send("GET /api/files/a/b.md")).status, 404);
-    assert.equal((await send("POST /ui/edit", edit)).status, 303);
+    assert.equal((await send("POST /ui/forms/file/save", edit)).status, 303);
     assert.match((await create()).text, /a file with that name already exists/);
   }));
 

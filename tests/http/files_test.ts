@@ -8,6 +8,7 @@ import type { StatusSnapshot } from "../../shared/cluster/membership/status.ts";
 import { createFixture, type Fixture, status } from "./app_fixture.ts";
 import type { ChangeCaller } from "../../server/engine/files/pool.ts";
 import { createFixturePool } from "./fixture_pool.ts";
+import { stamped } from "./html_forms.ts";
 
 function pattern(length: number): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(length);
@@ -251,11 +252,10 @@ Deno.test("a file whose name is refused by now is read, renamed and removed by i
   assert.deepEqual(new Uint8Array(await (await ask(path)).arrayBuffer()), pattern(9));
   assert.equal((await ask(`${path}?view=info`)).status, 200);
   assert.equal(await codeOf(await ask(path, { method: "PUT", body: "x" })), "422 bad_name");
-  const form = new URLSearchParams({ name, cid, to: `${name}2` });
-  const rename = () => ask("/ui/file/rename", { method: "POST", body: form });
-  assert.notEqual((await rename()).status, 303);
-  form.set("to", "photo");
-  assert.equal((await rename()).status, 303);
+  const rename = (as: string) =>
+    ask("/ui/forms/file/rename", { method: "POST", body: stamped({ name, cid, as }) });
+  assert.notEqual((await rename(`${name}2`)).status, 303);
+  assert.equal((await rename("photo")).status, 303);
   assert.deepEqual([...pool.files().keys()], ["photo"]);
   await pool.push(ReadableStream.from([pattern(9)]), { name });
   assert.equal((await ask(path, { method: "DELETE" })).status, 204);

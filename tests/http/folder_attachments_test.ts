@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { CliFailure } from "../../server/command/cli_failure.ts";
 import { setPolicy, statusFor, withCommandLine, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
+import { postForm } from "./html_forms.ts";
 
 async function seenBy(ask: Ask, folder: string): Promise<unknown> {
   const { status, json } = await ask(`GET /api/folders?name=${folder}`);
@@ -129,7 +130,7 @@ Deno.test("the dashboard says what a deletion leaves, and ends it on the folder'
     await keyOf("bob", { folder: "team/offers" });
     await setPolicy(office, "team/offers/");
     const post = (path: string, fields: Record<string, string>) =>
-      admin(`POST /ui/files/${path}`, { body: new URLSearchParams(fields) });
+      postForm(admin, `/ui/forms/files/${path}`, fields);
     const page = async () => (await admin("GET /ui/files?prefix=team/offers/")).text;
     assert.doesNotMatch(await page(), /files\/detach/);
     const deleted = await post("delete", { pick: "team/offers/", folder: "team/" });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { expireIn } from "../../server/engine/upkeep/lifecycle/expiry.ts";
-import { submit } from "./html_forms.ts";
+import { postForm, sendForm } from "./html_forms.ts";
 import { type Office, withOffice } from "./office.ts";
 import { move, put, textOf } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
@@ -33,7 +33,10 @@ Deno.test("only the owner purges a shared folder, and each purge is logged", () 
     const { files, foreign } = (await bob("DELETE /api/trash")).json;
     assert.deepEqual([files, foreign], [0, 2]);
     const body = new URLSearchParams({ prefix: "" });
-    assert.match((await bob("POST /ui/trash/empty", { body })).text, /Kept 2 .*owner keeps a copy/);
+    assert.match(
+      (await postForm(bob, "/ui/forms/trash/empty", body)).text,
+      /Kept 2 .*owner keeps a copy/,
+    );
     assert.match((await bob("GET /ui/trash")).text, /Only the owner.*2 other files will be kept/s);
 
     assert.equal((await carl("DELETE /api/trash")).json.foreign, 2);
@@ -54,7 +57,7 @@ Deno.test("the owner keeps a copy of files that a colleague moves out and purges
     }
     await bob("POST /api/moves", { body: { from: "anna/study/c", to: "bob/c" } });
     const body = new URLSearchParams("pick=anna/study/c&to=bob/c&operation=other");
-    await bob("POST /ui/files/undo", { body });
+    await postForm(bob, "/ui/forms/files/undo", body);
     assert.deepEqual(
       (await trashOf(anna)).sort(),
       [..."abc"].map((one) => `anna/study/${one} bob`),
@@ -237,9 +240,12 @@ for (const [how, prepare] of Object.entries(detours)) {
       const { cid } = (await anna("GET /api/files/anna/study/sub/d?view=versions")).json;
       await prepare(office);
       const body = new URLSearchParams("pick=bob/x/&into=anna/study");
-      const { text } = await bob("POST /ui/files/move", { body });
+      const { text } = await postForm(bob, "/ui/forms/files/move", body);
       await bob("DELETE /api/files/anna/study/sub/d?moved=1&to=anna/study/x/d");
-      assert.match((await submit(bob, text, "/ui/files/undo")).text, /moved back/);
+      assert.match(
+        (await sendForm(bob, { page: text, action: "/ui/forms/files/undo" })).text,
+        /moved back/,
+      );
       const kept = await Promise.all(
         ["sub", "x"].map((folder) => textOf(anna, `anna/study/${folder}/d?view=versions`)),
       );

@@ -6,6 +6,8 @@ import { type Office, rename, setPolicy, statusFor, withOffice } from "./office.
 import { moment } from "./past_steps.ts";
 import { codeOf } from "./s3_server.ts";
 import type { Ask } from "./team.ts";
+import { postForm } from "./html_forms.ts";
+import { postForm } from "./html_forms.ts";
 
 const offers = { from: "team/offers/", to: "team/2026/" };
 const ways: Readonly<Record<string, (ask: Ask, pair: typeof offers) => ReturnType<Ask>>> = {
@@ -15,7 +17,7 @@ const ways: Readonly<Record<string, (ask: Ask, pair: typeof offers) => ReturnTyp
   "the dashboard": (ask, { from, to }) => {
     const [as = "", ...above] = to.slice(0, -1).split("/").reverse();
     const body = new URLSearchParams({ pick: from, into: above.reverse().join("/"), as });
-    return ask("POST /ui/files/move", { body });
+    return postForm(ask, "/ui/forms/files/move", body);
   },
 };
 
@@ -334,12 +336,14 @@ Deno.test("the dashboard asks before it merges two selected folders, and goes on
       "into",
       "all",
     ]]);
-    const asked = await admin("POST /ui/files/move", { body });
+    const asked = await postForm(admin, "/ui/forms/files/move", body);
     assert.equal(asked.status, 409);
-    assert.match(asked.text, /name="confirm"[^]*group office may write/);
-    body.set("confirm", "1");
     assert.match(
-      (await admin("POST /ui/files/move", { body })).text,
+      asked.text,
+      /Nothing has been moved yet[^]*group office may write[^]*name="_consent"/i,
+    );
+    assert.match(
+      (await postForm(admin, "/ui/forms/files/move", body, { accepts: true })).text,
       /3 files were moved. Removed/,
     );
     assert.equal(await statusFor(anna, "all/offers/secret"), 403);
@@ -359,14 +363,14 @@ Deno.test("what a deleted or replaced folder leaves open stops a rename in every
     assert.equal((await bob("MOVE /dav/team/pay/", { headers })).status, 403);
     assert.equal(await statusFor(anna, "team/offers/a.txt"), 200);
     const post = (path: string, fields: Record<string, string>) =>
-      admin(`POST /ui/${path}`, { body: new URLSearchParams(fields) });
+      postForm(admin, `/ui/forms/${path}`, fields);
     await order(`DELETE /api/folders?name=${offers.from}&keep-access=1`);
     assert.equal(
       (await post("files/move", { pick: "team/pay/", into: "team", as: "offers" })).status,
       409,
     );
     const { cid } = await order("GET /api/files/team/pay/secret?view=info");
-    await post("file/rename", { name: "team/pay/", cid, to: "team/other" });
+    await post("file/rename", { name: "team/pay/", cid, as: "other" });
     assert.equal(await statusFor(admin, "team/pay/secret"), 200);
   }));
 

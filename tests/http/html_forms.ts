@@ -44,7 +44,10 @@ const html = { accept: "text/html" };
 /** The forms of a page that post. */
 export function formsIn(page: string): PageForm[] {
   return (page.match(/<form\b[^>]*method="post".*?<\/form>/gs) ?? []).map((form) => {
-    const tags = form.matchAll(/<(?:input|button)\b[^>]*>|<(select|textarea)\b.*?<\/\1>/gs);
+    const id = attributeOf(form, "id");
+    const outside = id && page.match(RegExp(`<input\\b[^>]* form="${id}"[^>]*>`, "g")) || [];
+    const tags = (form + outside.join(""))
+      .matchAll(/<(?:input|button)\b[^>]*>|<(select|textarea)\b.*?<\/\1>/gs);
     const controls = [...tags].flatMap(([tag, kind]) => controlOf(tag, kind) ?? []);
     const sent = controls.filter(({ isSent }) => isSent).map(({ name, value }) => [name, value]);
     const action = attributeOf(form, "action") ?? "";
@@ -87,16 +90,27 @@ export async function sendForm(
 export function postForm(
   ask: Ask,
   action: string,
-  fields: Edits = {},
+  fields: Edits | URLSearchParams = {},
   sending: Sending = {},
 ): Promise<Landing> {
   return land(ask, { action, body: stamped(fields), ...sending });
 }
 
 /** The body of a declared form. Each given field counts as edited. `_page` names its page. */
-export function stamped(fields: Edits = {}): URLSearchParams {
+export function stamped(fields: Edits | URLSearchParams = {}): URLSearchParams {
   const stamp = { _page: "/ui/files", _once: crypto.randomUUID(), _shown: "{}" };
-  return edited(new URLSearchParams(stamp), fields);
+  const edits = fields instanceof URLSearchParams
+    ? Object.fromEntries([...fields.keys()].map((name) => [name, fields.getAll(name)]))
+    : fields;
+  return edited(new URLSearchParams(stamp), edits);
+}
+
+/** The body of the upload without scripts. */
+export function uploadBody(folder: string, file: File): FormData {
+  const body = new FormData();
+  for (const [name, value] of stamped({ folder })) body.append(name, value);
+  body.append("file", file);
+  return body;
 }
 
 /** Makes an Ask of a node's or a fixture's fetch function. */

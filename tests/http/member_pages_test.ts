@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { withOffice } from "./office.ts";
 import { move, put } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
-import { postForm, sendForm } from "./html_forms.ts";
+import { postForm, sendForm, uploadBody } from "./html_forms.ts";
 
 /** The words of a page, without those that wait under "Details". */
 async function wordsOn(ask: Ask, path: string): Promise<string> {
@@ -113,10 +113,9 @@ Deno.test("a folder is shared, found and left by forms, and says who can reach i
 Deno.test("a browser without script uploads by a form, which replaces nothing", () =>
   withOffice(async ({ anna, endpoint }) => {
     const upload = async (folder: string, text: string) => {
-      const body = new FormData();
-      body.append("file", new Blob([text]), "Größe.txt");
+      const body = uploadBody(folder, new File([text], "Größe.txt"));
       const headers = { authorization: `Bearer ${anna.key.secret}` };
-      const answer = await fetch(`${endpoint}/ui/files/upload?folder=${folder}`, {
+      const answer = await fetch(`${endpoint}/ui/forms/files/upload`, {
         method: "POST",
         headers,
         body,
@@ -233,7 +232,7 @@ Deno.test("a new text gets the name that was typed, or else Notes.md", () =>
     assert.doesNotMatch((await anna("GET /ui/files?prefix=anna/")).text, /value="Notes/);
     for (const [name, made] of [["README", "README"], [" ", "Notes.md"]] as const) {
       const body = new URLSearchParams({ folder: "anna/", name });
-      const next = (await anna("POST /ui/files/text", { body })).headers.get("location");
+      const next = (await postForm(anna, "/ui/forms/files/text", body)).location;
       assert.equal(next, `/ui/edit?name=anna%2F${made}&new=1`);
     }
   }));

@@ -6,7 +6,7 @@ import { PutObjectCommand } from "../packages/aws_s3.ts";
 import { until } from "../e2e/until.ts";
 import { type Office, withOffice } from "./office.ts";
 import { type Ask, asking } from "./team.ts";
-import { sendForm } from "./html_forms.ts";
+import { sendForm, stamped } from "./html_forms.ts";
 
 const jargon = /\b(CID|baf[ky]|(SKY|KEY)[A-Z\d]{8}|rw?-\w+-\w|(session|job):\w|actions:prefix)\S*/g;
 /** Members' routes that send no page of their own, and the manual. */
@@ -89,11 +89,11 @@ Deno.test("a member meets no CID, key ID or grant syntax outside Details", () =>
     const cookie = headers.getSetCookie().map((one) => one.split(";")[0]).join("; ");
     const dora = asking(endpoint, { cookie, origin: endpoint });
     const post = (path: string, fields: Record<string, string>) =>
-      dora(`POST ${path}`, { body: new URLSearchParams(fields) });
+      dora(`POST ${path}`, { body: stamped(fields) });
     const at = String(Date.now());
     await until("the clock to move", () => Date.now() > Number(at), { everyMs: 1 });
     await key("PUT /api/files/dora/undone.txt", { body: "text" });
-    const restore = await post("/ui/undo", {
+    const restore = await post("/ui/forms/undo/restore", {
       folder: "dora/",
       at,
       by: key.key.id,

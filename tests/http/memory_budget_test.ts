@@ -11,6 +11,7 @@ import { type S3Server, withS3Server } from "./s3_server.ts";
 import { type RawSocket, rawSocket } from "./socket.ts";
 import { type Person, teamAt } from "./team.ts";
 import { testSession } from "./token_fetch.ts";
+import { stamped } from "./html_forms.ts";
 
 interface Rig extends S3Server, ReturnType<typeof teamAt> {
   readonly memory: RequestMemory;
@@ -86,7 +87,7 @@ Deno.test("a full budget says slow down in each protocol, and still serves check
       [429, await admin("GET /api/files/a")],
       [429, await admin(`GET /ipfs/${file.cid}`)],
       [429, await admin("POST /api/uploads", { body: "{}\n" })],
-      [429, await admin("POST /ui/files/archive", { body: new URLSearchParams({ pick: "a" }) })],
+      [429, await admin("POST /ui/forms/files/archive", { body: stamped({ pick: "a" }) })],
       [429, await stranger(`GET ${link.url}`)],
       [503, await admin("PROPFIND /dav/")],
       [503, await stranger("GET /bucket/a")],

@@ -121,7 +121,12 @@ for (const [how, visit] of Object.entries(visits)) {
     assert.equal(endpoint, url);
     for (
       const { path, form, token, expected, note } of [
-        { path: "/ui/share", form: "name=a.txt&days=1", expected: links, note: notes[reach] },
+        {
+          path: "/ui/forms/file/share",
+          form: stamped({ _page: "/ui/file?name=a.txt", name: "a.txt", days: 1 }),
+          expected: links,
+          note: notes[reach],
+        },
         {
           path: "/ui/forms/users/invite",
           form: stamped({ _page: "/ui/person?name=anna", name: "anna" }),

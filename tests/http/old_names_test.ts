@@ -7,6 +7,7 @@ import { MovedClock } from "../pool/stories/moved_clock.ts";
 import { withCommandLine, withOffice } from "./office.ts";
 import { moment, move, names, put, restore, share } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
+import { postForm, uploadBody } from "./html_forms.ts";
 
 Deno.test("a folder's readers follow its old name, but not a file's private one", () =>
   withOffice(async ({ anna, bob, carl }) => {
@@ -39,12 +40,12 @@ Deno.test("the forms of an open page follow the rename of its folder", () =>
     await move(bob, "team/offers/", "team/quotes/");
     for (const form of ["text", "folder"]) {
       const body = new URLSearchParams({ folder: "team/offers/", name: "new" });
-      const { headers } = await anna(`POST /ui/files/${form}`, { body });
-      assert.match(headers.get("location") ?? "", /team%2Fquotes%2Fnew/);
+      const { location } = await postForm(anna, `/ui/forms/files/${form}`, body);
+      assert.match(location ?? "", /team%2Fquotes%2Fnew/);
     }
-    const [body, headers] = [new FormData(), { authorization: `Bearer ${anna.key.secret}` }];
-    body.append("file", new Blob(["late"]), "late.txt");
-    const url = `${endpoint}/ui/files/upload?folder=team/offers/`;
+    const body = uploadBody("team/offers/", new File(["late"], "late.txt"));
+    const headers = { authorization: `Bearer ${anna.key.secret}` };
+    const url = `${endpoint}/ui/forms/files/upload`;
     await (await fetch(url, { method: "POST", headers, body })).text();
     assert.equal((await anna("GET /api/files/team/quotes/late.txt")).text, "late");
   }));

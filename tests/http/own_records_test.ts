@@ -6,6 +6,7 @@ import { ownFolders } from "../../shared/names/own_names.ts";
 import { now } from "./app_fixture.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 import { s3Client } from "./s3_client.ts";
+import { postForm, stamped } from "./html_forms.ts";
 
 const users = {
   folder: `${ownFolders.secret}users/`,
@@ -16,7 +17,7 @@ const counters = {
   shape: v.object({ n: v.number() }),
 } as const;
 
-const form = (fields: Record<string, string>) => ({ body: new URLSearchParams(fields) });
+const form = (fields: Record<string, string>) => ({ body: stamped(fields) });
 
 async function ownNames({ services: { own } }: RealFixture): Promise<readonly unknown[]> {
   return (await own.files.entries({ prefix: ".skyring/", limit: 100 })).items;
@@ -45,18 +46,18 @@ Deno.test("no API changes the pool's own records, and a revoked key stays revoke
       ["DELETE /dav/.skyring"],
       ["MOVE /dav/.skyring/revoked", { headers: { destination: "/dav/out" } }],
       ["COPY /dav/photos/a", { headers: { destination: `/dav/${name}` } }],
-      ["POST /ui/files/folder", form({ name: ".skyring" })],
+      ["POST /ui/forms/files/folder", form({ name: ".skyring" })],
     ];
     for (const request of refused) assert.equal((await send(...request)).status, 403, request[0]);
     const forms: readonly (readonly [string, Record<string, string>])[] = [
       ["files/delete", { pick: ".skyring/" }],
-      ["files/move", { pick: ".skyring/revoked/", into: "out" }],
+      ["files/move", { pick: ".skyring/revoked/", inas: "out" }],
       ["files/move", { pick: "photos/a", into: ".skyring/revoked" }],
       ["file/delete", { name, cid: record.cid }],
       ["file/rename", { name, cid: record.cid, to: "out" }],
     ];
     for (const [path, fields] of forms) {
-      assert.match((await send(`POST /ui/${path}`, form(fields))).text, /is reserved/, path);
+      assert.match((await postForm(send, `/ui/forms/${path}`, fields)).text, /is reserved/, path);
     }
     for (const method of ["GET", "PUT", "DELETE"]) {
       for (const path of ["/.skyring", `/${name}`]) {
@@ -104,10 +105,10 @@ Deno.test("no route tells anything about a record with a secret", () =>
       [`GET /api/trash?prefix=${prefix}`],
       [`GET /ui/files?prefix=${prefix}`],
       [`GET /ui/trash?prefix=${prefix}`],
-      ["POST /ui/files/archive", form({ pick: prefix })],
+      ["POST /ui/forms/files/archive", form({ pick: prefix })],
     ]);
     lists.push(["POST /api/files", { body: { names: [name] } }], ["GET /api/records"]);
-    lists.push(["POST /ui/files/archive", form({ pick: name })]);
+    lists.push(["POST /ui/forms/files/archive", form({ pick: name })]);
     // As with any absent name, the new file gets the content and nothing else.
     for (const way of ["formerly", "like"]) {
       lists.push([`PUT /api/files/${way}?from=${cid}&${way}=${name}`]);

@@ -131,7 +131,7 @@ Deno.test("a member follows an invitation, and finds only pages that work and ar
     assert.ok(paths.has("/ui/file?name=anna%2Fa.txt") && paths.has("/ui/trash"));
     assert.match(await anna("/ui/people"), /^403 <!doctype.*only admins can/s);
     assert.match(await anna("/ui/forms/users/change", { name: "anna", role: "admin" }), /^403/);
-    assert.match(await anna("/ui/trash/empty", { prefix: "" }), /^200 .*Deleted 1 file/s);
+    assert.match(await anna("/ui/forms/trash/empty", { prefix: "" }), /^200 .*Deleted 1 file/s);
     const changed = await anna("/ui/forms/account/password", {
       _page: "/ui/account",
       old: password,

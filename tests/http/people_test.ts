@@ -8,6 +8,7 @@ import { createFixture } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";
 import { codeOf } from "./s3_server.ts";
 import { type Ask, asking, withTeam } from "./team.ts";
+import { stamped } from "./html_forms.ts";
 
 const password = "correct horse";
 
@@ -171,9 +172,9 @@ Deno.test("a member lists and restores kept versions, and a delete marker names 
     assert.deepEqual([marker.cid, marker.by, kept.by], [null, "anna", "anna"]);
     assert.ok((await anna("GET /ui/versions")).text.includes(kept.id));
     assert.ok(!(await bob("GET /ui/versions")).text.includes(kept.id));
-    const form = { body: new URLSearchParams({ name: "anna/a", id: kept.id }) };
-    assert.equal((await bob("POST /ui/file/restore-kept", form)).status, 403);
-    assert.equal((await anna("POST /ui/file/restore-kept", form)).status, 303);
+    const form = { body: stamped({ name: "anna/a", id: kept.id }) };
+    assert.equal((await bob("POST /ui/forms/file/restore-kept", form)).status, 403);
+    assert.equal((await anna("POST /ui/forms/file/restore-kept", form)).status, 303);
     assert.equal((await anna("GET /api/files/anna/a")).text, "a");
   }));
 

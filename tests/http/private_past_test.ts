@@ -14,6 +14,7 @@ import {
 } from "./past_steps.ts";
 import * as sdk from "../packages/aws_s3.ts";
 import type { Ask } from "./team.ts";
+import { postForm } from "./html_forms.ts";
 
 const [deleted, redacted] = ["anna/trip/private.txt", "anna/trip/report.txt"];
 
@@ -45,8 +46,11 @@ Deno.test("a share shows nothing that was deleted or replaced before it", () =>
         assert.equal((await carl(`GET /${path}`)).status, 404, path);
       }
       assert.equal((await carl(`PUT /api/files/${name}?from=${cid}`)).status, 404);
-      const body = new URLSearchParams({ name, cid, replicas: "1", confirm: "1" });
-      assert.equal((await carl("POST /ui/file/restore", { body })).status, 404);
+      const body = new URLSearchParams({ name, cid, replicas: "1" });
+      assert.equal(
+        (await postForm(carl, "/ui/forms/file/restore", body, { accepts: true })).status,
+        404,
+      );
     }
     const folder = "anna/trip/";
     for (
@@ -162,8 +166,11 @@ Deno.test("a share of a versioned bucket hides its earlier versions from S3", ()
       assert.equal((await carl(`POST /api/versions?name=${name}&id=${id}`)).status, 404);
       assert.equal((await carl(`GET /api/files/${name}?at=${at}`)).status, 404);
       if (cid === null) continue;
-      const body = new URLSearchParams({ name, cid, replicas: "1", confirm: "1" });
-      assert.equal((await carl("POST /ui/file/restore", { body })).status, 404);
+      const body = new URLSearchParams({ name, cid, replicas: "1" });
+      assert.equal(
+        (await postForm(carl, "/ui/forms/file/restore", body, { accepts: true })).status,
+        404,
+      );
     }
     const after = JSON.stringify(await order("GET /api/versions?prefix=anna/trip/"));
     assert.ok(before.every(({ id }) => after.includes(id)), "hidden versions cannot be deleted");

@@ -125,8 +125,8 @@ for (const family of families) {
         assert.match(page, /by anna \(key “Phone”\); will be kept/);
         const result = await press(
           visitor,
-          await press(visitor, page, "/ui/undo/revoke"),
-          "/ui/undo",
+          await press(visitor, page, "/ui/forms/undo/revoke"),
+          "/ui/forms/undo/recover",
         );
         assert.deepEqual(await contents(office), { ...before, ...Object.fromEntries(work) });
         assert.match(result, clean);
@@ -136,7 +136,7 @@ for (const family of families) {
         ], [401, 200]);
         assert.match(result, /by anna \(Laptop\)/);
         assert.deepEqual(faults(), [false, false, false]);
-        const released = await press(visitor, result, "/ui/undo/accept");
+        const released = await press(visitor, result, "/ui/forms/undo/accept");
         assert.doesNotMatch(released, /Recover…/);
         assert.match(
           released,
@@ -164,12 +164,20 @@ Deno.test("a session's changes are undone without an alarm, and a late start is 
       [];
     assert.match((await anna(`GET ${link}`)).text, /replaced 3 files.*Restore 2 files/s);
     assert.doesNotMatch((await bob(`GET ${link}`)).text, /anna\/(early|late)|Revoke this/);
-    const page = await press(anna, (await anna(`GET ${link}&at=${at}`)).text, "/ui/undo/revoke");
+    const page = await press(
+      anna,
+      (await anna(`GET ${link}&at=${at}`)).text,
+      "/ui/forms/undo/revoke",
+    );
     assert.match(page, /replaced 2 files: <b>included.*replaced 1 file: kept/s);
     assert.equal((await browser("GET /api/me")).status, 401);
-    const result = await press(anna, page, "/ui/undo");
+    const result = await press(anna, page, "/ui/forms/undo/recover");
     assert.match(result, /need your attention.*someone else.*offers\/a.txt.*damaged.*anna\/early/s);
-    await press(anna, await follow(anna, result, "Start before the first"), "/ui/undo");
+    await press(
+      anna,
+      await follow(anna, result, "Start before the first"),
+      "/ui/forms/undo/recover",
+    );
     const texts = ["anna/early", "anna/late", "anna/other", "team/offers/a.txt"].map((name) =>
       textOf(anna, name)
     );
@@ -196,7 +204,7 @@ Deno.test("files that sync holds back raise one alarm, for the member and the ad
     await report(anna);
     assert.match((await anna("GET /ui/files")).text, /is-risk.*120 files in a synced copy/s);
     const page = await follow(admin, (await admin("GET /ui/files")).text, "Recover…");
-    await press(admin, await press(admin, page, "/ui/undo"), "/ui/undo/accept");
+    await press(admin, await press(admin, page, "/ui/forms/undo/recover"), "/ui/forms/undo/accept");
     assert.equal((await anna("GET /api/files/team/offers/HOW_TO_DECRYPT.txt")).status, 404);
     assert.equal((await anna("GET /api/restores?folder=team/offers")).json.items[0].isYours, true);
     await report(anna);
@@ -240,7 +248,7 @@ Deno.test("a recovery says when it could not list all files, and then leaves the
     // After the restore of a subfolder, only the final check can resolve the alarm.
     const subfolder = page.replace('name="in" value="anna/', "$&docs/");
     assert.match(
-      await press(admin, subfolder, "/ui/undo"),
+      await press(admin, subfolder, "/ui/forms/undo/recover"),
       /data-state="done".*Too few nodes responded/s,
     );
     assert.deepEqual(undo.holds().map(({ undoneAt }) => undoneAt), [null]);

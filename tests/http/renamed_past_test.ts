@@ -15,6 +15,7 @@ import {
   textOf,
 } from "./past_steps.ts";
 import { renameRecords } from "../../server/engine/jobs/folders/rename_records.ts";
+import { postForm } from "./html_forms.ts";
 
 /** Bob's folder `draft`, shared with Carl, loses a file and is renamed twice. */
 async function renamedTwice({ bob }: Office): Promise<number> {
@@ -130,7 +131,7 @@ Deno.test("a new folder with the old name shows nothing of the renamed one, even
     });
     assert.deepEqual((await anna("GET /api/files/bob/draft/a?view=versions")).json.items, []);
     const body = new URLSearchParams({ name: "bob/draft/gone", cid, replicas: "1" });
-    const { status, text } = await anna("POST /ui/file/restore", { body });
+    const { status, text } = await postForm(anna, "/ui/forms/file/restore", body);
     assert.deepEqual([status, text.includes(cid)], [404, true], "the content is unknown to her");
     await move(anna, "bob/draft/a", "anna/a");
     assert.deepEqual((await anna("GET /api/files/anna/a?view=versions")).json.items, []);
@@ -239,7 +240,7 @@ Deno.test("a new colleague learns neither the names nor the number of removed fi
     assert.deepEqual([json.unknown, json.withheld], [["bob/p/plan"], 0]);
     const plan = async () => (await carl(`GET /api/undo?folder=bob/p/&at=${at}`)).json;
     assert.equal((await plan()).unknown.files, 1);
-    await bob("POST /ui/space/purge", { body: new URLSearchParams({ folder: "bob/p/" }) });
+    await postForm(bob, "/ui/forms/space/purge", { folder: "bob/p/" });
     assert.ok((await bob(list)).json.unknown.includes("bob/p/secret-2"));
     assert.equal((await carl("GET /api/trash?prefix=bob/p/&limit=1")).json.next, null);
     const query = `prefix=bob/p/&folder=bob/p/&at=${at}`;
@@ -284,7 +285,7 @@ Deno.test("a new colleague reads nothing that moves have left under a folder's f
     await bob("DELETE /api/files/bob/s/d/gone");
     await put(bob, { "bob/s/d/x": "new" });
     await move(bob, "bob/s/d/", "bob/d/");
-    await bob("POST /ui/space/purge", { body: new URLSearchParams({ folder: "bob/d/" }) });
+    await postForm(bob, "/ui/forms/space/purge", { folder: "bob/d/" });
     // Access to a new folder with the old name adds nothing.
     for (const folder of ["bob/d/", "bob/s/d/"]) {
       await put(bob, { [`${folder}later`]: "later" });

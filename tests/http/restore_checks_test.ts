@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
 import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
 import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
+import { postForm, submit } from "./html_forms.ts";
 
 Deno.test("a restore that would show files to others needs a confirmation", () =>
   withOffice(async ({ bob, link }) => {
@@ -113,18 +114,16 @@ Deno.test("the dashboard asks before it restores a file that a newer link would 
     await linkedAfterDeletion(office);
     const [{ cid }] = (await bob("GET /api/files/bob/d/c?view=versions")).json.items;
     const forms = {
-      a: ["/ui/trash-selection/restore", "pick=bob/d/a"],
-      b: ["/ui/trash/restore", "prefix=bob/"],
-      c: ["/ui/file/restore", `name=bob/d/c&cid=${cid}&replicas=1`],
+      a: ["/ui/forms/trash/restore", "pick=bob/d/a"],
+      b: ["/ui/forms/trash/restore-all", "prefix=bob/"],
+      c: ["/ui/forms/file/restore", `name=bob/d/c&cid=${cid}&replicas=1`],
     };
     for (const [name, [path, fields]] of Object.entries(forms)) {
-      const asked = await bob(`POST ${path}`, { body: new URLSearchParams(fields) });
+      const asked = await postForm(bob, path, new URLSearchParams(fields));
       assert.equal(asked.status, 409, name);
       assert.notEqual(await textOf(bob, `bob/d/${name}`), "secret");
-      const [form = ""] = new RegExp(`action="${path}".*?</form>`, "s").exec(asked.text) ?? [];
-      assert.match(form, /shows the folder/);
-      const inputs = [...form.matchAll(/name="(.*?)" value="(.*?)"/g)].map((one) => one.slice(1));
-      await bob(`POST ${path}`, { body: new URLSearchParams(inputs) });
+      assert.match(asked.text, /shows the folder/);
+      await submit(bob, asked.text, path);
       assert.equal(await textOf(bob, `bob/d/${name}`), "secret");
     }
   }));

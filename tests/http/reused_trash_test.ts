@@ -5,6 +5,7 @@ import { withCommandLine, withOffice } from "./office.ts";
 import { moment, move, names, put, textOf } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
 import { PutObjectCommand } from "../packages/aws_s3.ts";
+import { postForm } from "./html_forms.ts";
 
 const name = "anna/private/letter.txt";
 
@@ -19,7 +20,7 @@ async function trashSizes(ask: Ask): Promise<number[]> {
 }
 
 function post(ask: Ask, path: string, fields: Record<string, string>): ReturnType<Ask> {
-  return ask(`POST /ui/${path}`, { body: new URLSearchParams(fields) });
+  return postForm(ask, `/ui/forms/${path}`, fields);
 }
 
 Deno.test("a deleted file stays in the trash, with its ID and versions, if its name is reused", () =>
@@ -74,7 +75,7 @@ Deno.test("deleted files of one name are listed, restored and purged separately"
     const picks = await picksOn("prefix=anna/letters/");
     assert.equal(new Set(picks).size, 3);
     assert.deepEqual(await picksOn("q=letter.txt"), picks);
-    await post(anna, "trash-selection/delete", { pick: picks[1] });
+    await post(anna, "trash/delete", { pick: picks[1] });
     assert.deepEqual(await trashSizes(anna), [3, 1]);
     const { files, taken } = (await anna("POST /api/trash?limit=5")).json;
     assert.deepEqual([files, taken, await textOf(anna, moved)], [1, [], "333"]);
@@ -82,7 +83,7 @@ Deno.test("deleted files of one name are listed, restored and purged separately"
     for (let edit = 0; edit < 24; edit++) await put(anna, { [moved]: `edit ${edit}` });
     assert.deepEqual(await trashSizes(anna), [1]);
     await anna(`DELETE /api/files/${moved}`);
-    await post(anna, "trash-selection/restore", { pick: picks[2] });
+    await post(anna, "trash/restore", { pick: picks[2] });
     assert.equal(await textOf(anna, moved), "1");
     await put(anna, { [moved]: "edited" });
     await anna("DELETE /api/trash");
@@ -114,7 +115,7 @@ Deno.test("the dashboard restores a deleted folder as it was, without its older 
     await anna("DELETE /api/files/anna/trip/hidden");
     await moment();
     await anna("DELETE /api/folders?name=anna/trip/");
-    const { text } = await post(anna, "trash-selection/restore", { pick: "anna/trip/" });
+    const { text } = await post(anna, "trash/restore", { pick: "anna/trip/" });
     assert.match(text, /Restored 2 files.* The trash keeps 1 file from earlier deletions/);
     assert.deepEqual(await names(anna, "files?prefix=anna/"), ["anna/trip/a", "anna/trip/sub/b"]);
     assert.deepEqual(await names(anna, "trash"), ["anna/trip/hidden"]);

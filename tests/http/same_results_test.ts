@@ -9,6 +9,7 @@ import { now } from "./app_fixture.ts";
 import { statusFor, withOffice } from "./office.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 import { s3Client } from "./s3_client.ts";
+import { postForm } from "./html_forms.ts";
 
 /** A name that ends with a slash is a folder. */
 type Step = readonly ["put" | "move", string, string] | readonly ["delete", string];
@@ -155,9 +156,9 @@ const folderApis: Readonly<Record<string, WithApi<Sender>>> = {
     use({
       move: (pick, to) => {
         const [, into = "", as = ""] = /^(.*?)([^/]+)\/?$/.exec(to) ?? [];
-        return send("POST /ui/files/move", { body: new URLSearchParams({ pick, into, as }) });
+        return postForm(send, "/ui/forms/files/move", { pick, into, as });
       },
-      delete: (pick) => send("POST /ui/files/delete", { body: new URLSearchParams({ pick }) }),
+      delete: (pick) => postForm(send, "/ui/forms/files/delete", { pick }),
     }),
   "the command line": withCommandLine,
 };
@@ -166,8 +167,9 @@ const apis: Readonly<Record<string, WithApi<RealFixture>>> = {
   ...folderApis,
   "the page of a file": ({ send, services: { pool } }, use) => {
     const post = async (verb: string, name: string, to = "") => {
-      const body = new URLSearchParams({ name, to, cid: (await pool.stat(name)).cid });
-      return await send(`POST /ui/file/${verb}`, { body });
+      const { cid } = await pool.stat(name);
+      const body = { name, cid, as: to.split("/").at(-1) || undefined };
+      return await postForm(send, `/ui/forms/file/${verb}`, body);
     };
     return use({
       move: (from, to) => post("rename", from, to),
@@ -359,9 +361,7 @@ const labelWays = {
   "restore by REST": ({ send, cid }) => send(`PUT /api/files/site/a?from=${cid}`),
   "restore of the whole trash": ({ send }) => send("POST /api/trash?prefix=site/"),
   "restore by the dashboard": ({ send }) =>
-    send("POST /ui/trash-selection/restore", {
-      body: new URLSearchParams({ pick: "site/a" }),
-    }),
+    postForm(send, "/ui/forms/trash/restore", { pick: "site/a" }),
   "restore by the command line": ({ run }) => run("restore", "site/a"),
 };
 

@@ -8,7 +8,7 @@ import { cursorExpired } from "../../server/engine/team/changes/change_cursor.ts
 import { until } from "../e2e/until.ts";
 import { change, textsOf } from "../unit/server/sync/synced_folders.ts";
 import type { FixturePool } from "./fixture_pool.ts";
-import { submit } from "./html_forms.ts";
+import { postForm, sendForm } from "./html_forms.ts";
 import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
 import { moment } from "./past_steps.ts";
 
@@ -34,8 +34,8 @@ async function split({ bob, order, names, ports, services }: Office, options: ob
   // The fixture can cancel a job only once it reports its progress.
   await until("the job", async () => /moved/.test((await services.nodeActions.job(id)).note));
   const press = async (action: string) =>
-    await submit(bob, (await bob(`GET /ui/job?id=${id}`)).text, action);
-  await press("/ui/job/cancel");
+    await sendForm(bob, { page: (await bob(`GET /ui/job?id=${id}`)).text, action });
+  await press("/ui/forms/files/cancel-job");
   assert.equal((await services.nodeActions.job(id)).state, "cancelled");
   pool.rename = rename;
   assert.ok((await names()).includes(`${from}sub/b.txt`));
@@ -43,7 +43,7 @@ async function split({ bob, order, names, ports, services }: Office, options: ob
     id,
     press,
     finished: () => order("POST /api/moves", body),
-    undone: () => press("/ui/files/undo"),
+    undone: () => press("/ui/forms/files/undo"),
   };
 }
 
@@ -240,7 +240,7 @@ Deno.test("WebDAV, archives and copies refuse a part of a folder", () =>
     const { bob } = office;
     const statuses = async (folder: string) => [
       (await bob(`PROPFIND /dav/${folder}`, { headers: { depth: "1" } })).status,
-      (await bob("POST /ui/files/archive", { body: new URLSearchParams({ pick: folder }) })).status,
+      (await postForm(bob, "/ui/forms/files/archive", { pick: folder })).status,
     ];
     const copy = () => bob(`COPY /dav/${to}`, { headers: { destination: "/dav/bob/copy/" } });
     const rename = await split(office);
@@ -272,7 +272,7 @@ Deno.test("the new name of a split folder lists the links that open it", () =>
 Deno.test("a cancelled rename can be finished on its job's page", () =>
   withOffice(async (office) => {
     const { id, press } = await split(office);
-    assert.match((await press("/ui/files/move")).text, /1 file was moved/);
+    assert.match((await press("/ui/forms/files/move")).text, /1 file was moved/);
     assert.deepEqual(await office.names(), [`${to}a.txt`, `${to}sub/b.txt`]);
     const { text } = await office.bob(`GET /ui/job?id=${id}`);
     assert.match(text, /has since been finished/);

@@ -24,6 +24,7 @@ import { commandFolder, jobFolder, ownFolders } from "../../shared/names/own_nam
 import { createFixture, now as start } from "./app_fixture.ts";
 import { createFixturePool } from "./fixture_pool.ts";
 import { fixtureJobs } from "./fixture_undo.ts";
+import { stamped } from "./html_forms.ts";
 
 const day = 86_400_000;
 
@@ -200,7 +201,7 @@ gapTest("conversion judges locks and retention", async ({ pool: { ports }, check
 const uploadSteps = {
   "a new upload": ({ send }: Scene) => send("POST /api/parts", { name: "docs/other" }),
   "the Space page": ({ send }: Scene) =>
-    send("POST /ui/space/uploads", new URLSearchParams({ folder: "" })),
+    send("POST /ui/forms/space/uploads", stamped({ folder: "" })),
 };
 for (const [name, step] of Object.entries(uploadSteps)) {
   gapTest(`${name} discards idle uploads`, async (scene) => {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
-import { submit } from "./html_forms.ts";
+import { postForm, sendForm, stamped, submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { type Ask, asking, withTeam } from "./team.ts";
 import { fixedRetention } from "../fixed_retention.ts";
@@ -15,7 +15,7 @@ async function moment(): Promise<number> {
 }
 
 function form(ask: Ask, path: string, fields: Record<string, string>): ReturnType<Ask> {
-  return ask(`POST ${path}`, { body: new URLSearchParams(fields) });
+  return ask(`POST ${path}`, { body: stamped(fields) });
 }
 
 /** This fixture runs no watch, but a request to accept a change first scans the folder. */
@@ -46,7 +46,10 @@ Deno.test("a member sees and restores the past of the folders that are theirs", 
     const page = await anna(`GET /ui/past?prefix=team/offers/&at=${at}&name=team/offers/a.txt`);
     assert.match(page.text, /offers had 2 files.*Restore this folder.*<iframe/s);
     assert.equal((await anna("POST /api/undo", { body: { folder: "team", at } })).status, 403);
-    const begun = await form(anna, "/ui/undo", { folder: "team/offers/", at: String(at) });
+    const begun = await form(anna, "/ui/forms/undo/restore", {
+      folder: "team/offers/",
+      at: String(at),
+    });
     const job = `GET ${begun.headers.get("location")}`;
     await until("the restore", async () => /Restored 1 file\./.test((await anna(job)).text));
     const { json: { by, size } } = await anna("GET /api/files/team/offers/a.txt?view=info");
@@ -57,7 +60,10 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
   withOffice(async (office) => {
     const { admin, anna, bob } = office;
     const before = await wipe(office);
-    assert.match((await form(bob, "/ui/trash/empty", { prefix: "team/" })).text, /Kept 100 files/);
+    assert.match(
+      (await postForm(bob, "/ui/forms/trash/empty", { prefix: "team/" })).text,
+      /Kept 100 files/,
+    );
     await look(admin, "team");
     const told = /100 files in team\/ were deleted by bob/;
     const files = (await bob("GET /ui/files?prefix=team/")).text;
@@ -66,7 +72,7 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
     assert.doesNotMatch((await anna("GET /ui/files")).text, told, "she has only a part of it");
     const dora = await office.add("dora", { grants: [{ folder: "team", access: "write" }] });
     assert.doesNotMatch((await dora("GET /ui/files?prefix=team/")).text, told, "she is no owner");
-    await submit(bob, files, "/ui/undo/dismiss");
+    await sendForm(bob, { page: files, action: "/ui/forms/undo/dismiss" });
     assert.doesNotMatch((await bob("GET /ui/files?prefix=team/")).text, told);
     assert.match((await admin("GET /ui/files?prefix=team/")).text, told);
     const times = await bob("GET /ui/part/times?prefix=team/");
@@ -83,7 +89,10 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
     assert.match(trash, /if-held-picked/);
     assert.doesNotMatch((await admin("GET /ui/trash?q=unrelated")).text, /mass change/);
     assert.match(trash, /name="held"/);
-    assert.match((await form(admin, "/ui/trash/empty", { prefix: "team/" })).text, /Kept 100/);
+    assert.match(
+      (await postForm(admin, "/ui/forms/trash/empty", { prefix: "team/" })).text,
+      /Kept 100/,
+    );
     assert.equal((await admin("DELETE /api/trash?prefix=team/")).json.held, 100);
     assert.equal((await bob("DELETE /api/trash?prefix=team/&held=1")).status, 403);
     const noTrash = await admin("PATCH /api/buckets/team?force=1", { body: { trashDays: 0 } });
@@ -96,8 +105,8 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
     const [entry] = (await admin("GET /api/audit")).json.items;
     assert.match(`${entry.action} ${entry.detail}`, /^trash.purge 10 files.*10 despite a hold$/);
 
-    assert.equal((await form(bob, "/ui/undo/accept", { folder: "team/" })).status, 403);
-    await form(admin, "/ui/undo/accept", { folder: "team/", always: "1" });
+    assert.equal((await form(bob, "/ui/forms/undo/accept", { folder: "team/" })).status, 403);
+    await form(admin, "/ui/forms/undo/accept", { folder: "team/", always: "1" });
     assert.deepEqual((await admin("GET /api/holds")).json.items, []);
     assert.equal((await admin("GET /api/buckets/team")).json.hold, false);
     assert.equal((await admin("DELETE /api/trash?prefix=team/&limit=200")).json.files, 90);
@@ -114,21 +123,25 @@ Deno.test("one page revokes the attacker's key, restores their changes and relea
     await look(admin, "team");
     const banner = (await admin("GET /ui/files")).text;
     assert.match(banner, /notice is-risk.*by bob.*look encrypted.*Recover/s);
-    const [{ id: change, since }] = (await admin("GET /api/holds")).json.items;
+    const [{ id: change }] = (await admin("GET /api/holds")).json.items;
     const [place, path] = [{ folder: "team/", change }, `/ui/undo?folder=team/&change=${change}`];
     assert.match(
       (await admin(`GET ${path}`)).text,
       /1\. Stop.*Revoke this key.*2\. Choose.*3\. Preview.*by anna.*will be kept.*4\. Release/s,
     );
-    assert.equal((await form(admin, "/ui/undo/revoke", place)).status, 303);
+    const revoked = await sendForm(admin, { page: path, action: "/ui/forms/undo/revoke" });
+    assert.match(revoked.text, /The key was revoked/);
     assert.equal((await bob("GET /api/me")).status, 401);
     assert.match((await admin(`GET ${path}`)).text, /no longer works/);
-    const begun = await form(admin, "/ui/undo", { ...place, at: String(since - 1), by: "bob" });
+    const recovery = { page: path, action: "/ui/forms/undo/recover" };
+    const unticked = await sendForm(admin, { ...recovery, edits: { in: [] } });
+    assert.match(`${unticked.status} ${unticked.text}`, /^422 .*Select at least one folder/s);
+    const begun = await submit(admin, revoked.text, recovery.action);
     const page = async () => (await admin(`GET ${begun.headers.get("location")}`)).text;
     await until("the restore", async () => /was undone.*Restored 100 files/s.test(await page()));
     assert.equal((await admin("GET /api/files/team/7.txt")).text, "text 7");
     assert.equal((await admin("GET /api/files/team/offers/a.txt")).text, "her edit");
-    await form(admin, "/ui/undo/accept", place);
+    await form(admin, "/ui/forms/undo/accept", place);
     assert.equal((await admin(`GET ${path}`)).status, 303);
   }));
 
@@ -154,9 +167,9 @@ Deno.test("the recovery page offers each key that took part in an attack", () =>
     const place = { folder: "team/", change: json.items[0].id };
     const page = async () => (await admin(`GET /ui/undo?folder=team/&change=${place.change}`)).text;
     assert.match(await page(), /Revoke desktop/);
-    await form(admin, "/ui/undo/revoke", { ...place, key: bob.key.id });
+    await submit(admin, await page(), "/ui/forms/undo/revoke", { key: bob.key.id });
     assert.match(await page(), /It used the key .*desktop.*Revoke this key/s);
-    await form(admin, "/ui/undo/revoke", { ...place, key: second.id });
+    await submit(admin, await page(), "/ui/forms/undo/revoke", { key: second.id });
     assert.match(await page(), /no longer works/);
   }));
 
@@ -167,15 +180,16 @@ Deno.test('"That was me" works with a browser login, and not with a key', () =>
     for (let at = 0; at < 100; at++) await key(`PUT /api/files/dora/${at}`, { body: `${at}` });
     for (let at = 0; at < 100; at++) await key(`DELETE /api/files/dora/${at}`);
     await look(admin, "dora");
-    const cookie = (await form(stranger, "/login", login)).headers.getSetCookie()
+    const cookie = (await stranger("POST /login", { body: new URLSearchParams(login) })).headers
+      .getSetCookie()
       .map((one) => one.split(";")[0]).join("; ");
     const browser = asking(endpoint, { cookie, origin: endpoint });
     assert.match((await browser("GET /ui/undo?folder=dora/")).text, /That was me/);
     assert.doesNotMatch((await key("GET /ui/undo?folder=dora/")).text, /That was me/);
     const place = { folder: "dora/", change: (await key("GET /api/holds")).json.items[0].id };
-    assert.equal((await form(key, "/ui/undo/accept", place)).status, 403);
+    assert.equal((await form(key, "/ui/forms/undo/accept", place)).status, 403);
     assert.equal((await key("DELETE /api/holds?folder=dora")).status, 403);
-    assert.equal((await form(browser, "/ui/undo/accept", place)).status, 303);
+    assert.equal((await form(browser, "/ui/forms/undo/accept", place)).status, 303);
     assert.equal((await key("DELETE /api/trash?limit=200")).json.files, 100);
   }));
 
@@ -197,7 +211,11 @@ Deno.test("the plan names the authors, and the form undoes the changes of one", 
       (await admin("POST /api/undo", { body: { folder: "team", at, by: "" } })).status,
       422,
     );
-    const begun = await form(bob, "/ui/undo", { folder: "team/", at: String(at), by: "anna" });
+    const begun = await form(bob, "/ui/forms/undo/restore", {
+      folder: "team/",
+      at: String(at),
+      by: "anna",
+    });
     const job = `GET ${begun.headers.get("location")}`;
     await until("the restore", async () => /Restored 1 file\./.test((await bob(job)).text));
     assert.equal((await bob("GET /api/files/team/offers/a.txt")).text, "a.txt");
@@ -211,8 +229,8 @@ Deno.test("Undo of a move does not purge a held file, even for an admin", () =>
     await look(admin, "team");
     await order("PUT /api/files/carl/10.txt", "moved by mistake");
     const fields = { folder: "carl/", pick: "carl/10.txt", into: "team/" };
-    const moved = await form(admin, "/ui/files/move", fields);
-    const { text } = await submit(admin, moved.text, "/ui/files/undo");
+    const moved = await postForm(admin, "/ui/forms/files/move", fields);
+    const { text } = await sendForm(admin, { page: moved.text, action: "/ui/forms/files/undo" });
     assert.match(text, /1 file was moved back\./);
     assert.equal((await order("GET /api/trash?prefix=team/10.txt")).items.length, 1);
   }));

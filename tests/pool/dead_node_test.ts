@@ -5,6 +5,7 @@ import { CatalogRecovery } from "../../server/engine/names/catalog_recovery.ts";
 import { until } from "../e2e/until.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
+import { stamped } from "../http/html_forms.ts";
 
 const post = { method: "POST" };
 
@@ -54,9 +55,13 @@ simulatedTest("the dashboard shares a file although a dead node's release is unk
   for (const node of survivors) await node.stop();
   for (const node of survivors) await node.start();
   await pool.settled({ membersOnly: true });
-  const body = new URLSearchParams({ pick: "a", days: "1" });
-  const page = await pool.node(0).fetch("/ui/files/share", { ...post, body });
+  const body = stamped({ pick: "a", days: "1" });
+  const page = await pool.node(0).fetch("/ui/forms/files/share", {
+    ...post,
+    body,
+    redirect: "manual",
+  });
   const text = await page.text();
-  assert.equal(page.status, 200, /Cannot [^<]*/.exec(text)?.[0]);
+  assert.equal(page.status, 303, /Cannot [^<]*/.exec(text)?.[0]);
   assert.equal((await pool.node(0).json("/api/links")).items.length, 1);
 });

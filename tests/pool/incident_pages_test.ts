@@ -6,6 +6,7 @@ import { until } from "../e2e/until.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { noise } from "../unit/shared/jobs/undo/damaged_files.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
+import { stamped } from "../http/html_forms.ts";
 
 const pageOf = async (node: LocalNode, path: string) => await (await node.fetch(path)).text();
 const put = (node: LocalNode, name: string, body: string) =>
@@ -88,8 +89,8 @@ simulatedTest("the suggested recovery keeps the work from just before an attack"
   assert.match(page, /3 files<\/b>: changed in the hour before.*Restore 111 files/s);
   assert.doesNotMatch(page, /apparently damaged/);
   const [, at = ""] = /name="at" value="(\d+)"/.exec(page) ?? [];
-  const body = new URLSearchParams({ by: "admin token", at, in: "docs/" });
-  await (await node.fetch("/ui/undo", { method: "POST", body })).text();
+  const body = stamped({ by: "admin token", at, in: "docs/" });
+  await (await node.fetch("/ui/forms/undo/recover", { method: "POST", body })).text();
   await until("the alarm to be resolved", () => alarm()?.severity === "info");
   assert.equal(await pageOf(node, "/api/files/docs/0.txt"), "an ordinary edit");
   assert.equal(await pageOf(node, "/api/files/docs/new.txt"), "docs/old.txt");
@@ -119,8 +120,8 @@ simulatedTest(
     const page = await pageOf(node, "/ui/undo?folder=docs/");
     assert.doesNotMatch(page, /apparently damaged/);
     const [, at = ""] = /name="at" value="(\d+)"/.exec(page) ?? [];
-    const body = new URLSearchParams({ by: "admin token", at, in: "docs/" });
-    await (await node.fetch("/ui/undo", { method: "POST", body })).text();
+    const body = stamped({ by: "admin token", at, in: "docs/" });
+    await (await node.fetch("/ui/forms/undo/recover", { method: "POST", body })).text();
     await until("the alarm to be resolved", () => alarm()?.severity === "info");
     assert.equal(await pageOf(node, "/api/files/docs/0.txt"), "docs/0.txt");
     assert.equal(await pageOf(node, "/api/files/docs/final/offer.txt"), "the last edit");

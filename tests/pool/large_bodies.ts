@@ -30,7 +30,7 @@ function changingRequests(): string[] {
   const routes = table.match(/^(?!GET )[A-Z]+ \/\S*(?=: )/gm).map((route) =>
     route.replace(/:\w+\{(\w+)[^}]*\}/, "$1").replace(/:\w+(\{.*\})?|\*/g, "a")
   );
-  assert.ok(routes.length > 150 && routes.includes("POST /ui/edit"));
+  assert.ok(routes.length > 150 && routes.includes("POST /ui/forms/file/save"));
   return [...routes, ...s3Targets.flatMap((target) => [`PUT ${target}`, `POST ${target}`])];
 }
 

@@ -15,6 +15,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { stamped } from "../http/html_forms.ts";
 
 /** Makes each lookup of four or more blocks take 12 seconds, and counts the late responses. */
 function slowLookups() {
@@ -66,13 +67,13 @@ simulatedTest("completions, copies, restores and sync --free are kept alive", as
   await disk.assertKeptAlive(() => cli("sync", "--once", "local", "team", "--free", "team/video"));
   assert.ok(!existsSync(`${pool.folder}/local/video/a`));
 
-  const page = await node.fetch("/ui/file/copy", {
+  const page = await node.fetch("/ui/forms/file/copy", {
     method: "POST",
     headers: { "upgrade-insecure-requests": "1" },
-    body: new URLSearchParams({ name, cid, to: "c" }),
+    body: stamped({ name, cid, as: "c" }),
   });
   assert.match(await page.text(), /Keep this page open.*"refresh" content="0;url=\/ui\/file/);
-  const plain = await node.json("/api/files/c?view=info");
+  const plain = await node.json(`/api/files/${name.replace(/[^/]*$/, "c")}?view=info`);
   assert.equal(plain.cid, cid, "other clients get the usual response");
 });
 

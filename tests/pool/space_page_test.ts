@@ -8,6 +8,7 @@ import { spaceFigures } from "../http/space_figures.ts";
 import { type Ask, teamAt } from "../http/team.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { LocalPool } from "./local_pool.ts";
+import { postForm } from "../http/html_forms.ts";
 
 simulatedTest("the Space page accounts for the used space, and reclaims it", async (_, world) => {
   world.limitMs += 3_600_000;
@@ -18,10 +19,8 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
   const anna = await logIn(url, "anna");
   const figures = async (ask: Ask) => spaceFigures((await ask("GET /ui/space")).text);
   const post = async (ask: Ask, action: string, fields = {}) => {
-    const { status, headers } = await ask(`POST /ui/${action}`, {
-      body: new URLSearchParams(fields),
-    });
-    return headers.get("location")?.split("done=").at(-1) ?? status;
+    const { status, text } = await postForm(ask, `/ui/forms/${action}`, { _page: "/ui/space", ...fields });
+    return status === 200 ? /role="status".*?<p>(.*?)</s.exec(text)?.[1] : status;
   };
   const files = [["anna/a", 1_000], ["anna/a", 2_000], ["anna/old/b", 4_000], [
     "team/secret",
@@ -67,12 +66,12 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
     (await admin("GET /ui/part/overview")).text.split(/ (?:was|were) stored/).length - 1;
   const storeEvents = await countStoreEvents();
   assert.ok(storeEvents > 0);
-  assert.equal(await post(admin, "space/purge", { folder: "" }), "purged");
+  assert.match(await post(admin, "space/purge", { folder: "" }), /deleted permanently/);
   assert.equal(await countStoreEvents(), storeEvents, "a purge is not listed as an upload");
-  assert.equal(await post(admin, "space/uploads", { folder: "" }), "active");
+  assert.match(await post(admin, "space/uploads", { folder: "" }), /were kept/);
   assert.deepEqual((await figures(anna))["Total"], [2_500]);
   await waitFor(3_600_000);
-  assert.equal(await post(anna, "space/uploads", { folder: "anna/" }), "discarded");
+  assert.match(await post(anna, "space/uploads", { folder: "anna/" }), /^The unfinished uploads/);
   await waitFor(120_000);
   assert.deepEqual((await figures(admin))["Blocks awaiting deletion"], [11_000]);
   assert.match((await admin("GET /ui/space")).text, /are due <time[^>]*>in 2[34] h.*Delete now/s);

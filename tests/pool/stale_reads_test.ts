@@ -11,6 +11,7 @@ import { simulatedTest } from "../sim/world/simulate.ts";
 import { sdkClient } from "./fetch_sdk.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { stamped } from "../http/html_forms.ts";
 
 const [name, text] = ["docs/a.txt", "the text"];
 const path = `/api/files/${name}`;
@@ -157,8 +158,8 @@ async function readInDashboard({ node }: Site): Promise<void> {
     }
   }
   assert.match(await read(node, "/ui/files/menu?name=docs/"), /This may be an older list/);
-  const body = new URLSearchParams({ pick: "docs/" });
-  assert.match(await read(node, "/ui/files/archive", { method: "POST", body }), archive);
+  const body = stamped({ pick: "docs/" });
+  assert.match(await read(node, "/ui/forms/files/archive", { method: "POST", body }), archive);
 }
 
 async function readFixed({ node, cid, fixedLink }: Site): Promise<void> {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
-import { submit } from "../http/html_forms.ts";
+import { postForm, submit } from "../http/html_forms.ts";
 import { moment, names, put, share, textOf } from "../http/past_steps.ts";
 import { teamAt } from "../http/team.ts";
 import { repetitions } from "../repetitions.ts";
@@ -55,11 +55,11 @@ simulatedTest("the Undo of a folder move survives a crash", async () => {
       );
     const before = await state();
     const body = new URLSearchParams({ pick: folder, into: "bob/open" });
-    const { text } = await anna("POST /ui/files/move", { body });
+    const { text } = await postForm(anna, "/ui/forms/files/move", body);
     hasCrashed = await crashInside(
       pool.node(0),
       writes,
-      () => submit(anna, text, "/ui/files/undo"),
+      () => submit(anna, text, "/ui/forms/files/undo"),
     );
     assert.deepEqual([writes, await state()], [writes, before]);
     assert.equal((await anna(`GET /api/folders?name=${folder}`)).json.unfinishedRename, undefined);
@@ -76,7 +76,11 @@ simulatedTest("a recovery of two folders survives a crash", async () => {
     const at = await moment();
     await put(anna, { "anna/a": "junk", "team/b": "junk", "team/note": "pay" });
     const { text } = await admin(`GET /ui/undo?by=${anna.key.id}&at=${at}`);
-    hasCrashed = await crashInside(pool.node(0), writes, () => submit(admin, text, "/ui/undo"));
+    hasCrashed = await crashInside(
+      pool.node(0),
+      writes,
+      () => submit(admin, text, "/ui/forms/undo/recover"),
+    );
     const texts = await Promise.all((await names(anna, "files")).map((name) => textOf(anna, name)));
     assert.deepEqual(texts, ["a", "b"], `after ${writes} writes`);
     assert.ok(hasCrashed || writes > 5);

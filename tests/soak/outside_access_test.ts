@@ -145,7 +145,12 @@ async function useFromOutside(lab, { server, front, ca, output: detail, altersTa
   );
   if (altersTags) assert.match(tag, /^W\/|-gzip"$/, "the proxy has altered the ETag");
 
-  const page = await browse("/ui/share", { name: "anna/to do.txt", days: "1", password });
+  const page = await browse("/ui/forms/file/share", {
+    _page: "/ui/file?name=anna/to%20do.txt",
+    name: "anna/to do.txt",
+    days: "1",
+    password,
+  });
   const link = copied(page, /\/s\//);
   assert.equal(new URL(link).origin, origin);
   const typo = "curl -so /dev/null -w '%{http_code} ' -H 'Accept: text/html' -d password=typo";

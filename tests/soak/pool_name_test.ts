@@ -13,6 +13,7 @@ import { launchOptions } from "../lab/classroom.ts";
 import { Lab } from "../lab/lab.ts";
 import type { LabHost } from "../lab/lab_host.ts";
 import { formPool, labSecret, untilWhole } from "../lab/lab_pool.ts";
+import { askBy, sendForm } from "../http/html_forms.ts";
 
 const origin = "http://office.local:8080";
 const recoveryMsMax = 120_000;
@@ -94,10 +95,9 @@ Deno.test(needing(needs, "a pool avoids names in use, and follows a new IP addre
 
 /** Logs in and creates a link. @returns a check for each client */
 async function connectClients(node: NodeChild, { desk, enter, page }) {
-  const post = async (path: string, body: BodyInit) =>
-    await (await node.request(path, { method: "POST", body })).text();
   await (await node.request("/api/files/a.txt", { method: "PUT", body: "hello" })).text();
-  const shared = await post("/ui/share", new URLSearchParams({ name: "a.txt", days: "1" }));
+  const form = { page: "/ui/file?name=a.txt", action: "/ui/forms/file/share" };
+  const { text: shared } = await sendForm(askBy((path, init) => node.request(path, init)), form);
   const link = RegExp(`${origin}/s/[^"]+`).exec(shared)?.[0] ?? assert.fail(shared);
   const ca = await until("the pool CA", async () => {
     const response = await node.request("/skyring-ca.crt");

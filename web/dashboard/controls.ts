@@ -4,7 +4,7 @@
 import { all, closest, loadScript } from "./page/elements.ts";
 import { onHtmx } from "./page/htmx.ts";
 
-const downloads = "a[download], a[href*='download=1'], [formaction^='/ui/files/archive']";
+const downloads = "a[download], a[href*='download=1'], [formaction^='/ui/forms/files/archive']";
 const keyFileBytesMax = 16_384;
 
 /** Starts these behaviours, and shows the elements that need them. */

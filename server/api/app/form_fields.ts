@@ -2,7 +2,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { httpJsonBytesMax } from "../../../shared/base/limits.ts";
-import { allowed, checkName, checkOldName } from "../../../shared/base/name.ts";
+import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { readSmall, typeOf } from "../http/requests.ts";
 
 /** Fields of a form. @throws {SkyringError} bad_request, too_large */
@@ -19,11 +19,6 @@ export async function readForm(
 /** The name of a file. @throws {SkyringError} bad_name */
 export function nameIn(fields: URLSearchParams, field: string): string {
   return allowed(checkOldName(fields.get(field) ?? ""));
-}
-
-/** The new name for a file. @throws {SkyringError} bad_name */
-export function newNameIn(fields: URLSearchParams, field: string): string {
-  return allowed(checkName(fields.get(field) ?? ""));
 }
 
 /**

@@ -48,6 +48,7 @@ import { recoveryCodesAnswer } from "../../../shared/api/login_answers.ts";
 import { LogInAgainPage } from "../../../web/pages/access/log_in_again.tsx";
 import { type LoginRepeats, recoveryCodesCookie, recoveryCodesIn } from "./login_repeats.ts";
 import { readLogin } from "./login_fields.ts";
+import { saveTextForm } from "../../../web/pages/files/file_forms.ts";
 
 /** The page for a user whose change has revoked their session, and who could not get a new one. */
 export const savedLoginPath = "/login?saved=1";
@@ -146,7 +147,9 @@ export async function loginPage(
     & { readonly refused?: LoginRefusal | null; readonly target?: string; readonly name?: string },
 ): Promise<Response> {
   const { pathname, search } = new URL(request.url);
-  if (`${request.method} ${pathname}` === "POST /ui/edit") return lonePage(UnsavedPage(), status);
+  if (request.method === "POST" && pathname === saveTextForm.action) {
+    return lonePage(UnsavedPage(), status);
+  }
   const isKnown = request.method === "GET" && refused === null && status === 401 &&
     await isLoggedIn(request.headers, { config, now, accounts });
   // Two slashes would lead to another host.

@@ -16,7 +16,7 @@ import { routeDeviceApproval } from "./access/device_approval.ts";
 import { routeDevicesPage } from "./access/devices.ts";
 import { routeAuditPage } from "./access/audit.ts";
 import { routePeoplePages } from "./access/people.ts";
-import { routeActions } from "./actions.ts";
+import { routeTheme } from "./theme.ts";
 import { uiResponse } from "../app/page_answer.ts";
 import { routeCluster } from "./pool/cluster.ts";
 import { routeDocs } from "./data/api_docs.ts";
@@ -60,6 +60,11 @@ import { routeOfflineWorker } from "./files/offline_worker.ts";
 import { routeAddDisk } from "./pool/add_disk.ts";
 import { routeRevocationPages } from "./pool/revocation.ts";
 import { routeRecordsPage } from "./pool/records.ts";
+import { routeFileActions } from "./files/file_actions.ts";
+import { routeFolderPicker } from "./files/folder_picker.ts";
+import { routeNewItems } from "./files/new_items.ts";
+import { routeReverts } from "./files/reverts.ts";
+import { routeTransfers } from "./files/transfers.ts";
 
 /**
  * Adds all routes of the dashboard.
@@ -112,7 +117,12 @@ export function routeUi(
   routeSettingsPage(pages, ui);
   routeRevocationPages(pages, ui);
   routeMaintenancePage(pages, ui);
-  routeActions(pages, ui);
+  routeTheme(pages, ui);
+  routeFileActions(pages, ui);
+  routeNewItems(pages, ui);
+  routeFolderPicker(pages, ui);
+  routeTransfers(pages, ui);
+  routeReverts(pages, ui);
   routePicked(pages, ui);
   routeFileJobs(pages, ui);
   routeEdit(pages, ui);

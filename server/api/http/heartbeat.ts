@@ -59,7 +59,7 @@ export function lateFormatOf({ method, url, headers }: IncomingMessage): LateFor
   if (headers.accept?.includes(lateType)) return forPrograms;
   // Browsers send this header with navigations only, even over plain HTTP.
   const isForm = method === "POST" && headers["upgrade-insecure-requests"] !== undefined;
-  return isForm && url?.startsWith("/ui/file/") ? forForms : undefined;
+  return isForm && url?.startsWith("/ui/forms/file/") ? forForms : undefined;
 }
 
 /** Returns the response itself if it comes soon, or else one that ends with it. */

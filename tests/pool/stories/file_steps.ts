@@ -12,9 +12,15 @@ import {
 } from "./model.ts";
 import { deleteFile, entryOf, moveFile, putFile, usage, writeNewName } from "./model_files.ts";
 import { followedFiles, forgetLinks, linkSituations } from "./model_links.ts";
-import { allOf, allWays, byQuota, cidOf, filePath, pickActor, pickFile } from "./step.ts";
 import {
+  allOf,
+  allWays,
+  byQuota,
+  cidOf,
+  filePath,
   lacksQuotaForVersion,
+  pickActor,
+  pickFile,
   pickNewName,
   pickTarget,
   reachesByS3,
@@ -24,6 +30,8 @@ import {
 import { bySync, orSync } from "./sync_way.ts";
 import type { Visitor } from "./visitor.ts";
 import { readableContents } from "./model_sight.ts";
+import { folderOf } from "../../../shared/base/name.ts";
+import { baseOf } from "../../../web/pages/base/words.ts";
 
 const copy: Step = {
   name: "copy",
@@ -66,7 +74,11 @@ const copy: Step = {
         return await visitor.s3("PUT", to, { headers: { "x-amz-copy-source": `/${from}` } });
       }
       const cid = await cidOf(visitor, from);
-      if (way === "dashboard") return await visitor.form("/ui/file/copy", { name: from, cid, to });
+      if (way === "dashboard" && folderOf(from) === folderOf(to)) {
+        return await visitor.form("/ui/forms/file/copy", { name: from, cid, as: baseOf(to) });
+      }
+      // The picker would give the copy a free name.
+      if (way === "dashboard") return await visitor.json("POST", "/api/copy", { from, to });
       const path = filePath(to, { from: cid, [variant ? "formerly" : "like"]: from });
       return await visitor.api("PUT", path, { headers: replace ? {} : { "if-none-match": "*" } });
     };
@@ -119,7 +131,13 @@ export const move: Step = {
         const path = filePath(to, { from: cid, formerly: from, move: "1" });
         return await visitor.api("PUT", path, { headers: replace ? {} : { "if-none-match": "*" } });
       }
-      if (!isSplit) return await visitor.form("/ui/file/rename", { name: from, cid, to });
+      if (!isSplit && folderOf(from) === folderOf(to)) {
+        return await visitor.form("/ui/forms/file/rename", { name: from, cid, as: baseOf(to) });
+      }
+      if (!isSplit) {
+        const fields = { pick: from, into: folderOf(to), as: baseOf(to) };
+        return await visitor.form("/ui/forms/files/move", fields, /1 file was moved\./);
+      }
       const named = await visitor.api("PUT", filePath(to, { from: cid, formerly: from }));
       return named.ok ? await visitor.api("DELETE", filePath(from, { moved: "1", to })) : named;
     };
@@ -234,7 +252,7 @@ const remove: Step = {
       if (way === "api") {
         return await visitor.api("DELETE", filePath(name, variant ? { moved: "1" } : {}));
       }
-      return await visitor.form("/ui/file/delete", { name, cid: await cidOf(visitor, name) });
+      return await visitor.form("/ui/forms/file/delete", { name, cid: await cidOf(visitor, name) });
     };
     const outcome = allOf(isAllowed(who), variant === undefined || "either");
     const apply = (model: Model) => {
@@ -284,8 +302,7 @@ const keepOneCopy: Step = {
       async perform(visitor) {
         if (way === "cli") return await visitor.cli("copies", name, "1");
         if (way === "api") return await visitor.json("PATCH", filePath(name), { replicas: 1 });
-        const cid = await cidOf(visitor, name);
-        return await visitor.form("/ui/file/copies", { name, cid, replicas: 1 });
+        return await visitor.form("/ui/forms/file/copies", { name, replicas: 1 });
       },
       apply: (model) => void (model.needsAllNodes = true),
     };

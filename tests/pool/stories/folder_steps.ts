@@ -1,15 +1,50 @@
 // Steps with a folder and all that is in it: rename, copy and delete.
 
 import type { Dice } from "./dice.ts";
-import { copyOf, type Credential, endCredentials, isAdmin, may, type Model } from "./model.ts";
-import { allGrants, owns, type Pair, parentOf, sharesOf, topOf, type Way } from "./model.ts";
-import { deleteFile, entryOf, filesBelow, moveFile, moveTrash } from "./model_files.ts";
-import { putFile, usage } from "./model_files.ts";
-import { credentialsOn, endSettings, hasAttachments, isShared } from "./model_folders.ts";
-import { losesAttachments, moveAttachments } from "./model_folders.ts";
+import {
+  allGrants,
+  copyOf,
+  type Credential,
+  endCredentials,
+  isAdmin,
+  may,
+  type Model,
+  owns,
+  type Pair,
+  parentOf,
+  sharesOf,
+  topOf,
+  type Way,
+} from "./model.ts";
+import {
+  deleteFile,
+  entryOf,
+  filesBelow,
+  moveFile,
+  moveTrash,
+  putFile,
+  usage,
+} from "./model_files.ts";
+import {
+  credentialsOn,
+  endSettings,
+  hasAttachments,
+  isShared,
+  losesAttachments,
+  moveAttachments,
+} from "./model_folders.ts";
 import { forgetLinks } from "./model_links.ts";
-import { allOf, byQuota, knownFolders, type Outcome, pickActor, pickName } from "./step.ts";
-import { type Actor, type Step, transferByDav } from "./step.ts";
+import {
+  type Actor,
+  allOf,
+  byQuota,
+  knownFolders,
+  type Outcome,
+  pickActor,
+  pickName,
+  type Step,
+  transferByDav,
+} from "./step.ts";
 import { bySync, orSync } from "./sync_way.ts";
 import type { Visitor } from "./visitor.ts";
 import { removePaused, settlePaused } from "./model_pauses.ts";
@@ -165,7 +200,7 @@ export async function sendDeletion(
   if (way === "cli") return await visitor.cli("rm", "-r", keepAccess && "--keep-access", folder);
   if (way === "dav") return await visitor.dav("DELETE", folder);
   const fields = { pick: folder, folder: parentOf(folder) };
-  return await visitor.form("/ui/files/delete", fields, /^(?!.*\.txt( and \d+ \w+)? stay)/s);
+  return await visitor.form("/ui/forms/files/delete", fields, /^(?!.*\.txt( and \d+ \w+)? stay)/s);
 }
 
 export function deleteFiles(model: Model, folder: string): void {
@@ -228,7 +263,7 @@ async function sendRename(
     const [folder, into] = [parentOf(from), parentOf(to)];
     const fields = { pick: from, folder, into, as: to.slice(into.length, -1) };
     const done = /[1-9]\d* files? w\w+ moved\.(<| Also moved)/;
-    return await visitor.form("/ui/files/move", fields, done);
+    return await visitor.form("/ui/forms/files/move", fields, done);
   }
   const answer = await visitor.json("POST", "/api/moves", { ...pair, replace, confirm });
   return { ok: answer.ok && JSON.parse(answer.text).stayed.length === 0 };

@@ -2,8 +2,16 @@
 // it, so the model has no paused state between steps.
 // Source: docs/folders.md
 
-import { type Credential, endCredentials, inheritedBy, may, type Model } from "./model.ts";
-import { parentOf, token, topOf } from "./model.ts";
+import {
+  type Credential,
+  endCredentials,
+  inheritedBy,
+  may,
+  type Model,
+  parentOf,
+  token,
+  topOf,
+} from "./model.ts";
 import { credentialsOn } from "./model_folders.ts";
 import { queryOf, Violation } from "./step.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
@@ -67,10 +75,7 @@ export async function settlePaused(
   const { text } = await admin.api("GET", `/api/folders${queryOf({ name: folder })}`);
   const paused: { folder: string }[] = JSON.parse(text).paused ?? [];
   for (const name of new Set(paused.map((item) => item.folder))) {
-    const answer = await admin.api("POST", "/ui/files/paused", {
-      body: String(new URLSearchParams({ folder: name, choice })),
-      headers: { "content-type": "application/x-www-form-urlencoded" },
-    });
+    const answer = await admin.form("/ui/forms/files/paused", { folder: name, choice });
     if (!answer.ok) throw new Violation("result", `cannot ${choice} ${name}: ${wordsOf(answer)}`);
   }
 }

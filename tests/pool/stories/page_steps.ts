@@ -3,11 +3,18 @@
 
 import { spaceFigures } from "../../http/space_figures.ts";
 import { differences } from "./checks.ts";
-import { allGrants, type Credential, isAdmin, isLive, may, type Model } from "./model.ts";
-import { owns, topOf } from "./model.ts";
+import {
+  allGrants,
+  type Credential,
+  isAdmin,
+  isLive,
+  may,
+  type Model,
+  owns,
+  topOf,
+} from "./model.ts";
 import { contentsOf, filesBelow } from "./model_files.ts";
-import { allOf, pickActor, pickFolder, queryOf } from "./step.ts";
-import { type Step, Violation } from "./step.ts";
+import { allOf, pickActor, pickFolder, queryOf, type Step, Violation } from "./step.ts";
 import type { Visitor } from "./visitor.ts";
 
 const hourMs = 3_600_000;
@@ -78,7 +85,7 @@ const discardUploads: Step = {
       },
       logs: { action: "uploads.discard", subject: folder || "the pool" },
       async perform(visitor) {
-        const answer = await visitor.form("/ui/space/uploads", { folder });
+        const answer = await visitor.form("/ui/forms/space/uploads", { folder });
         if (!answer.ok) return answer;
         // Another node's index may learn of the deletions later, so ask the same node.
         const { text } = await visitor.api("GET", `/ui/space${queryOf({ folder })}`);

@@ -22,8 +22,15 @@ import {
   token,
   topOf,
 } from "./model.ts";
-import { deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
-import { putFileAsAdmin, restoreFile } from "./model_files.ts";
+import {
+  deleteFile,
+  entryOf,
+  filesBelow,
+  moveFile,
+  putFile,
+  putFileAsAdmin,
+  restoreFile,
+} from "./model_files.ts";
 import { isShared } from "./model_folders.ts";
 import type { Dice } from "./dice.ts";
 import {
@@ -35,8 +42,9 @@ import {
   pickFile,
   pickNewName,
   queryOf,
+  type Step,
+  Violation,
 } from "./step.ts";
-import { type Step, Violation } from "./step.ts";
 import { contentsIn, earlierOf, surveyFiles } from "./survey.ts";
 import { isCalm } from "./undo_steps.ts";
 import { type Answer, Visitor, wordsOf } from "./visitor.ts";
@@ -69,7 +77,11 @@ const undoDeletion: Step = {
         ),
       },
       async perform(visitor) {
-        const page = await visitor.form("/ui/files/delete", { pick, folder: parentOf(pick) });
+        const page = await visitor.form(
+          "/ui/forms/files/delete",
+          { pick, folder: parentOf(pick) },
+          /deleted/,
+        );
         const admin = new Visitor(visitor.stage, { ...visitor, who: token });
         if (rewritten) await admin.api("PUT", filePath(rewritten), { body: content });
         const answer = await pressUndo(visitor, {
@@ -213,8 +225,8 @@ const recover: Step = {
         const { keyId } = JSON.parse((await visitor.api("GET", "/api/me")).text);
         const admin = new Visitor(visitor.stage, { ...visitor, who: token });
         const { text } = await admin.api("GET", `/ui/undo${queryOf({ by: keyId, at })}`);
-        const { status, headers } = await admin.api("POST", "/ui/undo", {
-          body: `${fieldsOfForm(text, "/ui/undo")}&confirm=1`,
+        const { status, headers } = await admin.api("POST", "/ui/forms/undo/recover", {
+          body: `${fieldsOfForm(text, "/ui/forms/undo/recover")}&confirm=1`,
           headers: { "content-type": "application/x-www-form-urlencoded" },
         });
         if (status !== 303) return { ok: false };
@@ -253,7 +265,7 @@ export function pickLogin(
 async function moveAndUndo(visitor: Visitor, { from, to }: Pair): Promise<Answer> {
   const [folder, into] = [parentOf(from), parentOf(to)];
   const fields = { pick: from, folder, into, as: to.slice(into.length).replace(/\/$/, "") };
-  const page = await visitor.form("/ui/files/move", fields, /[1-9]\d* files? w\w+ moved\./);
+  const page = await visitor.form("/ui/forms/files/move", fields, /[1-9]\d* files? w\w+ moved\./);
   const done = /files? w\w+ moved back\.( The undo is incomplete: [^<]*)?</;
   return page.ok ? await pressUndo(visitor, { page, done }) : page;
 }
@@ -291,11 +303,11 @@ export async function pressUndo(
   visitor: Visitor,
   { page, done }: { readonly page: Answer; readonly done: RegExp },
 ): Promise<Answer> {
-  const [form] = /action="\/ui\/files\/undo">.*?<\/form>/s.exec(page.text) ?? [];
+  const [form] = /action="\/ui\/forms\/files\/undo".*?<\/form>/s.exec(page.text) ?? [];
   if (form === undefined) throw new Violation("result", `no Undo is offered: ${wordsOf(page)}`);
-  const inputs = [...form.matchAll(/name="(\w+)" value="([^"]*)"/g)];
+  const inputs = [...form.matchAll(/name="([a-z]+)" value="([^"]*)"/g)];
   const fields = Object.fromEntries(inputs.map(([, name, value]) => [name, value]));
-  const answer = await visitor.form("/ui/files/undo", fields, done);
+  const answer = await visitor.form("/ui/forms/files/undo", fields, done);
   if (!answer.ok) throw new Violation("result", `Undo has failed: ${wordsOf(answer)}`);
   return answer;
 }

@@ -18,8 +18,20 @@ import { bringPast, deleteFile, entryOf, filesBelow, moveFile, putFile } from ".
 import { hasAttachments } from "./model_folders.ts";
 import { forgetLinks } from "./model_links.ts";
 import { type Allowed, isRenamedSince, readersIn, resultsOfRestore } from "./model_past.ts";
-import { allOf, filePath, newContent, pickActor, pickFolder, reachesByS3 } from "./step.ts";
-import { type Actor, queryOf, type Step, transferByDav, untilJobEnds, Violation } from "./step.ts";
+import {
+  type Actor,
+  allOf,
+  filePath,
+  newContent,
+  pickActor,
+  pickFolder,
+  queryOf,
+  reachesByS3,
+  type Step,
+  transferByDav,
+  untilJobEnds,
+  Violation,
+} from "./step.ts";
 import { Visitor } from "./visitor.ts";
 import { seesWholePast } from "./model_sight.ts";
 
@@ -365,7 +377,7 @@ async function restore(
   await visitor.api("GET", `/api/undo${queryOf(query)}`);
   const begun = way === "api"
     ? await visitor.json("POST", "/api/undo", { ...asked, confirm: isConfirmed })
-    : await visitor.form("/ui/undo", {
+    : await visitor.form("/ui/forms/undo/restore", {
       folder,
       at,
       by,

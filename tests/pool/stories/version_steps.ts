@@ -86,7 +86,11 @@ const undelete: Step = {
         }
         return actor.way === "api"
           ? withFiles(await visitor.api("POST", `/api/trash${queryOf({ prefix, ...confirm })}`))
-          : await visitor.form("/ui/trash/restore", { prefix, ...confirm }, /Restored [1-9]/);
+          : await visitor.form(
+            "/ui/forms/trash/restore-all",
+{ prefix, _consent: isConfirmed ? "yes" : undefined },
+            /Restored [1-9]/,
+          );
       },
       apply,
     };
@@ -134,7 +138,7 @@ const emptyTrash: Step = {
           ? await visitor.cli("trash", "--empty", "--force", ...held ? ["--held"] : [], prefix)
           : way === "api"
           ? withFiles(await visitor.api("DELETE", `/api/trash${queryOf(asked)}`))
-          : await visitor.form("/ui/trash/empty", asked, /Deleted [1-9]/);
+          : await visitor.form("/ui/forms/trash/empty", asked, /Deleted [1-9]/);
         // A purge that keeps some files reports a failure, but has still deleted the others.
         return { ok: ok || isPartial };
       },
@@ -186,7 +190,7 @@ const purgePast: Step = {
       outcome: "done",
       logs: isSure ? { action: "trash.purge", subject: folder } : undefined,
       async perform(visitor) {
-        const answer = await visitor.form("/ui/space/purge", { folder });
+        const answer = await visitor.form("/ui/forms/space/purge", { folder });
         const { admin } = visitor;
         for (const [name] of answer.ok ? entries : []) {
           if ((await earlierOf(admin, name)).length === 0) continue;
@@ -228,7 +232,9 @@ const restoreVersion: Step = {
         if (way === "api") {
           return await visitor.api("POST", `/api/versions${queryOf({ name, id })}`);
         }
-        if (way === "dashboard") return await visitor.form("/ui/file/restore-kept", { name, id });
+        if (way === "dashboard") {
+          return await visitor.form("/ui/forms/file/restore-kept", { name, id });
+        }
         const headers = { "x-amz-copy-source": `/${name}?versionId=${id}` };
         return await visitor.s3("PUT", name, { headers });
       }
@@ -238,7 +244,12 @@ const restoreVersion: Step = {
       const { cid } = await rowOf(visitor, { path: versions, content });
       if (way === "cli") return await visitor.cli("link", "--force", cid, name);
       if (way === "api") return await visitor.api("PUT", filePath(name, { from: cid }));
-      return await visitor.form("/ui/file/restore", { name, cid, replicas: 3, confirm: 1 });
+      return await visitor.form("/ui/forms/file/restore", {
+        name,
+        cid,
+        replicas: 3,
+        _consent: "yes",
+      });
     };
     const mayRead = readableContents(model, who).has(content.id);
     const isShown = mustSee(model, who, name, content.id) || "either";

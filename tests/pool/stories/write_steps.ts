@@ -5,10 +5,24 @@ import { filesBelow, putFile, usage } from "./model_files.ts";
 import { linkSituations } from "./model_links.ts";
 import { saveThroughProxy } from "./address_steps.ts";
 import { completeParts, sendInParts, sendParts } from "./api_parts.ts";
-import { allOf, allWays, byQuota, cidOf, filePath, makeParents, newContent } from "./step.ts";
-import { type Act, type Actor } from "./step.ts";
+import {
+  type Act,
+  type Actor,
+  allOf,
+  allWays,
+  byQuota,
+  cidOf,
+  filePath,
+  makeParents,
+  newContent,
+  pickActor,
+  pickFolder,
+  pickTarget,
+  reachesByS3,
+  type Step,
+  Violation,
+} from "./step.ts";
 import { bySync, orSync } from "./sync_way.ts";
-import { pickActor, pickFolder, pickTarget, reachesByS3, type Step, Violation } from "./step.ts";
 import { type Answer, textOf, type Visitor } from "./visitor.ts";
 
 /** Only files from 1 MiB on are stored in an erasure code. */
@@ -59,7 +73,7 @@ const write: Step = {
       if (way === "api") return await visitor.api("PUT", filePath(name), { body: content });
       if (way === "s3") return await visitor.s3("PUT", name, { body: content, ...tagged(content) });
       const cid = await cidOf(visitor, name);
-      return await visitor.form("/ui/edit", { name, cid, text: content });
+      return await visitor.form("/ui/forms/file/save", { name, cid, text: content });
     };
     const says = `writes ${content.id} to ${name}`;
     const saved = model.backup?.files.get(name)?.present;

@@ -30,7 +30,9 @@ const exemptions: Exemptions = {
   "it is a button beside another form":
     /\/(reset|reset-setting|\w+-notify|cancel-job|revoke-key|logins\/end(-all)?)$/,
   "dav_writers.ts covers it": /^\/dav\//,
-  "its field is for a button that does the same as /ui/share": /\/files\/move \(days\)$/,
+  "it does the same as /ui/forms/file/share": /\/files\/share \(days\)$/,
+  "it is a button of a selection, or follows one":
+    /\/files\/(pick-target|move|copy|archive|delete)$|\/trash\/delete$/,
   "it only refers to something that exists": /\/links\/revoke-address$/,
 };
 
@@ -41,9 +43,9 @@ const examples: Readonly<Record<string, string>> = {
   "/ui/forms/buckets/save mode": "GOVERNANCE",
   "/ui/forms/buckets/save days": "1",
   "/ui/forms/buckets/save sure": "1",
-  "/ui/file/rename as": "b.txt",
-  "/ui/files/move as": "b.txt",
-  "/ui/file/copies replicas": "1",
+  "/ui/forms/file/rename as": "b.txt",
+  "/ui/forms/files/rename as": "b.txt",
+  "/ui/forms/file/copies replicas": "1",
   "/ui/forms/links/create name": "anna/docs/",
   "/ui/forms/links/create kind": "upload",
   "keep-versions": "9",
@@ -104,12 +106,13 @@ export function formWriters(app: App, pages: Iterable<readonly [Read, string]>):
 
 /** The forms that upload a file: on the Files page, and on the page of an upload link. */
 export function uploadWriters({ grant }: Variables): Writer[] {
-  const targets = { "/ui/files/upload": "?folder=anna/docs/", "/s/": `${grant}/` };
+  const targets = { "/ui/forms/files/upload": "", "/s/": `${grant}/` };
+  const fields = { _page: "/ui/files", _once: "upload", folder: "anna/docs/" };
   return Object.entries(targets).map(([path, rest]) =>
     templateWriter(`POST ${path} (file)`, "member", {
       method: "POST",
       target: path + rest,
-      ...uploadForm(),
+      ...uploadForm(path === "/s/" ? {} : fields),
     })
   );
 }

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { createFixture, type Fixture } from "../../http/app_fixture.ts";
+import { askBy, postForm, sendForm, stamped } from "../../http/html_forms.ts";
 
 async function fixtureWith(names: readonly string[]): Promise<Fixture> {
   const fixture = createFixture();
@@ -12,18 +13,22 @@ async function fixtureWith(names: readonly string[]): Promise<Fixture> {
   return fixture;
 }
 
-function order(fixture: Fixture, path: string, picks: readonly string[], more = {}) {
-  const body = new URLSearchParams({ folder: "", ...more });
-  for (const pick of picks) body.append("pick", pick);
-  const headers = { "content-type": "application/x-www-form-urlencoded" };
-  return fixture.ask(`/ui/files/${path}`, { method: "POST", body, headers });
+/** Sends a form of the list, and follows its redirect. */
+async function order(fixture: Fixture, path: string, pick: readonly string[], more = {}) {
+  const body = stamped({ folder: "", pick, ...more });
+  const answer = await fixture.ask(`/ui/forms/files/${path}`, { method: "POST", body });
+  const next = answer.headers.get("location");
+  return next === null ? answer : await fixture.ask(next);
 }
 
 const namesOf = (fixture: Fixture) => [...fixture.pool.files().keys()].sort();
 
 Deno.test("a selection moves, and a folder keeps what is in it", async () => {
   const fixture = await fixtureWith(["a/1", "a/b/2", "c"]);
-  assert.match(await (await order(fixture, "move", ["a/", "c"])).text(), /Move 2 items/);
+  assert.match(
+    await (await order(fixture, "pick-target", ["a/", "c"], { kind: "move" })).text(),
+    /Move 2 items/,
+  );
   const told = await (await order(fixture, "move", ["a/", "c"], { into: "new/place/" })).text();
   assert.match(told, /3 files were moved\./);
   assert.deepEqual(namesOf(fixture), ["new/place/a/1", "new/place/a/b/2", "new/place/c"]);
@@ -95,9 +100,8 @@ Deno.test("a selection has one link, which opens a list and gives an archive", a
 Deno.test("a folder is made empty, is named like its parent's row, moves, and goes", async () => {
   const fixture = await fixtureWith(["a/1"]);
   const made = await order(fixture, "folder", [], { folder: "a/", name: "new" });
-  assert.equal(made.headers.get("location"), "/ui/files?prefix=a%2Fnew%2F");
+  assert.match(await made.text(), /<h1>new<.*folder is empty\./s);
   const page = async (path: string) => await (await fixture.ask(path)).text();
-  assert.match(await page("/ui/files?prefix=a%2Fnew%2F"), /<h1>new<.*folder is empty\./s);
   assert.match(await page("/ui/files?prefix=a%2F"), /<h1>a<.*1 file.*>new<.*0 files/s);
   assert.match(await page("/ui/files?q=new"), /1 result for/);
   assert.equal((await order(fixture, "folder", [], { name: "../b" })).status, 422);
@@ -110,20 +114,57 @@ Deno.test("a folder is made empty, is named like its parent's row, moves, and go
   assert.deepEqual(namesOf(fixture), ["a/1"]);
 });
 
-Deno.test("a selection is copied, and no file is overwritten", async () => {
-  const fixture = await fixtureWith(["a/1", "a/2", "b/a/1", "c.txt"]);
-  const told = await (await order(fixture, "copy", ["a/", "c.txt"], { into: "b" })).text();
-  assert.match(told, /2 files were copied\. a\/1 was not copied\./);
-  assert.deepEqual(namesOf(fixture), ["a/1", "a/2", "b/a/1", "b/a/2", "b/c.txt", "c.txt"]);
-  assert.equal(await (await fixture.ask("/api/files/b/a/1")).text(), "b/a/1");
-  await order(fixture, "copy", ["c.txt"], { into: "" });
-  assert.ok(namesOf(fixture).includes("c copy.txt"), "a copy in the same folder gets a free name");
+Deno.test("every copy gets a free name, so none is skipped or merged", async () => {
+  const fixture = await fixtureWith(["a/1", "b/a/2", "c.txt"]);
+  const copy = async (into: string) =>
+    await (await order(fixture, "copy", ["a/", "c.txt"], { into })).text();
+  assert.match(await copy("b"), /2 files were copied\. New name: a copy\./);
+  assert.match(await copy(""), /New names: a copy, c copy\.txt\./);
+  assert.match(await copy(""), /New names: a copy 2, c copy 2\.txt\./);
+  assert.deepEqual(namesOf(fixture), [
+    ...["a copy 2/1", "a copy/1", "a/1", "b/a copy/1", "b/a/2", "b/c.txt"],
+    ...["c copy 2.txt", "c copy.txt", "c.txt"],
+  ]);
+});
+
+Deno.test("a double click on Delete keeps its Undo, and the list keeps its place", async () => {
+  const fixture = await fixtureWith(["d/a/1", "d/a/2", "d/b"]);
+  const [ask, action] = [askBy(fixture.ask), "/ui/forms/files/delete"];
+  const place = "/ui/files?prefix=d%2F&order=size&look=list";
+  const form = { page: (await ask(`GET ${place}`)).text, action, edits: { pick: ["d/a/"] } };
+  const [, { text, location }] = await Promise.all([sendForm(ask, form), sendForm(ask, form)]);
+  assert.ok(location?.startsWith(`${place}&sent=`), `${location}`);
+  assert.match(text, /2 files were deleted/);
+  assert.match(
+    await order(fixture, "delete", ["d/a/1"]).then((one) => one.text()),
+    /Nothing was deleted/,
+  );
+  const undone = await sendForm(ask, { page: text, action: "/ui/forms/files/undo" });
+  assert.match(undone.text, /2 files were restored/);
+  assert.ok(undone.location?.startsWith(place));
+  assert.deepEqual(namesOf(fixture), ["d/a/1", "d/a/2", "d/b"]);
+});
+
+Deno.test("the picker is a page that returns to its list, and a refused name stays", async () => {
+  const fixture = await fixtureWith(["d/a", "d/b"]);
+  const [ask, place] = [askBy(fixture.ask), "/ui/files?prefix=d%2F&order=size"];
+  const send = (page: string, verb: string, edits = {}) =>
+    sendForm(ask, { page, action: `/ui/forms/files/${verb}`, edits });
+  const rename = { _page: place, pick: "d/a", as: "b" };
+  const taken = await postForm(ask, "/ui/forms/files/rename", rename);
+  assert.match(`${taken.status} ${taken.text}`, /^409 .*name="as"[^>]*value="b".*name is taken/s);
+  const picker = await send(place, "pick-target", { all: "d/", kind: "move" });
+  const refused = await send(picker.location ?? "", "folder", { name: "x/y" });
+  assert.match(refused.text, /Move 2 items.*value="x\/y".*cannot contain a slash/s);
+  const moved = await send((await send(refused.text, "folder", { name: "x" })).text, "move");
+  assert.ok(moved.location?.startsWith(place));
+  assert.deepEqual(namesOf(fixture), ["d/x/a", "d/x/b"]);
 });
 
 Deno.test("the folder picker pages through all folders, and a search reports its limit", async () => {
   const fixture = await fixtureWith(Array.from({ length: 201 }, (_, at) => `case-${at}/a`));
   const picker = async (query: string) =>
-    await (await order(fixture, `move?open=${query}`, ["case-0/a"])).text();
+    await (await fixture.ask(`/ui/files/target?pick=case-0/a&open=${query}`)).text();
   assert.match(await picker(""), /case-9<.*case-10<.*case-199<.*from=200.*More folders/s);
   const last = await picker("&from=200");
   assert.match(last, /Previous folders.*case-200</s);

@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { createFixture, type Fixture, node, status } from "../../http/app_fixture.ts";
 import { tokenHeader } from "../../http/token_fetch.ts";
+import { askBy, sendForm, stamped } from "../../http/html_forms.ts";
 
 const hostileNames = [
   '<img src=x onerror="alert(1)">.txt',
@@ -53,7 +54,7 @@ async function put(fixture: Fixture, name: string, body = "x"): Promise<string> 
 function post(fixture: Fixture, path: string, fields: Record<string, string>, headers = {}) {
   return fixture.ask(path, {
     method: "POST",
-    body: new URLSearchParams(fields),
+    body: stamped(fields),
     headers: { "content-type": "application/x-www-form-urlencoded", ...headers },
   });
 }
@@ -199,54 +200,52 @@ Deno.test("rename moves the name, and refuses one that is taken or a version tha
   const fixture = createFixture();
   const cid = await put(fixture, "old name.txt", "one");
   await put(fixture, "taken.txt", "two");
-  const taken = await post(fixture, "/ui/file/rename", {
+  const taken = await post(fixture, "/ui/forms/file/rename", {
+    _page: "/ui/file?name=old%20name.txt",
     name: "old name.txt",
     cid,
-    to: "taken.txt",
+    as: "taken.txt",
   });
-  assert.equal(taken.status, 200);
-  assert.match(await taken.text(), /notice is-risk/);
+  assert.equal(taken.status, 409);
+  assert.match(await taken.text(), /value="taken\.txt".*the name is taken/s);
   assert.equal(await (await fixture.ask("/api/files/taken.txt")).text(), "two");
-  const done = await post(fixture, "/ui/file/rename", {
+  const done = await post(fixture, "/ui/forms/file/rename", {
     name: "old name.txt",
     cid,
-    to: "a/new.txt",
+    as: "new.txt",
   });
   assert.equal(done.status, 303);
-  assert.equal(done.headers.get("location"), "/ui/file?name=a%2Fnew.txt");
+  assert.match(done.headers.get("location") ?? "", /^\/ui\/file\?name=new\.txt&sent=/);
   assert.equal((await fixture.ask("/api/files/old%20name.txt")).status, 404);
-  assert.equal(await (await fixture.ask("/api/files/a/new.txt")).text(), "one");
+  assert.equal(await (await fixture.ask("/api/files/new.txt")).text(), "one");
   const other = await put(fixture, "other.txt", "three");
-  const stale = await post(fixture, "/ui/file/delete", { name: "a/new.txt", cid: other });
-  assert.equal(stale.status, 200, "the file's page with the reason");
-  assert.equal((await fixture.ask("/api/files/a/new.txt")).status, 200);
+  const stale = await post(fixture, "/ui/forms/file/delete", { name: "new.txt", cid: other });
+  assert.equal(stale.status, 412);
+  assert.equal((await fixture.ask("/api/files/new.txt")).status, 200);
 });
 
 Deno.test("copy, copies and delete do what they say", async () => {
   const fixture = createFixture();
   const cid = await put(fixture, "a.txt", "one");
-  await post(fixture, "/ui/file/copy", { name: "a.txt", cid, to: "b.txt" });
+  await post(fixture, "/ui/forms/file/copy", { name: "a.txt", cid, as: "b.txt" });
   assert.equal(await (await fixture.ask("/api/files/b.txt")).text(), "one");
-  await post(fixture, "/ui/file/copies", { name: "a.txt", cid, replicas: "5" });
+  await post(fixture, "/ui/forms/file/copies", { name: "a.txt", replicas: "5" });
   assert.equal(fixture.pool.files().get("a.txt")?.replicas.wanted, 5);
-  const wrong = await post(fixture, "/ui/file/copies", { name: "a.txt", cid, replicas: "99" });
+  const wrong = await post(fixture, "/ui/forms/file/copies", { name: "a.txt", replicas: "99" });
   assert.match(await wrong.text(), /from 1 to 9/);
-  const gone = await post(fixture, "/ui/file/delete", { name: "a.txt", cid });
-  assert.match(gone.headers.get("location") ?? "", /^\/ui\/files\?prefix=&deleted=a\.txt&/);
+  const gone = await post(fixture, "/ui/forms/file/delete", { name: "a.txt", cid });
+  assert.match(gone.headers.get("location") ?? "", /^\/ui\/files\?sent=/);
   assert.equal((await fixture.ask("/api/files/a.txt")).status, 404);
 });
 
 Deno.test("a share link is made by a form, works, and is not kept by caches", async () => {
   const fixture = createFixture();
   await put(fixture, "a b.txt", "shared");
-  const whole = await post(fixture, "/ui/share", { name: "a b.txt", days: "7" });
-  assert.match(await whole.text(), /<html/);
-  const part = await post(fixture, "/ui/share", { name: "a b.txt", days: "7" }, {
-    "hx-request": "true",
+  const { headers, text: html } = await sendForm(askBy(fixture.ask), {
+    page: "/ui/file?name=a%20b.txt",
+    action: "/ui/forms/file/share",
   });
-  assert.equal(part.headers.get("cache-control"), "no-store");
-  const html = await part.text();
-  assert.ok(!html.includes("<html"));
+  assert.equal(headers.get("cache-control"), "no-store");
   const url = /value="(http[^"]+\/s\/[^"]+)"/.exec(html)?.[1] ?? "";
   assert.equal(await (await fixture.ask(url)).text(), "shared");
 });
@@ -256,18 +255,24 @@ Deno.test("no form works from another site, by GET, or with another type of body
   const cid = await put(fixture, "a.txt");
   const fields = { name: "a.txt", cid };
   for (const headers of [{ "sec-fetch-site": "cross-site" }, { origin: "https://evil.example" }]) {
-    assert.equal((await post(fixture, "/ui/file/delete", fields, headers)).status, 403);
+    assert.equal((await post(fixture, "/ui/forms/file/delete", fields, headers)).status, 403);
   }
-  assert.equal((await post(fixture, "/ui/file/delete", fields, { origin: "null" })).status, 403);
-  assert.equal((await fixture.ask(`/ui/file/delete?${new URLSearchParams(fields)}`)).status, 405);
+  assert.equal(
+    (await post(fixture, "/ui/forms/file/delete", fields, { origin: "null" })).status,
+    403,
+  );
+  assert.equal(
+    (await fixture.ask(`/ui/forms/file/delete?${new URLSearchParams(fields)}`)).status,
+    405,
+  );
   const plain = { "content-type": "text/plain" };
-  assert.equal((await post(fixture, "/ui/file/delete", fields, plain)).status, 400);
+  assert.equal((await post(fixture, "/ui/forms/file/delete", fields, plain)).status, 400);
   assert.equal((await fixture.ask("/api/files/a.txt")).status, 200);
 });
 
 Deno.test("the theme is a cookie, and its form leads nowhere else", async () => {
   const fixture = createFixture();
-  const set = await post(fixture, "/ui/theme", { theme: "dark", back: "/ui/nodes" });
+  const set = await post(fixture, "/ui/forms/theme/set", { theme: "dark", _page: "/ui/nodes" });
   assert.equal(set.headers.get("location"), "/ui/nodes");
   const cookie = set.headers.get("set-cookie")?.split(";")[0] ?? "";
   const html = await (await fixture.ask("/", { headers: { cookie } })).text();
@@ -280,7 +285,7 @@ Deno.test("the theme is a cookie, and its form leads nowhere else", async () => 
     "/\n/x",
   ];
   for (const back of away) {
-    const answer = await post(fixture, "/ui/theme", { theme: "x", back });
+    const answer = await post(fixture, "/ui/forms/theme/set", { theme: "auto", _page: back });
     assert.equal(answer.headers.get("location"), "/");
   }
 });
@@ -311,7 +316,7 @@ Deno.test("a page or form that is refused says why, with the right status", asyn
   const { ask } = fixture;
   const refused = [
     await ask("/ui/file?name=nothing"),
-    await post(fixture, "/ui/share", { name: "nothing", days: "1" }),
+    await post(fixture, "/ui/forms/file/share", { name: "nothing", days: "1" }),
   ];
   for (const answer of refused) {
     assert.equal(answer.status, 404);

@@ -34,6 +34,9 @@ async function open(address: string, row: Element, id: "row-menu" | "row-rename"
   if (page.getElementById("row-menu") === null) {
     return await visit(new URL(address, location.href), { kind: "link" });
   }
+  // Their forms return to this list, which also shows a refusal.
+  const here = document.querySelector("#picked [name=_page]")?.getAttribute("value") ?? "";
+  for (const field of page.querySelectorAll("[name=_page]")) field.setAttribute("value", here);
   const [menu, rename] = [page.getElementById("row-menu"), page.getElementById("row-rename")];
   menu?.querySelector("[href='#row-rename']")?.addEventListener("click", (event) => {
     event.preventDefault();

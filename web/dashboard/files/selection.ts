@@ -33,6 +33,11 @@ export function startSelection(): void {
   });
   on("rows", () => isAll && show());
   keepAcrossPages();
+  // A refused order comes back with its selection.
+  on("page", () => {
+    for (const box of boxes()) if (box.defaultChecked) picked.add(box.value);
+    show();
+  });
   addEventListener("keydown", handleKey);
   startDragging();
   // After Back from another site, the browser restores the boxes and not this script's memory.
@@ -188,19 +193,18 @@ function startDragging(): void {
     const found = targetOf(event);
     if (found === undefined) return;
     event.preventDefault();
-    const [all, here] = [
-      allBox(),
-      form()?.querySelector("[name=folder]")?.getAttribute("value") ?? "",
-    ];
+    const [all, list] = [allBox(), form()];
+    if (list === null) return;
+    const context = [...new FormData(list)].filter(([name]) => /^(_|folder$)/.test(name));
     // "Select all" cannot be dropped on one of its own rows, so this is a folder above.
     const rows = isAll && all?.name ? [["all", all.value]] : dragged.map((name) => ["pick", name]);
     const order = Object.assign(document.createElement("form"), {
       method: "post",
-      action: "/ui/files/move",
+      action: list.dataset["moves"],
       hidden: true,
     });
     for (
-      const [name, value] of [...rows, ["folder", here], ["into", found.folder], ["stay", "1"]]
+      const [name, value] of [...context, ...rows, ["into", found.folder]]
     ) {
       order.append(Object.assign(document.createElement("input"), { type: "hidden", name, value }));
     }

@@ -12,8 +12,6 @@ let nativeForm: HTMLFormElement | undefined;
 
 /** Starts to handle all navigation within the dashboard. */
 export function startNavigation(): void {
-  const address = document.querySelector("[data-address]")?.getAttribute("data-address");
-  if (address) history.replaceState(history.state, "", address);
   startHistory((needsPage) => {
     if (needsPage) void visit(new URL(location.href), { kind: "traversal" });
     else if (pendingCause()?.kind === "traversal") cancelVisit();

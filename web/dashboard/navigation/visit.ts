@@ -153,8 +153,7 @@ async function show(answer: Answer, { kind }: Cause): Promise<void> {
   if (kind !== "traversal" && !isRefusal) {
     savePlace();
     // The result of a form gets an entry too, so that Back returns to the form.
-    const address = next.querySelector("[data-address]")?.getAttribute("data-address") ??
-      (hasAddress ? url.href : undefined);
+    const address = hasAddress ? url.href : undefined;
     const isSame = address !== undefined && new URL(address, url).href === location.href;
     writeEntry(isSame || kind === "refresh" ? "replace" : "push", {
       url: address ?? location.href,

@@ -3,9 +3,8 @@
 import type { GroupRow, UserRow } from "../../../shared/api/people_answers.ts";
 import { accountNameRule } from "../../../shared/access/people/account_forms.ts";
 import { grantsText, loginText, usedText } from "../../../shared/words/people_words.ts";
-import { Checkbox, InputField } from "../base/fields.tsx";
+import { Checkbox, FormerAccessField, InputField } from "../base/fields.tsx";
 import { type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
-import { FormerAccessField } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { DisplayNameField } from "./invitation.tsx";
 import { groupHref, personHref, QuotaField, RoleField } from "./rights.tsx";

@@ -2,7 +2,7 @@
 
 import type { Admission, Claims, Verdict } from "../../../shared/access/people/sso.ts";
 import { LoneBox } from "../base/lone_page.tsx";
-import { Outcome } from "../base/outcome.tsx";
+import { Refusal, TextNotice } from "../base/picture.tsx";
 
 /** After a login. It goes on by itself. */
 export function SsoOnward({ name, next }: Readonly<Record<"name" | "next", string>>) {
@@ -17,7 +17,9 @@ export function SsoOnward({ name, next }: Readonly<Record<"name" | "next", strin
 export function SsoFailure({ reason }: { readonly reason: string }) {
   return (
     <LoneBox title="Log in" heading="Login failed.">
-      <Outcome told={null} refusal={reason} />
+      <div class="outcome" role="alert">
+        <Refusal text={reason} />
+      </div>
       <a class="btn btn-main" href="/login">Try again</a>
       <p class="caption">If it fails again, show this page to an admin.</p>
     </LoneBox>
@@ -50,7 +52,11 @@ export function SsoTest({ view }: { readonly view: TestView }) {
       title="Test of single sign-on"
       heading={isAdmitted ? "The test passed." : "This person would be refused."}
     >
-      <Outcome told={isAdmitted ? told : null} refusal={isAdmitted ? null : whyRefused(view)} />
+      <div class="outcome" role={isAdmitted ? "status" : "alert"}>
+        {isAdmitted
+          ? <TextNotice sign="seeding">{told}</TextNotice>
+          : <Refusal text={whyRefused(view)} />}
+      </div>
       <p class="said">
         Subject: <code>{subject}</code>
       </p>

@@ -73,19 +73,6 @@ export function TextField(props: Parameters<typeof InputField>[0]) {
   return <InputField {...verbatim} {...props} />;
 }
 
-/** The hidden field that names a form's size fields. Scripts do not send it. */
-export const sizeMarker = "typed-size";
-
-/** A labelled input for a size or a rate. formPage() refuses a value that is probably a slip. */
-export function SizeField(props: FieldProps & { readonly grows?: true }) {
-  return (
-    <>
-      <InputField {...verbatim} {...props} />
-      <input type="hidden" name={sizeMarker} value={props.name} />
-    </>
-  );
-}
-
 /** A search input whose label only screen readers announce. */
 export function SearchField({ label, ...input }: InputAttributes & { readonly label: string }) {
   return (
@@ -133,6 +120,14 @@ export function SelectField(
   );
 }
 
+/** The choice that a new user or bucket needs if others can reach the folder of that name. */
+export function FormerAccessField({ value }: { readonly value?: string }) {
+  const options = [["", "choose"], ["end", "revoke it"], ["keep", "keep it"]] as const;
+  return (
+    <SelectField label="Existing access" name="formerAccess" {...{ value, options }} required />
+  );
+}
+
 /**
  * A form field whose text can be pasted or loaded from a file. Loading needs the script
  * controls.ts. Its form lists it in `uploads`.
@@ -154,11 +149,6 @@ export function PasteOrUpload(
       </label>
     </>
   );
-}
-
-/** Sends what a field showed along with it, so that saving changes only what was edited. */
-export function Shown({ field, value }: Readonly<Record<"field" | "value", string>>) {
-  return <input type="hidden" name={`shown-${field}`} value={value} />;
 }
 
 /** Values that a form sends without showing them. A list is sent once for each item. */

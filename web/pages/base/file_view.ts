@@ -76,11 +76,8 @@ export interface FileView extends ContentView {
   readonly home: string | undefined;
   readonly people: People;
   readonly mayWrite: boolean;
-  readonly share: ShareLink | null;
   /** The script that decrypts a file in the browser; null when it was not made. */
   readonly decryptScript: string | null;
-  /** Why the last form was refused. */
-  readonly refusal: string | null;
   /** Earlier versions, the last replaced one first. */
   readonly versions: readonly VersionRow[];
   /** The versions that its bucket keeps, the present one first. */

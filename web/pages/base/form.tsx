@@ -19,11 +19,11 @@ import {
   type Typed,
   type TypedValues,
 } from "./form_spec.ts";
-import { Refusal, TextNotice } from "./picture.tsx";
+import { Notice, Refusal, TextNotice } from "./picture.tsx";
 
 /** The props of `<Form>` that bindForm() makes. */
 export interface FormProps {
-  readonly spec: Pick<FormSpec, "action" | "onlyReads" | "neverShown">;
+  readonly spec: Pick<FormSpec, "action" | "onlyReads" | "neverShown" | "takesFiles">;
   readonly hidden: TypedValues;
   readonly refused?: RefusedForm | undefined;
 }
@@ -58,7 +58,11 @@ type Binding<Spec extends FormSpec> =
   & (Spec["subject"] extends readonly [] ? { readonly subject?: undefined }
     : { readonly subject: Subject<Spec> })
   & (Spec extends { edits: true } ? { readonly shown: Shown<Spec> }
-    : { readonly shown?: Partial<Shown<Spec>> });
+    : { readonly shown?: Partial<Shown<Spec>> })
+  & {
+    /** Hidden fields that a refusal renews, such as the version that the page shows. */
+    readonly given?: Partial<Shown<Spec>>;
+  };
 
 const noticeMark = "data-form-notice";
 
@@ -68,7 +72,7 @@ export function bindForm<Spec extends FormSpec>(
   spec: Spec,
   binding: Binding<Spec>,
 ): BoundForm<Spec> {
-  const { subject = {}, shown = {} } = binding as Partial<Record<"subject" | "shown", TypedValues>>;
+  const { subject = {}, shown = {}, given } = binding as Partial<Record<string, TypedValues>>;
   const isThis = forms.refused?.action === spec.action && !forms.refused.isAtTop &&
     Object.entries(subject).every(([name, value]) => forms.refused?.subject[name] === value);
   const refused = isThis ? forms.refused : undefined;
@@ -81,7 +85,7 @@ export function bindForm<Spec extends FormSpec>(
     ...refused?.field === name && refused.consent === undefined &&
       refusalAttributes(refused.message),
   });
-  const hidden = { ...subject, ...spec.edits && { _shown: JSON.stringify(compared) } };
+  const hidden = { ...subject, ...given, ...spec.edits && { _shown: JSON.stringify(compared) } };
   return {
     props: { spec, hidden, refused },
     refused,
@@ -115,6 +119,7 @@ export function Form(
       method="post"
       action={spec.action}
       class={look || undefined}
+      enctype={spec.takesFiles && "multipart/form-data"}
       autocomplete="off"
       data-never-shown={spec.neverShown?.join(" ")}
       {...attributes}
@@ -151,7 +156,7 @@ export function FormRefusal({ refused }: Pick<FormProps, "refused">) {
     <div id={refusalId} class="form-refusal" role="alert" tabindex={-1} autofocus>
       {refused.consent === undefined ? <Refusal text={refused.message} /> : (
         <>
-          <TextNotice sign="suspect" tone="wanted">{refused.message}</TextNotice>
+          <Warning text={refused.message} />
           <Checkbox name="_consent" value={refused.consent}>Do it anyway</Checkbox>
         </>
       )}
@@ -189,6 +194,19 @@ export function withFormNotice(children: Child, frame: WithForms): Child {
   return raw(content.replace(/<main[^>]*>/, (start) => start + notice));
 }
 
+function Warning({ text }: { readonly text: string }) {
+  const [first, ...lines] = text.split("\n");
+  if (lines.length === 0) return <TextNotice sign="suspect" tone="wanted">{first}</TextNotice>;
+  return (
+    <Notice sign="suspect" tone="wanted">
+      <div>
+        <p>{first}</p>
+        <ul class="lines">{lines.map((line) => <li>{line}</li>)}</ul>
+      </div>
+    </Notice>
+  );
+}
+
 function Confirmation({ refused }: { readonly refused: RefusedForm }) {
   const { action, subject, typed, shown, consent = "" } = refused;
   const hidden = {
@@ -199,7 +217,7 @@ function Confirmation({ refused }: { readonly refused: RefusedForm }) {
   };
   return (
     <Form spec={{ action: action as FormSpec["action"] }} hidden={hidden} look="stack">
-      <TextNotice sign="suspect" tone="wanted">{refused.message}</TextNotice>
+      <Warning text={refused.message} />
       <div class="acts">
         <button type="submit" class="btn btn-risk">Do it anyway</button>
         <a class="btn" href={refused.page}>Cancel</a>

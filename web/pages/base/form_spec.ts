@@ -21,6 +21,8 @@ export interface FormSpec {
   readonly isOneValue?: true;
   /** The fields of `<PasteOrUpload>`. A chosen file replaces their text. */
   readonly uploads?: readonly string[];
+  /** Set if its last field chooses files of any size, which its handler reads as they arrive. */
+  readonly takesFiles?: true;
   /** Fields that a refusal leaves empty, such as a login's password. Make them `required`. */
   readonly neverShown?: readonly string[];
   /** The fields of other actions that share its `<form>`. Any other unknown field is refused. */
@@ -65,7 +67,7 @@ export interface RefusedForm {
   readonly page: string;
   readonly message: string;
   readonly field: string | undefined;
-  /** Set if `message` is a warning that the user may accept. */
+  /** Set if `message` is a warning that the user may accept. Its further lines are a list. */
   readonly consent: string | undefined;
   /** The `data` of the error, for a page that offers a way out. */
   readonly data: Readonly<Record<string, unknown>>;

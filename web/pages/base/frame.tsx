@@ -4,7 +4,7 @@ import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
 import { groupDefault } from "../../../shared/base/limits.ts";
 import { FindBox, FindButton } from "./find.tsx";
-import { withFormNotice } from "./form.tsx";
+import { buttonForm, Form, withFormNotice } from "./form.tsx";
 import { type PageForms, stampMarks } from "./form_spec.ts";
 import { helpHref } from "./help_topics.ts";
 import { type PageName, type Place, placesOf, type Visitor } from "./menu.ts";
@@ -12,6 +12,7 @@ import { PoolState, type PoolStateView, TitleAndIcon } from "./pool_state.tsx";
 import { MissingScriptsNotice } from "./script_build.tsx";
 import { Glyph } from "./picture.tsx";
 import { capital, plainDownloadAdvice } from "./words.ts";
+import { themeForm } from "./theme_form.ts";
 
 /** The script of the worker that seeds. */
 export const workerPath = "/static/tab-worker.js";
@@ -302,9 +303,8 @@ function Foot({ view }: { readonly view: FrameView }) {
         <form class="links" method="post" action="/logout">
           <button type="submit">Log out{view.user !== null && ` ${view.user.name}`}</button>
         </form>
-        <form class="links theme" method="post" action="/ui/theme" aria-label="Theme">
-          <input type="hidden" name="back" value={view.here} />
-          {(["auto", "light", "dark"] as const).map((theme) => (
+        <Form {...buttonForm(themeForm, {})} look="links theme" aria-label="Theme">
+          {themeForm.fields.theme.options.map((theme) => (
             <button
               type="submit"
               name="theme"
@@ -314,7 +314,7 @@ function Foot({ view }: { readonly view: FrameView }) {
               {capital(theme)}
             </button>
           ))}
-        </form>
+        </Form>
       </div>
     </footer>
   );

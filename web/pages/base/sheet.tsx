@@ -1,50 +1,23 @@
 // A form in a dialog. With script it opens over the page; without it, its own address shows it.
 
 import type { Child } from "hono/jsx";
-import { Hidden } from "./fields.tsx";
 import { Form, type FormProps, FormRefusal } from "./form.tsx";
 import { refusalId } from "./form_spec.ts";
 
 interface SheetProps {
   /** Also the end of the link that opens it. */
   readonly id: string;
-  readonly action: string;
+  readonly form: FormProps;
   readonly title: string;
   readonly says?: string;
-  /** Values that go with the form, by name. */
-  readonly given: Readonly<Record<string, string>>;
   readonly deed: string;
   readonly risky?: boolean;
   readonly children?: Child;
 }
 
-/** The dialog. Its first button keeps things as they are. */
-export function Sheet(
-  { id, action, title, says, given, deed, risky = false, children }: SheetProps,
-) {
-  return (
-    <dialog class="sheet" id={id} aria-labelledby={`${id}-h`}>
-      <form method="post" action={action}>
-        <div class="sheet-head">
-          <h2 class="sheet-title" id={`${id}-h`}>{title}</h2>
-          {says !== undefined && <p>{says}</p>}
-        </div>
-        <Hidden {...given} />
-        {children !== undefined && <div class="sheet-body">{children}</div>}
-        <div class="sheet-foot">
-          <a class="btn" href="#main" data-close>Cancel</a>
-          <button type="submit" class={`btn ${risky ? "btn-risk" : "btn-main"}`}>{deed}</button>
-        </div>
-      </form>
-    </dialog>
-  );
-}
-
 /** The dialog of a declared form. After a refusal it is open. Its first button changes nothing. */
 export function FormSheet(
-  { id, form, title, says, deed, risky = false, children }:
-    & Omit<SheetProps, "action" | "given">
-    & { readonly form: FormProps },
+  { id, form, title, says, deed, risky = false, children }: SheetProps,
 ) {
   const { refused } = form;
   const isAtField = refused && String(<>{children}</>).includes(` id="${refusalId}"`);

@@ -12,9 +12,13 @@ import type { AttachedView, PausedView } from "./files_view.ts";
 import { Details, Notice, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, counted, listed, type People } from "../base/words.ts";
+import { ActionButton, buttonForm, Form } from "../base/form.tsx";
+import { Confirm } from "../base/sheet.tsx";
+import { detachForm, pausedForm } from "./list_forms.ts";
 
 /** A folder with thousands of links must not slow its page down. `skyring stat` has all. */
 export const attachedRowsMax = 50;
+const permanentText = "Revoked permissions, keys and links cannot be restored.";
 const hiddenText = "This folder has other permissions or settings that only admins can see.";
 
 /** In one line, who besides the visitor and the admins reaches a whole folder. */
@@ -95,12 +99,11 @@ export function AttachedSection(
       {hasHidden && <p class="caption">{hiddenText}</p>}
       <div class="tools block-s">
         {mayDetach && !isOwn && (
-          <form method="post" action="/ui/files/detach">
-            <input type="hidden" name="folder" value={folder} />
-            <button type="submit" class="btn btn-risk">
-              Delete this folder and revoke access
-            </button>
-          </form>
+          <Confirm label="Delete this folder and revoke access…" warning={permanentText}>
+            <ActionButton spec={detachForm} given={{ folder }} look="btn btn-risk">
+              Delete and revoke
+            </ActionButton>
+          </Confirm>
         )}
       </div>
     </Section>
@@ -156,17 +159,18 @@ export function PausedNotice(
           Sharing as before also gives users access to this folder's trash.
         </p>
         <Lines lines={items.map(({ text }) => text)} />
-        <form method="post" action="/ui/files/paused" class="tools block-s">
-          <input type="hidden" name="folder" value={folder} />
+        <Form {...buttonForm(pausedForm, { folder })} look="tools block-s">
           {mayResume && (
             <button type="submit" class="btn" name="choice" value="resume">Share as before</button>
           )}
           {mayRevoke && (
-            <button type="submit" class="btn btn-risk" name="choice" value="revoke">
-              Revoke permanently
-            </button>
+            <Confirm label="Revoke…" warning={permanentText}>
+              <button type="submit" class="btn btn-risk" name="choice" value="revoke">
+                Revoke permanently
+              </button>
+            </Confirm>
           )}
-        </form>
+        </Form>
       </div>
     </Notice>
   );

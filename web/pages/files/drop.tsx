@@ -4,6 +4,8 @@
 import type { Child } from "hono/jsx";
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted } from "../base/words.ts";
+import { buttonForm, Form } from "../base/form.tsx";
+import { uploadForm } from "./list_forms.ts";
 
 /** Opens the file dialog. controls.ts enables it once the scripts have loaded. */
 export function UploadButton({ children }: { readonly children?: Child }) {
@@ -30,15 +32,10 @@ export function Drop({ folder, nodes, room, writable, lacksScripts, children }: 
     ? ""
     : `, with ${counted(Math.min(3, Math.max(1, nodes)), "copy")} of each file`;
   const plainForm = (
-    <form
-      class="acts"
-      method="post"
-      action={`/ui/files/upload?${new URLSearchParams({ folder })}`}
-      enctype="multipart/form-data"
-    >
+    <Form {...buttonForm(uploadForm, { folder })} look="acts">
       <input type="file" name="file" aria-label="Files to upload" multiple required />
       <button class="btn btn-main" type="submit">Upload</button>
-    </form>
+    </Form>
   );
   return (
     <section class="drop" aria-label="Add files" data-drop={folder}>

@@ -2,24 +2,20 @@
 
 import { folderOf } from "../../../shared/base/name.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
-import { Hidden } from "../base/fields.tsx";
 import { filesHref, Folders } from "./file_list.tsx";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { Refusal } from "../base/picture.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { baseOf, fileHref } from "../base/words.ts";
+import { bindForm, Form } from "../base/form.tsx";
+import { saveTextForm } from "./file_forms.ts";
 
 export interface EditView {
   readonly name: string;
   /** The version that saving replaces; "" if the file must not exist. */
   readonly cid: string;
   readonly text: string;
-  /** Why it was not saved, and what to do. */
-  readonly refusal?: { readonly why: string; readonly advice: string };
   /** What somebody else has saved meanwhile. */
   readonly theirs?: string | undefined;
-  /** Whether the text does not fit the file's encoding. */
-  readonly offersUtf8?: boolean;
 }
 
 /** The name of a new text whose author gives none. */
@@ -32,30 +28,35 @@ export function editHref(name: string): string {
 
 /** The whole page. */
 export function EditPage({ view, frame }: PageProps<EditView>) {
-  const { name, cid, text, refusal, theirs } = view;
+  const { name, cid, text, theirs } = view;
+  const form = bindForm(frame, saveTextForm, {
+    subject: { name },
+    shown: { text },
+    given: { cid },
+  });
   return (
     <Page view={frame} title={`Edit ${name}`} page={pageOfName(name, frame)} look="order">
-      <Refusal text={refusal?.why ?? null} advice={refusal?.advice} />
       <Head
         above={<Folders prefix={name} home={frame.user?.home} />}
         title={`${cid === "" ? "Write" : "Edit"} ${baseOf(name)}`}
       />
-      <form method="post" action="/ui/edit" class="stack" data-keeps-input>
-        <Hidden name={name} cid={cid} />
+      <Form {...form.props} look="stack">
         {/* Browsers drop the first line end of a text area. */}
         <textarea class="input editor" name="text" aria-label="Text" spellcheck={false}>
-          {`\n${text}`}
+          {`\n${form.text("text").value}`}
         </textarea>
         <div class="acts">
           <button type="submit" class="btn btn-main">
             {theirs === undefined ? "Save" : "Replace it with my text"}
           </button>
-          {view.offersUtf8 && <button type="submit" class="btn" name="utf8">Save as UTF-8</button>}
+          {form.refused?.data["needsUtf8"] === true && (
+            <button type="submit" class="btn" name="utf8">Save as UTF-8</button>
+          )}
           <a class="btn" href={cid === "" ? filesHref({ prefix: folderOf(name) }) : fileHref(name)}>
             Cancel
           </a>
         </div>
-      </form>
+      </Form>
       {theirs !== undefined && (
         <label class="field">
           <span>The current file</span>

@@ -20,7 +20,6 @@ import {
   MaybeOld,
   MediaPreview,
   Picture,
-  Refusal,
   Section,
   Term,
   TextNotice,
@@ -41,6 +40,7 @@ import {
   listed,
   whole,
 } from "../base/words.ts";
+import { pickerPath } from "./transfer.tsx";
 
 const fewBlocks = 200;
 
@@ -60,7 +60,6 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
       page={pageOfName(file.name, frame)}
       look={isShownFirst(view) ? "shown-first" : ""}
     >
-      <Refusal text={view.refusal} />
       <Live part={partOf(view)} seconds={5}>
         <FileHead view={view} />
       </Live>
@@ -78,7 +77,7 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
           </div>
         )}
         <div class={`facts ${preview === "none" ? "facts-wide" : ""}`}>
-          <ShareBox {...view} nodes={view.nodes.size} isMember={isMember} />
+          <ShareBox {...view} frame={frame} nodes={view.nodes.size} isMember={isMember} />
           {isMember
             ? (
               <Details>
@@ -105,7 +104,7 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
           </Details>
         </div>
       )}
-      <FileSheets {...view} />
+      <FileSheets view={view} frame={frame} />
     </Page>
   );
 }
@@ -192,6 +191,7 @@ export function FilePart({ view }: { readonly view: FileView }) {
 
 function FileHead({ view }: { readonly view: FileView }) {
   const { file, home, people } = view;
+  const move = new URLSearchParams({ kind: "move", folder: folderOf(file.name), pick: file.name });
   const facts = (
     <>
       {formatSize(file.size)}, changed <When at={file.mtime ?? file.modifiedAt} now={view.now} />
@@ -208,12 +208,7 @@ function FileHead({ view }: { readonly view: FileView }) {
         <div class="acts">
           <a class="btn btn-main" href={downloadHref(file.name, file.stale)}>Download</a>
           {view.mayWrite && <a class="btn" href="#rename" data-sheet="rename">Rename…</a>}
-          {view.mayWrite && (
-            <form method="post" action="/ui/files/move">
-              <input type="hidden" name="folder" value={folderOf(file.name)} />
-              <button type="submit" class="btn" name="pick" value={file.name}>Move…</button>
-            </form>
-          )}
+          {view.mayWrite && <a class="btn" href={`${pickerPath}?${move}`}>Move…</a>}
           <a class="btn" href="#copy" data-sheet="copy">Copy…</a>
           {view.mayWrite && <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>}
         </div>

@@ -20,7 +20,7 @@ import type { FileRow } from "../base/pool_view.ts";
 import { type Column, Table } from "../base/table.tsx";
 import { authorText, baseOf, counted, fileHref, whole } from "../base/words.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
-import { OfflineFilesButton } from "../base/frame.tsx";
+import { type FrameView, OfflineFilesButton } from "../base/frame.tsx";
 import { foldersOf } from "../../../shared/files/lineage.ts";
 import { shortTrail } from "./trail.ts";
 
@@ -42,6 +42,20 @@ export function filesHref(
     value !== "" && !(key === "order" && value === "name") && !(key === "from" && value === "0")
   );
   return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`;
+}
+
+/**
+ * The list to which a row's menu or the folder picker returns. `list` is its query, with its page,
+ * order, search and view.
+ */
+export function listHref({ list, folder }: Readonly<Record<"list" | "folder", string>>): string {
+  return list === "" ? filesHref({ prefix: folder }) : `/ui/files?${new URLSearchParams(list)}`;
+}
+
+/** The selection of the form that was just refused. */
+export function refusedPicks({ forms: { refused } }: FrameView): readonly string[] {
+  const picks = refused?.typed["pick"];
+  return typeof picks === "object" ? picks : [];
 }
 
 /** The folders above a name, as links. `home` is a member's own folder. */
@@ -125,7 +139,7 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
           href={filesHref({ prefix, order, look })}
         >
           <label class="pick">
-            <Box name={prefix} />
+            <Box name={prefix} picked={view.picked} />
           </label>
           <ShareMark name={prefix} view={view} />
         </Tile>
@@ -146,7 +160,7 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
             }}
           >
             <label class="pick">
-              <Box name={name} />
+              <Box name={name} picked={view.picked} />
             </label>
             <ShareMark name={name} view={view} />
           </Tile>
@@ -237,22 +251,27 @@ export function lookOf(text: string | null): FilesLook {
 }
 
 /** The box that selects a row. */
-export function Box({ name, value = name }: { readonly name: string; readonly value?: string }) {
+export function Box({ name, value = name, picked }: {
+  readonly name: string;
+  readonly value?: string;
+  readonly picked: readonly string[] | undefined;
+}) {
   return (
     <input
       type="checkbox"
       name="pick"
       value={value}
+      checked={picked?.includes(value)}
       form={pickForm}
       aria-label={`Select ${name}`}
     />
   );
 }
 
-function Pick({ name }: { readonly name: string }) {
+function Pick({ name, view }: { readonly name: string; readonly view: FilesView }) {
   return (
     <td class="pick">
-      <Box name={name} />
+      <Box name={name} picked={view.picked} />
     </td>
   );
 }
@@ -268,7 +287,10 @@ function Shared({ name, view }: { readonly name: string; readonly view: FilesVie
 
 /** It leads to the row's actions. web/dashboard/files/row_menu.ts shows them as a menu. */
 function MenuLink({ name, view }: { readonly name: string; readonly view: FilesView }) {
-  const href = `/ui/files/menu?${new URLSearchParams({ name, folder: folderOf(view.prefix) })}`;
+  const { prefix, query: q, cursor, order, look, from } = view;
+  const list = filesHref({ prefix, q, cursor: cursor ?? "", order, look, from: String(from) }, "");
+  const query = new URLSearchParams({ name, folder: folderOf(prefix), list: list.slice(1) });
+  const href = `/ui/files/menu?${query}`;
   return <a class="row-more" href={href} aria-label={`Actions for ${baseOf(name)}`}>⋯</a>;
 }
 
@@ -278,7 +300,7 @@ function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: F
   const name = shownName(prefix, view).slice(0, -1);
   return (
     <tr id={`row-${prefix}`} draggable="true">
-      <Pick name={prefix} />
+      <Pick name={prefix} view={view} />
       <td class="name clip">
         <Icon name={prefix} />
         <a
@@ -349,7 +371,7 @@ function Row({ file, view }: { readonly file: FileRow; readonly view: FilesView 
   const isAway = view.home !== undefined && view.copiesKnown && file.replicas.least === 0;
   return (
     <tr id={`row-${file.name}`} draggable="true">
-      <Pick name={file.name} />
+      <Pick name={file.name} view={view} />
       <td class="name clip">
         <Icon name={file.name} />
         <a href={fileHref(file.name)} title={file.name}>

@@ -4,64 +4,66 @@
 import { formatSize } from "../../../shared/base/units.ts";
 import { formText } from "../../../shared/upkeep/policies/form.ts";
 import { InputField } from "../base/fields.tsx";
-import { Sheet } from "../base/sheet.tsx";
+import { FormSheet } from "../base/sheet.tsx";
 import { baseOf, counted } from "../base/words.ts";
 import type { FileView } from "../base/file_view.ts";
+import { bindForm, type BoundField, buttonForm } from "../base/form.tsx";
+import { type Shown } from "../base/form_spec.ts";
+import { type PageProps } from "../base/frame.tsx";
+import { copiesForm, copyFileForm, deleteFileForm, renameFileForm } from "./file_forms.ts";
 
 /** All sheets of a file. */
-export function FileSheets({ file, nodes, home }: FileView) {
+export function FileSheets({ view: { file, nodes, home }, frame }: PageProps<FileView>) {
   const isMember = home !== undefined;
-  const given = { name: file.name, cid: file.cid };
-  const form = formText({ need: file.need, replicas: file.replicas.wanted });
+  const [subject, given] = [{ name: file.name }, { cid: file.cid }];
+  const named = (as: string) => ({ subject, given, shown: { as: baseOf(as) } });
+  const rename = bindForm(frame, renameFileForm, named(file.name));
+  const copy = bindForm(frame, copyFileForm, named(copyName(file.name)));
+  const copies = bindForm(frame, copiesForm, { subject, shown: copiesShown(file) });
   return (
     <>
-      <Sheet
+      <FormSheet
         id="rename"
-        action="/ui/file/rename"
+        form={rename.props}
         title={`Rename ${file.name}?`}
         says="Only the name changes; no data moves. The new name must not be in use."
-        given={given}
         deed="Rename"
       >
-        <NameField label="New name" value={file.name} />
-      </Sheet>
-      <Sheet
+        <NameField label="New name" {...rename.text("as")} />
+      </FormSheet>
+      <FormSheet
         id="copy"
-        action="/ui/file/copy"
+        form={copy.props}
         title={`Copy ${file.name}?`}
         says="The new file uses no extra space until you change one of the two files."
-        given={given}
         deed="Copy"
       >
-        <NameField label="Name of the copy" value={copyName(file.name)} />
-      </Sheet>
+        <NameField label="Name of the copy" {...copy.text("as")} />
+      </FormSheet>
       {!isMember && (
-        <Sheet
+        <FormSheet
           id="copies"
-          action="/ui/file/copies"
+          form={copies.props}
           title={`How many copies of ${baseOf(file.name)}?`}
           says={"Each copy or shard is on a different node, in a different zone if possible. The " +
             `pool has ${counted(nodes.size, "node")}.`}
-          given={given}
           deed="Change"
         >
           <InputField
             label="Copies or erasure code, such as 3 or 4+2"
-            name="replicas"
+            {...copies.text("replicas")}
             pattern="[1-9]|[2-8]\+[1-4]"
             title="1 to 9 copies, or a code from 2+1 to 8+4"
             required
-            value={form}
           />
-        </Sheet>
+        </FormSheet>
       )}
-      <Sheet
+      <FormSheet
         id="delete"
-        action="/ui/file/delete"
+        form={buttonForm(deleteFileForm, { ...subject, ...given })}
         title={`Delete ${file.name}?`}
         says={`The file (${formatSize(file.size)}) moves to the trash. ` +
           "You can restore it from there until it expires."}
-        given={given}
         deed="Delete"
         risky
       />
@@ -69,22 +71,19 @@ export function FileSheets({ file, nodes, home }: FileView) {
   );
 }
 
-function NameField({ label, value }: { readonly label: string; readonly value: string }) {
-  return (
-    <InputField
-      label={label}
-      name="as"
-      required
-      maxlength={1024}
-      value={baseOf(value)}
-      autocomplete="off"
-    />
-  );
+/** What the form for the copies shows. */
+export function copiesShown({ need, replicas }: FileView["file"]): Shown<typeof copiesForm> {
+  return { replicas: formText({ need, replicas: replicas.wanted }) };
 }
 
-/** The name that a copy of a file gets by default: `a/b.txt` becomes `a/b copy.txt`. */
-export function copyName(name: string): string {
-  const slash = name.lastIndexOf("/") + 1;
+function NameField(field: BoundField & { readonly label: string }) {
+  return <InputField {...field} required maxlength={1024} autocomplete="off" />;
+}
+
+/** The name of a copy: `a/b.txt` becomes `a/b copy.txt`, then `a/b copy 2.txt`. */
+export function copyName(name: string, number = 1): string {
   const dot = name.lastIndexOf(".");
-  return dot > slash ? `${name.slice(0, dot)} copy${name.slice(dot)}` : `${name} copy`;
+  const hasExtension = !name.endsWith("/") && dot > name.lastIndexOf("/") + 1;
+  const end = hasExtension ? dot : name.replace(/\/$/, "").length;
+  return `${name.slice(0, end)} copy${number === 1 ? "" : ` ${number}`}${name.slice(end)}`;
 }

@@ -14,48 +14,41 @@ import {
   ListTools,
   Pager,
   pickForm,
+  refusedPicks,
 } from "./file_list.tsx";
-import { AttachedSection, PausedNotice, Reach, StillAttached } from "./attachments.tsx";
+import { AttachedSection, PausedNotice, Reach } from "./attachments.tsx";
 import { sharingHref } from "./share_mark.tsx";
 import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import { newTextName } from "./edit.tsx";
 import { Drop } from "./drop.tsx";
-import { FileJobNotice, UndoButton } from "./job.tsx";
-import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
+import { FileJobNotice } from "./job.tsx";
+import { type FrameView, Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { EarlierTimes, HoldNotices } from "./times.tsx";
-import { FormResult } from "../base/outcome.tsx";
-import { MaybeOld, Notice, Refusal } from "../base/picture.tsx";
-import { RenameForm } from "./row_menu.tsx";
-import type { ShareLink } from "../base/file_view.ts";
-import { LinkDays, type LinkToDeleted, PausedLink, ShareAddress } from "./share_box.tsx";
-import { Sheet } from "../base/sheet.tsx";
+import { MaybeOld, Notice, TextNotice } from "../base/picture.tsx";
+import { RefusedRename } from "./row_menu.tsx";
+import { LinkDays } from "./share_box.tsx";
+import { FormSheet } from "../base/sheet.tsx";
 import { capital, counted, indexingWords } from "../base/words.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
-import { type AttachedView, type FilesView, pageRows } from "./files_view.ts";
+import { type FilesView, pageRows } from "./files_view.ts";
 import { SplitNotice, type SplitView } from "./split_notice.tsx";
+import { bindForm, buttonForm, Form } from "../base/form.tsx";
+import { LastAction } from "./action_result.tsx";
+import {
+  archiveForm,
+  deleteForm,
+  moveForm,
+  newFolderForm,
+  newTextForm,
+  pickTargetForm,
+  shareForm,
+} from "./list_forms.ts";
 
-/** The result of the action that led to the list. */
-export interface ActionResult {
-  readonly told?: string;
-  /** True if the user's action only partly succeeded. Its result is then shown as a warning. */
-  readonly isIncomplete?: boolean;
-  /** The form that reverses it. */
-  readonly undo?: string | undefined;
-  /** The file or folder that it has changed. */
-  readonly row?: string | undefined;
-  /** A rename that was refused, with the name that the user typed. */
-  readonly rename?: { readonly name: string; readonly as: string };
-  /** What is still attached to the folders that it has deleted. */
-  readonly left?: AttachedView;
-  readonly links?: readonly LinkToDeleted[];
-  /** A new link to the files that were selected. */
-  readonly share?: ShareLink & { readonly title: string };
-}
-
-/** The whole page. */
+/** The whole page. `renamed` says that the address had an earlier name of the folder. */
 export function FilesPage(
-  { view, frame, split, ...result }: PageProps<FilesView> & ActionResult & {
+  { view, frame, split, renamed }: PageProps<FilesView> & {
     readonly split?: SplitView | undefined;
+    readonly renamed?: string | undefined;
   },
 ) {
   const { prefix, query, home, attached } = view;
@@ -88,11 +81,17 @@ export function FilesPage(
         <Search prefix={prefix} query={query} />
       </div>
       {split && <SplitNotice {...split} />}
-      <Result {...result} folder={folder} />
+      {renamed && (
+        <div class="outcome" role="status">
+          <TextNotice sign="seeding">{renamed}</TextNotice>
+        </div>
+      )}
+      <LastAction frame={frame} />
+      <RefusedRename frame={frame} />
       {attached?.paused && <PausedNotice {...attached.paused} folder={prefix} />}
-      <Picked view={view} />
+      <Picked view={view} frame={frame} />
       <Live part={partOf(view)} seconds={view.query === "" ? 10 : 30}>
-        <FilesPart view={view} />
+        <FilesPart view={{ ...view, picked: refusedPicks(frame) }} />
       </Live>
       <div class="block-s">{query === "" && <EarlierTimes prefix={folder} />}</div>
       {attached !== null && (
@@ -105,43 +104,8 @@ export function FilesPage(
           <a href="/ui/space">what takes your space</a>.
         </p>
       )}
-      {view.may.write && <NewSheets folder={folder} />}
+      {view.may.write && <NewSheets folder={folder} frame={frame} />}
     </Page>
-  );
-}
-
-function Result(
-  { told, isIncomplete, undo, row, rename, left, links, share, folder }: ActionResult & {
-    readonly folder: string;
-  },
-) {
-  if (told === undefined && share === undefined) return null;
-  const address = filesHref({ prefix: folder });
-  if (rename !== undefined) {
-    return (
-      <div class="form-result" data-address={address}>
-        <Refusal text={told ?? null} />
-        <RenameForm {...rename} folder={folder} />
-      </div>
-    );
-  }
-  return (
-    <FormResult address={address} row={row}>
-      {told !== undefined && (
-        <Notice {...isIncomplete ? { sign: "looking", tone: "wanted" } : { sign: "seeding" }}>
-          <p role="status">{told}</p>
-          {undo !== undefined && <UndoButton undo={undo} />}
-        </Notice>
-      )}
-      {left !== undefined && <StillAttached {...left} />}
-      {links?.map((link) => <PausedLink {...link} />)}
-      {share !== undefined && (
-        <section class="share is-held" aria-label="Share">
-          <h2>{share.title}</h2>
-          <ShareAddress share={share} />
-        </section>
-      )}
-    </FormResult>
   );
 }
 
@@ -176,41 +140,41 @@ function FolderHead({ view, frame }: PageProps<FilesView>) {
   );
 }
 
-function NewSheets({ folder }: { readonly folder: string }) {
+function NewSheets({ folder, frame }: { readonly folder: string; readonly frame: FrameView }) {
+  const newFolder = bindForm(frame, newFolderForm, { subject: { folder } });
+  const newText = bindForm(frame, newTextForm, { subject: { folder } });
   const place = folder === "" ? "" : ` in ${folder.slice(0, -1)}`;
   return (
     <>
-      <Sheet
+      <FormSheet
         id="new-folder"
-        action="/ui/files/folder"
+        form={newFolder.props}
         title={`New folder${place}`}
-        given={{ folder }}
         deed="Create"
       >
         <InputField
           label="Name of the folder"
-          name="name"
+          {...newFolder.text("name")}
           required
           maxlength={1024}
           autocomplete="off"
         />
-      </Sheet>
-      <Sheet
+      </FormSheet>
+      <FormSheet
         id="new-text"
-        action="/ui/files/text"
+        form={newText.props}
         title={`New text file${place}`}
         says="A name that ends in .md is shown as Markdown."
-        given={{ folder }}
         deed="Write"
       >
         <InputField
           label="Name of the file"
-          name="name"
+          {...newText.text("name")}
           placeholder={newTextName}
           maxlength={1024}
           autocomplete="off"
         />
-      </Sheet>
+      </FormSheet>
     </>
   );
 }
@@ -244,32 +208,36 @@ export function Search({ prefix, query }: Pick<FilesView, "prefix" | "query">) {
 }
 
 /** Orders for the selected rows. The boxes in the table belong to this form, and show it. */
-function Picked({ view }: { readonly view: FilesView }) {
+function Picked({ view, frame }: PageProps<FilesView>) {
   // Search results and the parents of shared folders may list entries that the user can change.
   const mayChange = view.may.write || !view.may.read || view.query !== "";
+  const pickTarget = { type: "submit", class: "btn", formaction: pickTargetForm.action } as const;
+  // The form is hidden while nothing is selected, so its refusals appear above the list.
+  const form = buttonForm(shareForm, { folder: folderOf(view.prefix) });
+  const days = frame.forms.refused?.typed["days"];
   return (
-    <form
+    <Form
+      {...form}
       id={pickForm}
-      class="tools picked"
-      method="post"
-      action="/ui/files/move"
-      data-moves={view.may.write ? "" : undefined}
+      look="tools picked"
+      data-moves={view.may.write ? moveForm.action : undefined}
     >
-      <input type="hidden" name="folder" value={folderOf(view.prefix)} />
       <span class="soft" data-picked aria-live="polite">What is selected:</span>
-      {mayChange && <button type="submit" class="btn" data-order="move">Move…</button>}
-      <button type="submit" class="btn" formaction="/ui/files/copy">Copy…</button>
-      <span class="field-line">
-        <button type="submit" class="btn" formaction="/ui/files/share">Share for</button>
-        <LinkDays label="Valid for" />
-      </span>
-      <button type="submit" class="btn" formaction="/ui/files/archive">Download as ZIP</button>
       {mayChange && (
-        <button type="submit" class="btn" formaction="/ui/files/delete" data-order="delete">
+        <button {...pickTarget} name="kind" value="move" data-order="move">Move…</button>
+      )}
+      <button {...pickTarget} name="kind" value="copy">Copy…</button>
+      <span class="field-line">
+        <button type="submit" class="btn">Share for</button>
+        <LinkDays label="Valid for" value={String(days ?? 7)} />
+      </span>
+      <button type="submit" class="btn" formaction={archiveForm.action}>Download as ZIP</button>
+      {mayChange && (
+        <button type="submit" class="btn" formaction={deleteForm.action} data-order="delete">
           Delete
         </button>
       )}
-    </form>
+    </Form>
   );
 }
 
@@ -285,7 +253,7 @@ export function FilesPart({ view }: { readonly view: FilesView }) {
   const { items } = view;
   return (
     <>
-      <HoldNotices holds={view.holds} prefix={view.prefix} />
+      <HoldNotices holds={view.holds} />
       {view.jobs.map((job) => <FileJobNotice folder={folderOf(view.prefix)} job={job} />)}
       {view.isIndexing && (
         <Notice sign="joining">

@@ -74,6 +74,8 @@ export interface FilesView extends ListView<FileRow> {
   /** The own folder of a member, who sees no blocks and copies; undefined for an admin. */
   readonly home: string | undefined;
   readonly people: People;
+  /** The selection of an order that was refused. */
+  readonly picked?: readonly string[];
   /** What the visitor may do in the whole folder. */
   readonly may: { readonly read: boolean; readonly write: boolean };
 }

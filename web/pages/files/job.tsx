@@ -1,19 +1,19 @@
 // The progress of a job that moves, copies, deletes or restores many files.
 
 import { jobEnded, type JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
-import { Hidden } from "../base/fields.tsx";
 import { LivePage, type PageProps } from "../base/frame.tsx";
 import { Glyph } from "../base/picture.tsx";
 import { baseOf, capital } from "../base/words.ts";
 import { filesHref } from "./file_list.tsx";
 import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
+import { ActionButton } from "../base/form.tsx";
+import { cancelFileJobForm, moveForm, type UndoFields, undoForm } from "./list_forms.ts";
 
 /** A job, and the folder to open afterwards. */
 export interface FileJobView {
   readonly folder: string;
   readonly job: JobSnapshot;
-  /** As for UndoButton. */
-  readonly undo?: string | undefined;
+  readonly undo?: UndoFields | undefined;
   /** The folder rename that the job has left unfinished. */
   readonly split?: Readonly<Record<"from" | "to", string>> | undefined;
   /** Whether a cancelled rename is no longer pending, so that the job's note is outdated. */
@@ -69,13 +69,12 @@ export function FileJobPart({ view }: { readonly view: FileJobView }) {
       <div class="acts">
         {split && <FinishButton {...split} />}
         {isRunning && (
-          <form method="post" action="/ui/job/cancel">
-            <Hidden id={id} folder={folder} />
-            <button type="submit" class="btn">Cancel the job</button>
-          </form>
+          <ActionButton spec={cancelFileJobForm} given={{ id }}>Cancel the job</ActionButton>
         )}
         {undo !== undefined && (
-          <UndoButton undo={undo} label={isRunning ? "Cancel and undo" : "Undo"} />
+          <ActionButton spec={undoForm} given={undo}>
+            {isRunning ? "Cancel and undo" : "Undo"}
+          </ActionButton>
         )}
         <a class={split ? "btn" : "btn btn-main"} href={filesHref({ prefix: folder })}>
           Open the folder
@@ -86,25 +85,9 @@ export function FileJobPart({ view }: { readonly view: FileJobView }) {
 }
 
 function FinishButton({ from, to }: NonNullable<FileJobView["split"]>) {
+  const given = { pick: [from], folder: parentOf(from), into: parentOf(to), as: baseOf(to) };
   return (
-    <form method="post" action="/ui/files/move">
-      <Hidden pick={from} folder={parentOf(from)} into={parentOf(to)} as={baseOf(to)} />
-      <button type="submit" class="btn btn-main">Finish the rename</button>
-    </form>
-  );
-}
-
-/** Reverses a deletion or a move. `undo` has the fields of the form, encoded as a query. */
-export function UndoButton(
-  { undo, label = "Undo" }: { readonly undo: string; readonly label?: string },
-) {
-  return (
-    <form method="post" action="/ui/files/undo">
-      {[...new URLSearchParams(undo)].map(([name, value]) => (
-        <input type="hidden" name={name} value={value} />
-      ))}
-      <button type="submit" class="btn">{label}</button>
-    </form>
+    <ActionButton spec={moveForm} given={given} look="btn btn-main">Finish the rename</ActionButton>
   );
 }
 

@@ -3,7 +3,7 @@
 
 import type { KeptRow } from "../../../shared/api/version_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { Hidden, InputField } from "../base/fields.tsx";
+import { InputField } from "../base/fields.tsx";
 import { bytesHref } from "./file_list.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Table } from "../base/table.tsx";
@@ -11,6 +11,8 @@ import { exactTime } from "../base/words.ts";
 import type { FileView } from "../base/file_view.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
 import { Details } from "../base/picture.tsx";
+import { buttonForm, Form } from "../base/form.tsx";
+import { restoreKeptForm } from "./file_forms.ts";
 
 /** The page shows the newest so many. */
 export const keptRowsMax = 50;
@@ -126,12 +128,11 @@ function Row({ version, now, mayRestore }: {
         {isLatest
           ? "latest"
           : cid !== null && mayRestore && (
-            <form method="post" action="/ui/file/restore-kept">
-              <Hidden name={name} id={id} />
+            <Form {...buttonForm(restoreKeptForm, { name, id })} look="">
               <button type="submit" class="btn" aria-label={`Restore the kept version of ${time}`}>
                 Restore
               </button>
-            </form>
+            </Form>
           )}
       </td>
     </tr>

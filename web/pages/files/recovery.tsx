@@ -13,19 +13,14 @@ import {
   restoredFiles,
 } from "../../../shared/api/recovery_plan.ts";
 import { type DeviceNames, deviceWords } from "../../../shared/words/restore_words.ts";
-import { Checkbox, Hidden } from "../base/fields.tsx";
-import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { Checkbox } from "../base/fields.tsx";
+import { type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
 import { Details, Notice, Section } from "../base/picture.tsx";
 import { capital, changesHref, counted, exactTime, whole } from "../base/words.ts";
-import {
-  ChangeFields,
-  holdText,
-  pastHref,
-  recoveryHref,
-  type ShownHold,
-  TimeField,
-} from "./times.tsx";
+import { holdText, pastHref, recoveryHref, type ShownHold, TimeField } from "./times.tsx";
 import { AuthorGroups, JobProgress, PlanGroups } from "./undo.tsx";
+import { ActionButton, bindForm, Form } from "../base/form.tsx";
+import { recoverForm, releaseHoldsForm, revokeCauseForm } from "./past_forms.ts";
 
 /** What the visitor can do about the author of a change. */
 export interface Cause {
@@ -62,6 +57,7 @@ export interface RecoveryView {
 
 interface StepProps {
   readonly view: RecoveryView;
+  readonly frame: FrameView;
   /** Such as "1. "; empty if the sections are no sequence. */
   readonly step: string;
 }
@@ -84,7 +80,7 @@ export function RecoveryPage({ view, frame }: PageProps<RecoveryView>) {
       <Head title={title} />
       <ul class="marks">{holds.map((hold) => <li>{holdText(hold)}.{verdictWords(hold)}</li>)}</ul>
       {steps.map((Step, index) => (
-        <Step view={view} step={job || isCalm(view) ? "" : `${index + 1}. `} />
+        <Step view={view} frame={frame} step={job || isCalm(view) ? "" : `${index + 1}. `} />
       ))}
       {others.length > 0 && (
         <Section id="others" title="Related changes">
@@ -114,10 +110,6 @@ function isCalm({ holds }: RecoveryView): boolean {
   return holds.length > 0 && !holds.some(isAlarm);
 }
 
-function PlanFields({ plan: { author, at } }: Pick<RecoveryView, "plan">) {
-  return <Hidden by={author} at={String(at)} />;
-}
-
 function StopCause({ view: { cause: { keys, isRevoked, more }, plan }, step }: StepProps) {
   const used = keys.map(({ id, label }) =>
     sessionIdOf(id) ? `a session of ${label}` : `the key ${label ? `"${label}"` : id}`
@@ -138,16 +130,18 @@ function StopCause({ view: { cause: { keys, isRevoked, more }, plan }, step }: S
               : `It used ${listed(used, "and")}.`}
           </p>
         )}
-      <form class="acts" method="post" action="/ui/undo/revoke">
-        <PlanFields plan={plan} />
-        <input type="hidden" name="user" value={plan.by} />
+      <div class="acts">
         {keys.map(({ id, label }) => (
-          <button type="submit" name="key" value={id} class="btn btn-risk">
+          <ActionButton
+            spec={revokeCauseForm}
+            given={{ by: plan.author, at: String(plan.at), user: plan.by ?? "", key: id }}
+            look="btn btn-risk"
+          >
             Revoke {keys.length > 1 ? label || id : sessionIdOf(id) ? "this session" : "this key"}
-          </button>
+          </ActionButton>
         ))}
         {more && <a class="btn" href={more.href}>{more.text}</a>}
-      </form>
+      </div>
       <Details>
         Recorded as <code class="said">{plan.author}</code>
       </Details>
@@ -193,7 +187,7 @@ function periodWords(period: Period): string {
   return listed(kinds.map((kind) => `${kind} ${counted(period[kind], "file")}`));
 }
 
-function Restore({ view, step }: StepProps) {
+function Restore({ view, frame, step }: StepProps) {
   const { plan, plan: { folders }, job, holds } = view;
   const sum = (count: (one: UndoPlan) => number) =>
     folders.reduce((all, one) => all + count(one), 0);
@@ -201,16 +195,21 @@ function Restore({ view, step }: StepProps) {
   const hasWork = files + newer + sum(({ newNames }) => newNames) > 0 ||
     folders.length > 0 && holds.some(isUrgent);
   if (job !== undefined && !hasWork) return null;
+  const restorable = folders.flatMap(({ folder, refusal }) => refusal ? [] : folder);
+  const form = bindForm(frame, recoverForm, {
+    subject: { by: plan.author },
+    given: { at: String(plan.at) },
+    shown: { in: restorable, "trash-newer": !isCalm(view) },
+  });
   return (
     <Section id="restore" title={`${step}Preview and restore`}>
       {job === undefined && <Remains view={view} />}
       {!hasWork ? <p>No files need to be restored.</p> : (
-        <form method="post" action="/ui/undo">
-          <PlanFields plan={plan} />
+        <Form {...form.props} look="">
           {folders.map((one) => (
             <>
               <label class="check block-s">
-                <input type="checkbox" name="in" value={one.folder} checked={!one.refusal} />
+                <input type="checkbox" {...form.box("in", one.folder)} />
                 <b>{one.folder}</b>
                 <a href={pastHref(one.folder, plan.at)}>as it was</a>
               </label>
@@ -220,12 +219,12 @@ function Restore({ view, step }: StepProps) {
           ))}
           {newer > 0 && (
             <label class="check block-s">
-              <input type="checkbox" name="trash-newer" value="1" checked={!isCalm(view)} />
+              <input type="checkbox" {...form.box("trash-newer")} />
               Move the {counted(newer, "added file")} to the trash
             </label>
           )}
           {folders.some(({ obstacles }) => obstacles?.length) && (
-            <Checkbox name="confirm" value="1" required>
+            <Checkbox {...form.box("confirm")} required>
               Restore despite the warnings
             </Checkbox>
           )}
@@ -237,7 +236,7 @@ function Restore({ view, step }: StepProps) {
               Changes by other {plan.author === plan.by ? "users" : "users and devices"} are kept.
             </span>
           </div>
-        </form>
+        </Form>
       )}
     </Section>
   );
@@ -329,7 +328,7 @@ function Names({ groups, says, noun = "file", children }: {
   );
 }
 
-function Release({ view, view: { holds, isAdmin, others }, step }: StepProps) {
+function Release({ view, view: { holds, isAdmin, others }, frame, step }: StepProps) {
   if (holds.length === 0) return null;
   const allowed = holds.filter(({ mayAccept }) => mayAccept);
   const adminOnly = new Set(holds.flatMap(({ mayAccept, folder }) => mayAccept ? [] : [folder]));
@@ -346,6 +345,11 @@ function Release({ view, view: { holds, isAdmin, others }, step }: StepProps) {
       "Release them without restoring only if the change was intended.",
       "Release the hold without restoring",
     ];
+  const given = {
+    folder: allowed.map(({ folder }) => folder),
+    change: allowed.map(({ id }) => id),
+  };
+  const form = bindForm(frame, releaseHoldsForm, { given });
   return (
     <Section id="accept" title={`${step}Release the hold`}>
       <p>
@@ -357,15 +361,14 @@ function Release({ view, view: { holds, isAdmin, others }, step }: StepProps) {
         {staysHeld && " Other changes in the same folders stay on hold."}
       </p>
       {allowed.length > 0 && (
-        <form class="acts" method="post" action="/ui/undo/accept">
-          {allowed.map((hold) => <ChangeFields hold={hold} />)}
+        <Form {...form.props} look="acts">
           <button type="submit" class="btn">{button}</button>
           {isAdmin && isCalm(view) && holds.length === 1 && !staysHeld && (
-            <Checkbox name="always" value="1">
+            <Checkbox {...form.box("always")}>
               Always accept mass changes in this folder
             </Checkbox>
           )}
-        </form>
+        </Form>
       )}
     </Section>
   );

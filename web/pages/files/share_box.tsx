@@ -2,12 +2,13 @@
 // because with one copy a single disk can break the link.
 
 import type { Child } from "hono/jsx";
+import * as v from "valibot";
 import { crowdFileBytesMin } from "../../../shared/base/crowd_limits.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
 import { wholeNumber } from "../base/field_shapes.ts";
 import { Checkbox, TextField } from "../base/fields.tsx";
-import { ActionButton } from "../base/form.tsx";
-import type { FormSpec } from "../base/form_spec.ts";
+import { ActionButton, bindForm, Form } from "../base/form.tsx";
+import { type FormSpec, resultOf, resultType } from "../base/form_spec.ts";
 import { ReachNote } from "../base/reach_note.tsx";
 import { holdersFor } from "./file_holders.ts";
 import type { LinkAddress, ShareLink } from "../base/file_view.ts";
@@ -15,6 +16,7 @@ import { Confirm } from "../base/sheet.tsx";
 import { CopyField, Glyph, Notice, Picture } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { exactTime } from "../base/words.ts";
+import { type FrameView } from "../base/frame.tsx";
 
 /** The file behind a link, and the number of nodes. */
 interface SharedFile {
@@ -25,11 +27,12 @@ interface SharedFile {
   readonly isMember: boolean;
 }
 
-/** The box; `share` is the new link. */
-export function ShareBox(
-  { share, ...shared }: SharedFile & { readonly share: ShareLink | null },
-) {
+/** The box, with the link that it has just created. */
+export function ShareBox({ frame, ...shared }: SharedFile & { readonly frame: FrameView }) {
   const { file } = shared;
+  const share = resultOf(frame, shareFileForm) ?? null;
+  const shown = { days: "7", follow: true };
+  const form = bindForm(frame, shareFileForm, { subject: { name: file.name }, shown });
   return (
     <section class="share" id="share" aria-label="Share">
       {share === null ? <h2>Share this file</h2> : (
@@ -47,34 +50,35 @@ export function ShareBox(
         </div>
       )}
       {share !== null && <ShareAddress share={share} />}
-      <form
-        method="post"
-        action="/ui/share"
-        hx-post="/ui/share"
-        hx-sync="this:drop"
-        hx-target="#share"
-        hx-swap="outerHTML"
-        class="tools"
-      >
-        <input type="hidden" name="name" value={file.name} />
+      <Form {...form.props} look="tools">
         <label class="field">
           <span>Valid for</span>
-          <LinkDays />
+          <LinkDays {...form.text("days")} />
         </label>
-        <LinkPassword />
-        <LinkFollow />
-        {file.size >= crowdFileBytesMin && <LinkCrowd />}
+        <LinkPassword {...form.text("password")} />
+        <Checkbox {...form.box("follow")}>
+          <span>Show later changes</span>
+        </Checkbox>
+        {file.size >= crowdFileBytesMin && <LinkCrowd isChecked={form.box("crowd").checked} />}
         <button type="submit" class="btn">
           {share === null ? "Create link" : "Create another"}
         </button>
         {share !== null && <a class="btn btn-bare" href="/ui/links">All links</a>}
-      </form>
+      </Form>
     </section>
   );
 }
 
 /** The field of LinkDays. */
 export const linkDaysShape = wholeNumber({ min: 1, max: 365 });
+
+/** "Create link" on a file's page. */
+export const shareFileForm = {
+  action: "/ui/forms/file/share",
+  subject: ["name"],
+  fields: { days: linkDaysShape, password: v.string(), follow: v.boolean(), crowd: v.boolean() },
+  result: resultType<ShareLink>(),
+} as const satisfies FormSpec;
 
 /** The button that revokes a link, by its ID. */
 export const revokeLinkForm = {
@@ -100,15 +104,6 @@ export function LinkDays(
 /** The password of a new link. */
 export function LinkPassword(field: { readonly value?: string }) {
   return <TextField label="Password (optional)" name="password" {...field} data-secret />;
-}
-
-/** The checkbox that chooses whether a link shows later edits or stays on today's version. */
-function LinkFollow() {
-  return (
-    <Checkbox name="follow" checked>
-      <span>Show later changes</span>
-    </Checkbox>
-  );
 }
 
 /** A share link whose target file has just been deleted. */

@@ -7,20 +7,21 @@ import { totalSpace } from "../../../shared/files/space_usage.ts";
 import { formWords } from "../../../shared/upkeep/policies/form.ts";
 import { bar } from "../../charts/bar.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { Outcome } from "../base/outcome.tsx";
 import { Legend, Picture, Section, TextNotice } from "../base/picture.tsx";
-import { Sheet } from "../base/sheet.tsx";
+import { FormSheet } from "../base/sheet.tsx";
 import { Table } from "../base/table.tsx";
 import { baseOf, fileHref, indexingWords, sizeOf } from "../base/words.ts";
 import { filesHref, folderTitle } from "./file_list.tsx";
 import { UsageTable } from "./space_usage.tsx";
 import type { SpaceView } from "./space_view.ts";
 import { shortTrail } from "./trail.ts";
+import { buttonForm, FormNotice } from "../base/form.tsx";
+import { discardUploadsForm, purgeSpaceForm } from "./past_forms.ts";
 
 type Props = { readonly view: SpaceView };
 
 /** The URL of a folder's page. */
-export function spaceHref(folder: string): string {
+function spaceHref(folder: string): string {
   return `/ui/space?${new URLSearchParams({ folder })}`;
 }
 
@@ -41,7 +42,7 @@ export function SpacePage({ view, frame }: PageProps<SpaceView>) {
           <a class="btn" href={filesHref({ prefix: folder, order: "size" })}>Open folder</a>
         )}
       </Head>
-      <Outcome {...view.outcome} />
+      <FormNotice frame={frame} />
       {!view.isWhole && (
         <div class="outcome" role="status">
           <TextNotice sign="joining">{indexingWords}</TextNotice>
@@ -160,23 +161,21 @@ function ReclaimSheets({ view: { folder, home, bytes, isWhole } }: Props) {
   const amount = isWhole ? ` up to ${formatSize(bytes.versions + bytes.trash)}` : " them";
   return (
     <>
-      <Sheet
+      <FormSheet
         id="purge"
-        action="/ui/space/purge"
+        form={buttonForm(purgeSpaceForm, { folder })}
         title={`Purge the earlier versions and the trash of ${place}?`}
         says={`This deletes${amount} permanently, and links to those versions stop working. ` +
           "Current files, and versions on hold, are kept."}
-        given={{ folder }}
         deed="Delete permanently"
         risky
       />
-      <Sheet
+      <FormSheet
         id="discard"
-        action="/ui/space/uploads"
+        form={buttonForm(discardUploadsForm, { folder })}
         title={`Discard the unfinished uploads of ${place}?`}
         says={"Uploads that have not finished a part in the last hour must start over, " +
           "even if they are still sending."}
-        given={{ folder }}
         deed="Discard"
         risky
       />

@@ -2,7 +2,6 @@
 
 import type { FolderSpace, SpaceBytes } from "../../../shared/files/space_usage.ts";
 import type { Room } from "../../../shared/upkeep/health/problem.ts";
-import type { FormOutcome } from "../base/outcome.tsx";
 
 /** The space on the nodes' disks. `used`, `capacity` and `room` are the overview's figures. */
 export interface DiskUsage {
@@ -31,5 +30,4 @@ export interface SpaceView extends FolderSpace {
   readonly quota: { readonly used: number; readonly left: number } | undefined;
   /** Set only for the whole pool. */
   readonly disks: DiskUsage | undefined;
-  readonly outcome: FormOutcome;
 }

@@ -10,11 +10,12 @@ import {
   verdictWords,
 } from "../../../shared/jobs/undo/hold.ts";
 import type { MassChange } from "../../../shared/jobs/undo/mass_change.ts";
-import { Hidden } from "../base/fields.tsx";
 import { Ago, Notice } from "../base/picture.tsx";
 import { counted, exactTime, whole } from "../base/words.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
 import { isoTime } from "../../../shared/base/times.ts";
+import { buttonForm, Form } from "../base/form.tsx";
+import { dismissHoldForm } from "./past_forms.ts";
 
 /** What the control shows. Times in ms since the epoch. */
 export interface TimesView {
@@ -189,7 +190,7 @@ export function recoveryHref(
  * ransomware alarm, and one line for each remaining mass change.
  */
 export function HoldNotices(
-  { holds, prefix }: { readonly holds: readonly Hold[]; readonly prefix: string },
+  { holds }: { readonly holds: readonly Hold[] },
 ) {
   const alarms = holds.filter(isUrgent).toSorted((one, other) =>
     Number(!!one.isRelated) - Number(!!other.isRelated)
@@ -213,22 +214,19 @@ export function HoldNotices(
         )
       )}
       {holds.filter((hold) => !isUrgent(hold)).map((hold) => (
-        <form class="hold-line" method="post" action="/ui/undo/dismiss" data-hold={hold.folder}>
-          <ChangeFields hold={hold} />
-          <input type="hidden" name="prefix" value={prefix} />
+        <Form
+          {...buttonForm(dismissHoldForm, { folder: hold.folder, change: hold.id })}
+          look="hold-line"
+          data-hold={hold.folder}
+        >
           <a href={recoveryHref(hold)} title={holdText(hold)}>
             {hold.undoneAt !== null && "Undone: "}
             {changeWords(hold, hold.folder)}
             {hold.by && ` by ${authorName(hold.by)}`}
           </a>
           <button type="submit" class="btn btn-bare">Dismiss</button>
-        </form>
+        </Form>
       ))}
     </>
   );
-}
-
-/** The hidden fields by which a form names a change. */
-export function ChangeFields({ hold: { folder, id } }: { readonly hold: Hold }) {
-  return <Hidden folder={folder} change={id} />;
 }

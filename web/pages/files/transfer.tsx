@@ -1,25 +1,29 @@
-// The folder picker for moving or copying the selected files. Each step is a form, because the
-// selection may be too long for an address. With script, htmx replaces only the picker.
+// The folder picker for moving or copying a selection. Each step is a page, whose address has the
+// selection, so Back and a reload work.
 
 import type { Child } from "hono/jsx";
 import type { RowShares } from "../../../shared/jobs/folders/row_shares.ts";
-import { filesHref, folderTitle } from "./file_list.tsx";
+import { folderTitle, listHref } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
 import { audienceOf, ShareMark } from "./share_mark.tsx";
 import { Icon } from "./photo_grid.tsx";
 import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { Refusal } from "../base/picture.tsx";
 import { baseOf, capital, counted, indexingWords, listed } from "../base/words.ts";
-import { ConfirmationPage } from "./confirmation.tsx";
+import { bindForm, buttonForm, Form } from "../base/form.tsx";
+import { InputField } from "../base/fields.tsx";
+import { copyForm, moveForm, newFolderForm } from "./list_forms.ts";
 
-/** A selection. A pick that ends with a slash is a folder. */
-interface Selection {
+export interface PickerView extends Pick<FilesView, "shares" | "people" | "user"> {
+  /** The selected names. One that ends with a slash is a folder. */
   readonly picks: readonly string[];
+  /** The same selection as the fields of a form. */
+  readonly selection: { readonly pick: readonly string[] } | { readonly all: string };
+  /** The parameters of the address that all steps share. */
+  readonly query: readonly [string, string][];
   /** The folder that the list showed, with its slash, or "". */
   readonly folder: string;
-}
-
-export interface PickerView extends Selection, Pick<FilesView, "shares" | "people" | "user"> {
+  /** See listHref(). */
+  readonly list: string;
   readonly kind: "move" | "copy";
   /** The open folder, with its slash, or "". */
   readonly open: string;
@@ -39,8 +43,10 @@ export interface PickerView extends Selection, Pick<FilesView, "shares" | "peopl
   readonly isTarget: boolean;
   /** Whether the visitor can create a folder in it. */
   readonly mayCreate: boolean;
-  readonly refusal: string | null;
 }
+
+/** The path of the picker's pages. */
+export const pickerPath = "/ui/files/target";
 
 const namesShownMax = 12;
 
@@ -50,12 +56,10 @@ export function TransferPage({ view, frame }: PageProps<PickerView>) {
   const what = picks.length === 1 ? baseOf(picks[0] ?? "") : counted(picks.length, "item");
   return (
     <Page view={frame} title={capital(kind)} page={pageOfName(folder, frame)}>
-      <form method="post" action={`/ui/files/${kind}`} class="stack transfer">
+      <div class="stack transfer">
         <h1>{capital(kind)} {what} to…</h1>
-        <input type="hidden" name="folder" value={folder} />
-        {picks.map((pick) => <input type="hidden" name="pick" value={pick} />)}
         {picks.length > 1 && <PickedNames picks={picks} />}
-        <Picker view={view} home={frame.user?.home} />
+        <Picker view={view} frame={frame} />
         <p class="caption">
           No file is replaced.
           {kind === "copy"
@@ -63,39 +67,64 @@ export function TransferPage({ view, frame }: PageProps<PickerView>) {
             : picks.some((pick) => pick.endsWith("/")) &&
               " Permissions, keys, links and settings move with a folder."}
         </p>
-      </form>
+      </div>
     </Page>
   );
 }
 
-function Picker({ view, home }: { readonly view: PickerView; readonly home: string | undefined }) {
-  const { kind, open, above, below } = view;
-  const stepTo = (query: Record<string, string>) => {
-    const address = `/ui/files/${kind}?${new URLSearchParams(query)}`;
-    const swap = { "hx-select": "#picker", "hx-target": "#picker", "hx-swap": "outerHTML" };
-    return { formaction: address, "hx-post": address, ...swap };
-  };
-  const pageButton = (from: number | undefined, label: string) =>
-    from !== undefined && (
-      <li>
-        <button type="submit" {...stepTo({ open, from: String(from) })}>{label}</button>
-      </li>
-    );
-  const button = (folder: string, children: Child) => (
-    <button type="submit" {...stepTo({ open: folder })}>{children}</button>
-  );
-  const create = stepTo({ open, create: "1" });
+function Picker({ view, frame }: PageProps<PickerView>) {
+  const { kind, open, folder, selection } = view;
+  const newFolder = bindForm(frame, newFolderForm, { subject: { folder: open } });
+  const given = { folder, ...selection, into: open };
   return (
     <div id="picker" class="picker">
-      {/* Enter in the text field presses the first button of the form. */}
-      {view.mayCreate && <button type="submit" {...create} hidden></button>}
-      <Refusal text={view.refusal} />
+      <Steps view={view} frame={frame} />
+      <Audience view={view} />
+      {view.mayCreate && (
+        <Form {...newFolder.props} look="tools">
+          <InputField label="Name of a new folder" {...newFolder.text("name")} required grows />
+          <button type="submit" class="btn">Create folder</button>
+        </Form>
+      )}
+      <Form {...buttonForm(kind === "move" ? moveForm : copyForm, given)} look="acts">
+        <button type="submit" class="btn btn-main" disabled={!view.isTarget}>
+          {capital(kind)} here
+        </button>
+        <a class="btn" href={listHref(view)}>Cancel</a>
+      </Form>
+    </div>
+  );
+}
+
+/** Buttons of one form, because links would repeat a long selection for each folder. */
+function Steps({ view, frame }: PageProps<PickerView>) {
+  const [home, isRefused] = [frame.user?.home, frame.forms.refused !== undefined];
+  const { open, above, below, query } = view;
+  const button = (folder: string, children: Child) => (
+    <button type="submit" name="open" value={folder}>{children}</button>
+  );
+  const pageLink = (from: number | undefined, label: string) =>
+    from !== undefined && (
+      <li>
+        <a
+          href={`${pickerPath}?${new URLSearchParams([...query, ["open", open], [
+            "from",
+            String(from),
+          ]])}`}
+        >
+          {label}
+        </a>
+      </li>
+    );
+  return (
+    <form action={pickerPath} class="picker">
+      {query.map(([name, value]) => <input type="hidden" name={name} value={value} />)}
       <div class="picker-path">
         {above.map((folder) => <>{button(folder, folderTitle(folder, home))} /</>)}
-        <h2 tabindex={-1} autofocus>{folderTitle(open, home)}</h2>
+        <h2 tabindex={-1} autofocus={!isRefused}>{folderTitle(open, home)}</h2>
       </div>
       <ul class="picker-list">
-        {pageButton(view.previous, "Previous folders…")}
+        {pageLink(view.previous, "Previous folders…")}
         {below.map((folder) => (
           <li>
             {button(
@@ -108,36 +137,11 @@ function Picker({ view, home }: { readonly view: PickerView; readonly home: stri
             )}
           </li>
         ))}
-        {pageButton(view.next, "More folders…")}
+        {pageLink(view.next, "More folders…")}
         {view.isIndexing && <li class="quiet">{indexingWords}</li>}
         {below.length === 0 && <li class="quiet">No folders here.</li>}
       </ul>
-      <Audience view={view} />
-      {view.mayCreate && (
-        <div class="url">
-          <input
-            class="input"
-            name="newFolder"
-            aria-label="Name of a new folder"
-            placeholder="New folder"
-            autocomplete="off"
-          />
-          <button type="submit" class="btn" {...create}>Create folder</button>
-        </div>
-      )}
-      <div class="acts">
-        <button
-          type="submit"
-          class="btn btn-main"
-          name="into"
-          value={open}
-          disabled={!view.isTarget}
-        >
-          {capital(kind)} here
-        </button>
-        <a class="btn" href={filesHref({ prefix: view.folder })}>Cancel</a>
-      </div>
-    </div>
+    </form>
   );
 }
 
@@ -162,23 +166,4 @@ function PickedNames({ picks }: { readonly picks: readonly string[] }) {
       {hidden > 0 && <li>and {counted(hidden, "other")}</li>}
     </ul>
   );
-}
-
-interface Move extends Selection {
-  readonly into: string;
-  /** The new name, if only one item moves. */
-  readonly as: string | null;
-  readonly obstacles: readonly string[];
-}
-
-/** The target cannot be edited here, so the confirmation is for exactly these obstacles. */
-export function ConfirmMovePage({ view, frame }: PageProps<Move>) {
-  const { picks, folder, into, as, obstacles } = view;
-  const what = picks.length === 1 ? picks[0] : counted(picks.length, "item");
-  const target = [into, as ?? ""].filter((part) => part !== "").join("/");
-  const question = `Move ${what} to ${target === "" ? "the top" : `${target}/`}?`;
-  const fields = new URLSearchParams([...picks.map((pick) => ["pick", pick]), ["into", into]]);
-  if (as !== null) fields.set("as", as);
-  const form = { action: "/ui/files/move", fields, back: filesHref({ prefix: folder }) };
-  return <ConfirmationPage frame={frame} view={{ ...form, verb: "Move", question, obstacles }} />;
 }

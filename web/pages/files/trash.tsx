@@ -5,19 +5,26 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { pickOf, type TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
 import { purgeHoldWords } from "../../../shared/jobs/undo/hold.ts";
-import { Checkbox, Hidden, SearchField } from "../base/fields.tsx";
+import { Checkbox, SearchField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { FormResult } from "../base/outcome.tsx";
-import { Notice, When } from "../base/picture.tsx";
+import { When } from "../base/picture.tsx";
 import type { DeletedRow } from "../base/pool_view.ts";
-import { Confirm, Sheet } from "../base/sheet.tsx";
+import { Confirm, FormSheet } from "../base/sheet.tsx";
 import { Table } from "../base/table.tsx";
 import { authorText, counted, exactTime, indexingWords, sinceText } from "../base/words.ts";
-import { Box, filesHref, folderTitle, Pager, pickForm } from "./file_list.tsx";
+import { Box, filesHref, folderTitle, Pager, pickForm, refusedPicks } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
 import { foldersOf } from "../../../shared/files/lineage.ts";
 import { shortTrail } from "./trail.ts";
+import { bindForm, buttonForm, Form } from "../base/form.tsx";
+import { LastAction } from "./action_result.tsx";
+import {
+  emptyTrashForm,
+  purgePickedForm,
+  restoreAllForm,
+  restorePickedForm,
+} from "./past_forms.ts";
 
 const gapWords = {
   indexing: indexingWords,
@@ -25,7 +32,8 @@ const gapWords = {
   "too many results": "More files match than can be listed. Open a folder, or narrow the search.",
 } as const;
 
-export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "home" | "people"> {
+export interface TrashView
+  extends Pick<FilesView, "now" | "query" | "from" | "home" | "people" | "picked"> {
   /** Only names that begin with it are shown; "" shows all. */
   readonly prefix: string;
   /** The rows of this page, and the number of those on all pages. */
@@ -48,8 +56,6 @@ export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "h
   readonly mayRestoreAll: boolean;
   /** False if the visitor can only read all of these files. */
   readonly mayChange: boolean;
-  /** What the last form did. */
-  readonly told: string | null;
 }
 
 /** The address of a folder, a search or a page of the trash. */
@@ -62,6 +68,8 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
   const { prefix, query, total, home, foreign } = view;
   const folders = shortTrail(foldersOf(prefix));
   const isEmpty = total.files + view.rowCount === 0;
+  const given = { until: String(view.lastDeletedAt) };
+  const empty = bindForm(frame, emptyTrashForm, { subject: { prefix }, given });
   return (
     <Page view={frame} title="Trash" page="files">
       <p class="crumbs">
@@ -75,13 +83,7 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
           </>
         ))}
       </p>
-      {view.told !== null && (
-        <FormResult address={frame.here}>
-          <Notice sign="seeding">
-            <p role="status">{view.told}</p>
-          </Notice>
-        </FormResult>
-      )}
+      <LastAction frame={frame} />
       {isEmpty
         ? (
           <div class="empty">
@@ -90,27 +92,26 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
             <a class="btn" href={filesHref({ prefix: prefix || home || "" })}>Back to the files</a>
           </div>
         )
-        : <Contents view={view} />}
+        : <Contents view={{ ...view, picked: refusedPicks(frame) }} frame={frame} />}
       {query === "" && view.mayChange && (
-        <Sheet
+        <FormSheet
           id="empty"
-          action="/ui/trash/empty"
+          form={empty.props}
           title={`Delete ${counted(total.files - foreign.files, "file")} permanently?`}
           says={`This frees up to ${formatSize(total.bytes - foreign.bytes)}. ` +
             `This cannot be undone.${purgeNotes(view)}`}
-          given={{ prefix, until: String(view.lastDeletedAt) }}
           deed="Delete permanently"
           risky
         >
-          {view.held > 0 && view.mayPurgeHeld ? <HeldChoice /> : undefined}
-        </Sheet>
+          {view.held > 0 && view.mayPurgeHeld ? <HeldChoice {...empty.box("held")} /> : undefined}
+        </FormSheet>
       )}
     </Page>
   );
 }
 
-function HeldChoice() {
-  return <Checkbox name="held" value="1">Also delete the held files</Checkbox>;
+function HeldChoice(box: { readonly checked: boolean }) {
+  return <Checkbox name="held" {...box}>Also delete the held files</Checkbox>;
 }
 
 function purgeNotes({ held, foreign: { files } }: TrashView): string {
@@ -118,7 +119,7 @@ function purgeNotes({ held, foreign: { files } }: TrashView): string {
     (files > 0 ? ` ${counted(files, "other file")} will be kept: ${foreignWords}.` : "");
 }
 
-function Contents({ view }: { readonly view: TrashView }) {
+function Contents({ view, frame }: PageProps<TrashView>) {
   const { prefix, query: q, total, rows, rowCount, from, gap, mayChange } = view;
   const state = view.mayRestoreAll ? "can be restored" : "in the trash";
   return (
@@ -130,13 +131,12 @@ function Contents({ view }: { readonly view: TrashView }) {
         says={gap && gapWords[gap]}
       >
         {q === "" && mayChange && (
-          <form class="acts" method="post" action="/ui/trash/restore">
-            <input type="hidden" name="prefix" value={prefix} />
+          <Form {...buttonForm(restoreAllForm, { prefix })} look="acts">
             {view.mayRestoreAll && <button type="submit" class="btn">Restore all</button>}
             {total.files > 0 && view.foreign.files === total.files
               ? <span class="soft">Only the owner or an admin can empty it.</span>
               : <a class="btn btn-risk" href="#empty" data-sheet="empty">Empty…</a>}
-          </form>
+          </Form>
         )}
       </Head>
       <search>
@@ -151,7 +151,7 @@ function Contents({ view }: { readonly view: TrashView }) {
           <button type="submit" class="btn">Search</button>
         </form>
       </search>
-      {mayChange && <Selection view={view} />}
+      {mayChange && <Selection view={view} frame={frame} />}
       {rows.length > 0 && (
         <Table
           label="Deleted files"
@@ -183,7 +183,7 @@ function Contents({ view }: { readonly view: TrashView }) {
 
 /** The boxes of the rows belong to this form, as in the list of files. */
 function Selection(
-  { view: { prefix, query, rows, isHeld, mayPurgeHeld } }: { readonly view: TrashView },
+  { view: { prefix, rows, isHeld, mayPurgeHeld }, frame }: PageProps<TrashView>,
 ) {
   return (
     <>
@@ -193,8 +193,7 @@ function Selection(
           Select this page
         </label>
       </div>
-      <form id={pickForm} class="tools picked" method="post" action="/ui/trash-selection/restore">
-        <Hidden prefix={prefix} q={query} />
+      <Form {...buttonForm(restorePickedForm, { prefix })} id={pickForm} look="tools picked">
         <span class="soft" data-picked aria-live="polite">What is selected:</span>
         <button type="submit" class="btn btn-main">Restore</button>
         <Confirm label="Delete permanently…" warning="Nobody can restore them afterwards.">
@@ -204,14 +203,14 @@ function Selection(
                 The selection includes files that are on hold after a mass change. Only an admin can
                 purge them, after which the mass change cannot be undone.
               </p>
-              {mayPurgeHeld && <HeldChoice />}
+              {mayPurgeHeld && <HeldChoice checked={frame.forms.refused?.typed["held"] === true} />}
             </div>
           )}
-          <button type="submit" class="btn btn-risk" formaction="/ui/trash-selection/delete">
+          <button type="submit" class="btn btn-risk" formaction={purgePickedForm.action}>
             Delete the selection
           </button>
         </Confirm>
-      </form>
+      </Form>
     </>
   );
 }
@@ -227,7 +226,7 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
   return (
     <tr data-held={view.isHeld(row) ? "" : undefined}>
       <td class="pick">
-        {view.mayChange && <Box name={name} value={pick} />}
+        {view.mayChange && <Box name={name} value={pick} picked={view.picked} />}
       </td>
       <td class="name clip" title={name}>
         <Icon name={name} />
@@ -253,8 +252,7 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
       </td>
       <td class="num">
         {view.mayRestore(name) && (
-          <form method="post" action="/ui/trash-selection/restore">
-            <Hidden prefix={view.prefix} q={view.query} />
+          <Form {...buttonForm(restorePickedForm, { prefix: view.prefix })} look="">
             <button
               type="submit"
               class="btn"
@@ -264,7 +262,7 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
             >
               Restore
             </button>
-          </form>
+          </Form>
         )}
       </td>
     </tr>

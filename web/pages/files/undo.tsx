@@ -14,12 +14,14 @@ import {
   keptFolderWords,
 } from "../../../shared/words/restore_words.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
-import { Checkbox, Hidden } from "../base/fields.tsx";
-import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
+import { Checkbox } from "../base/fields.tsx";
+import { type FrameView, Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Section, TextNotice } from "../base/picture.tsx";
 import { capital, counted, exactTime, whole } from "../base/words.ts";
 import { filesHref, Folders } from "./file_list.tsx";
 import { pastHref, undoHref } from "./times.tsx";
+import { bindForm, Form } from "../base/form.tsx";
+import { restoreFolderForm } from "./past_forms.ts";
 
 /** What the page of a plan shows. */
 export interface UndoView {
@@ -53,7 +55,7 @@ export function UndoPage({ view, frame }: PageProps<UndoView>) {
       <Authors plan={plan} devices={devices} />
       <Section id="plan" title="What a restore does">
         <PlanGroups plan={plan} />
-        <RestoreForm plan={plan} mayRestore={mayRestore} trashesNewer={plan.by !== undefined} />
+        <RestoreForm plan={plan} mayRestore={mayRestore} frame={frame} />
       </Section>
     </Page>
   );
@@ -143,38 +145,39 @@ export function PlanGroups({ plan }: { readonly plan: UndoPlan }) {
   );
 }
 
-/** The form that starts a restore. `trashesNewer` presets its checkbox. */
+/** The form that starts a restore. */
 function RestoreForm(
-  { plan, mayRestore, trashesNewer }: {
+  { plan, mayRestore, frame }: {
     readonly plan: UndoPlan;
     readonly mayRestore: boolean;
-    readonly trashesNewer: boolean;
+    readonly frame: FrameView;
   },
 ) {
   const { folder, at, replaced, deleted, renamed, newer } = plan;
   const back = replaced.files + deleted.files + renamed.files;
   const hasWork = back + plan.newNames + newer.files > 0;
+  const form = bindForm(frame, restoreFolderForm, {
+    subject: { folder },
+    given: { at: String(at), ...plan.by !== undefined && { by: plan.by } },
+    shown: { "trash-newer": plan.by !== undefined },
+  });
   return (
     <>
       {hasWork && !mayRestore && (
         <p>You have read-only access to this folder, so you cannot restore it.</p>
       )}
       {hasWork && mayRestore && (
-        <form method="post" action="/ui/undo">
-          <Hidden folder={folder} at={String(at)} />
-          {plan.by !== undefined && <input type="hidden" name="by" value={plan.by} />}
+        <Form {...form.props} look="">
           {newer.files > 0 && (
             <Checkbox
-              name="trash-newer"
-              value="1"
-              checked={trashesNewer}
+              {...form.box("trash-newer")}
               required={back + plan.newNames === 0}
             >
               Move the {counted(newer.files, "newer file")} to the trash
             </Checkbox>
           )}
           {[...plan.obstacles ?? [], ...plan.warnings ?? []].length > 0 && (
-            <Checkbox name="confirm" value="1" required>
+            <Checkbox {...form.box("confirm")} required>
               Restore despite the warnings
             </Checkbox>
           )}
@@ -184,7 +187,7 @@ function RestoreForm(
             </button>
             <span class="soft">Replaced versions are kept, so you can undo the restore.</span>
           </div>
-        </form>
+        </Form>
       )}
     </>
   );

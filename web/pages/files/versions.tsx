@@ -1,12 +1,13 @@
 // Earlier versions of a file: what it was, until when, and a button that brings a version back.
 
 import { formatSize } from "../../../shared/base/units.ts";
-import { Hidden } from "../base/fields.tsx";
 import { bytesHref } from "./file_list.tsx";
 import { Ago } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { authorText, counted, exactTime, sinceText } from "../base/words.ts";
 import type { FileView } from "../base/file_view.ts";
+import { buttonForm, Form } from "../base/form.tsx";
+import { restoreVersionForm } from "./file_forms.ts";
 
 /** The section of the file's page; nothing when the file has no earlier version. */
 export function Versions({ file: { name }, versions, now, people, mayWrite }: FileView) {
@@ -40,8 +41,14 @@ export function Versions({ file: { name }, versions, now, people, mayWrite }: Fi
             <td class="num hide-s">{sinceText(version.keptUntil - now)}</td>
             <td class="num">
               {mayWrite && (
-                <form method="post" action="/ui/file/restore">
-                  <Hidden name={name} cid={version.cid} replicas={String(version.replicas)} />
+                <Form
+                  {...buttonForm(restoreVersionForm, {
+                    name,
+                    cid: version.cid,
+                    replicas: String(version.replicas),
+                  })}
+                  look=""
+                >
                   <button
                     type="submit"
                     class="btn"
@@ -49,7 +56,7 @@ export function Versions({ file: { name }, versions, now, people, mayWrite }: Fi
                   >
                     Restore
                   </button>
-                </form>
+                </Form>
               )}
             </td>
           </tr>

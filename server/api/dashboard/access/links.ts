@@ -9,7 +9,7 @@ import {
   renewLinkForm,
   revokeAddressForm,
 } from "../../../../web/pages/access/link_forms.tsx";
-import { revokeLinkForm } from "../../../../web/pages/files/share_box.tsx";
+import { type LinkToDeleted, revokeLinkForm } from "../../../../web/pages/files/share_box.tsx";
 import { LinksPage, type LinksView } from "../../../../web/pages/access/links.tsx";
 import {
   changeExpiry,
@@ -20,7 +20,7 @@ import {
   listLinks,
 } from "../../../engine/access/links/link_list.ts";
 import { createLink, type LinkWish } from "../../../engine/access/links/new_links.ts";
-import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
+import { encodeCursor, pageOf } from "../../http/requests.ts";
 import { linkMakerOf, linkPortsOf, ownerOf } from "../../links/link_ports.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { atField } from "../base/form_values.ts";
@@ -124,19 +124,11 @@ export async function linkByForm(
 export async function linksToDeleted(
   { services }: Ui,
   names: readonly string[],
-): Promise<ListedLink[]> {
+): Promise<LinkToDeleted[]> {
   const { caller } = services;
   if (caller.isLimited) return [];
   const links = await unlessRefused(linksToFiles(linkPortsOf(services), { caller, names })) ?? [];
-  return links.filter(({ isFileDeleted }) => isFileDeleted);
-}
-
-/** The choices of a link form that is not declared. */
-export function linkChoicesIn(
-  fields: URLSearchParams,
-): { days: number; password: string; crowd: boolean } {
-  const days = queryInteger(fields.get("days") ?? "", { name: "days", min: 1, max: 365 });
-  return { days, password: fields.get("password") ?? "", crowd: fields.has("crowd") };
+  return links.filter(({ isFileDeleted }) => isFileDeleted).map(({ id, names }) => ({ id, names }));
 }
 
 function withAddress(

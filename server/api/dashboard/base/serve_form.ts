@@ -15,7 +15,6 @@ import {
   type Shown,
   type Subject,
 } from "../../../../web/pages/base/form_spec.ts";
-import { readForm } from "../../app/form_fields.ts";
 import { pageAddressOf, sentParameters } from "../../app/form_stamps.ts";
 import { compressed, seeOther } from "../../app/page_answer.ts";
 import { type App, mayUse, openTo } from "../../app/routes.ts";
@@ -31,6 +30,8 @@ import {
   valuesOf,
 } from "./form_values.ts";
 import type { Ui } from "./page_routes.ts";
+import { reportProgress, watchProgress } from "../../../platform/work/work_progress.ts";
+import { type FormBody, readFormBody } from "./form_body.ts";
 
 /** A copy that arrives later than this was no double click, so its page calls it a repeat. */
 const doubleClickMs = 30_000;
@@ -66,9 +67,11 @@ export interface FormContext {
   readonly confirm: (warning: string) => void;
   /** The address of the form's page. */
   readonly page: URL;
-  /** Its signal never aborts, because a double click disconnects the first request. */
+  /** If the form writes, its signal never aborts: a double click disconnects the first request. */
   readonly request: Request;
   readonly connection: Connection;
+  /** If the form takes files. */
+  readonly files: FormBody["files"];
 }
 
 /** What a form has done. */
@@ -89,6 +92,8 @@ type Handlers<Spec extends FormSpec> =
   & {
     /** By default, admins. */
     readonly access?: RouteAccess;
+    /** The page that shows a refusal if the subject of the form's own page has gone. */
+    fallbackPage?(subject: Subject<Spec>): string;
     /** Without `force`, it must ask for consent before it changes anything. */
     run(
       input: FormInput<Spec>,
@@ -104,12 +109,12 @@ interface Served {
   readonly app: App;
   readonly ui: Ui;
   readonly spec: FormSpec;
+  fallbackPage?(subject: Subject<FormSpec>): string;
   run(input: FormInput<FormSpec>): Promise<FormDone | Response>;
   stored?(subject: Subject<FormSpec>, request: Request): Promise<Submission["typed"]>;
 }
 
-interface Post {
-  readonly fields: URLSearchParams;
+interface Post extends Pick<FormBody, "fields" | "files" | "filesMark"> {
   readonly submission: Submission;
   readonly page: URL;
   readonly request: Request;
@@ -124,12 +129,15 @@ export function serveForm<const Spec extends FormSpec>(
   const served = { app, ...options } as unknown as Served;
   const { spec, access = "admin" } = options;
   openTo(app, access).post(spec.action, async ({ req: { raw }, env: connection }) => {
-    const fields = await readForm(raw, spec.bytesMax);
+    await using body = await readFormBody(raw, spec);
+    const { fields, files, filesMark } = body;
     const post = {
       fields,
+      files,
+      filesMark,
       submission: readSubmission(spec, fields),
       page: ownUrl(fields.get("_page") ?? "", new URL(raw.url)),
-      request: new Request(raw.url, { method: "POST", headers: [...raw.headers] }),
+      request: spec.onlyReads ? raw : lasting(raw),
       connection,
     };
     try {
@@ -166,13 +174,20 @@ export function serveButton<
   serveForm<FormSpec>(app, { ...options, run });
 }
 
+/** The same request with a signal that never aborts. Long work still reports its progress. */
+function lasting(raw: Request): Request {
+  const request = new Request(raw.url, { method: "POST", headers: [...raw.headers] });
+  watchProgress(request.signal, () => reportProgress(raw.signal));
+  return request;
+}
+
 async function actOnce(
   { ui: { services }, spec }: Served,
-  { fields, page, request, act }: Post & { readonly act: () => Promise<unknown> },
+  { fields, filesMark, page, request, act }: Post & { readonly act: () => Promise<unknown> },
 ): Promise<Response> {
   const { headers } = request;
   // With the credentials in it, an address in the history cannot be used to guess a password.
-  const sent = digest(`${spec.action}\n${fields}\n${credentialsIn(headers)}`);
+  const sent = digest(`${spec.action}\n${fields}\n${filesMark}\n${credentialsIn(headers)}`);
   const key = receiptKey(services, { sent, headers });
   const receipt = carriedReceipt(headers, key) ?? await services.accounts.receipts.once(key, {
     act: async () => ({ action: spec.action, ...await act() as FormDone }),
@@ -240,13 +255,29 @@ function redirectAfter(
 
 /** @throws the error, for the page of errors, if the form's own page cannot be shown */
 async function showRefusal(
-  { app, ui, spec }: Served,
+  served: Served,
   post: Post & { readonly error: SkyringError },
 ): Promise<Response> {
-  const { page, request, connection, error } = post;
+  const { page, request, submission, error } = post;
+  const refused = refusalOf(served.spec, post);
+  const fallback = served.fallbackPage?.(submission.subject);
+  const shown = await pageWith(refused, { served, post }) ??
+    (fallback &&
+      await pageWith(refused, { served, post: { ...post, page: ownUrl(fallback, page) } }));
+  if (!shown) throw error;
+  const kept = [...shown.headers].filter(([name]) => !["etag", "content-length"].includes(name));
+  const answer = { request, status: statusOf(error.code), headers: Object.fromEntries(kept) };
+  return compressed(new TextEncoder().encode(shown.html), answer);
+}
+
+/** Renders a page with a refusal: in its form if possible, or else at its top. */
+async function pageWith(
+  refused: Omit<RefusedForm, "page" | "isAtTop">,
+  { served, post, isRedirected = false }: { served: Served; post: Post; isRedirected?: boolean },
+): Promise<{ html: string; headers: Headers } | undefined> {
+  const [{ app, ui, spec }, { page, request, connection }] = [served, post];
   // `app` has the routes of all roles, and the browser has chosen the page.
-  if (!mayUse(ui.services.caller, app.access.get(`GET ${page.pathname}`))) throw error;
-  const refused = refusalOf(spec, post);
+  if (!mayUse(ui.services.caller, app.access.get(`GET ${page.pathname}`))) return undefined;
   const dropped = ["accept-encoding", "if-none-match", "content-length", "content-type"];
   const headers = [...request.headers].filter(([name]) => !dropped.includes(name));
   for (const isAtTop of Object.keys(spec.fields).length === 0 ? [true] : [false, true]) {
@@ -255,15 +286,16 @@ async function showRefusal(
     const shown = await app.fetch(again, connection);
     if (shown.status !== 200 || !shown.headers.get("content-type")?.startsWith("text/html")) {
       await shown.body?.cancel();
-      break;
+      // The page of a renamed file or folder leads to its new name.
+      const onward = shown.headers.get("location");
+      if (onward === null || isRedirected) return undefined;
+      const moved = { ...post, page: ownUrl(onward, page) };
+      return await pageWith(refused, { served, post: moved, isRedirected: true });
     }
     const html = await shown.text();
-    if (!html.includes(` id="${refusalId}"`)) continue;
-    const kept = [...shown.headers].filter(([name]) => !["etag", "content-length"].includes(name));
-    const answer = { request, status: statusOf(error.code), headers: Object.fromEntries(kept) };
-    return compressed(new TextEncoder().encode(html), answer);
+    if (html.includes(` id="${refusalId}"`)) return { html, headers: shown.headers };
   }
-  throw error;
+  return undefined;
 }
 
 function refusalOf(

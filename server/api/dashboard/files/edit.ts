@@ -2,80 +2,85 @@
 // the file's encoding, line ends, mode and headers. A refusal never loses what the visitor has
 // typed. If their login has expired, the text stays in their browser.
 
-import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { formatBinarySize } from "../../../../shared/base/units.ts";
-import {
-  editHref,
-  EditPage,
-  type EditView,
-  newTextName,
-} from "../../../../web/pages/files/edit.tsx";
-import { fileHref } from "../../../../web/pages/base/words.ts";
+import { EditPage, type EditView } from "../../../../web/pages/files/edit.tsx";
+import { baseOf, fileHref } from "../../../../web/pages/base/words.ts";
 import { openIfThere } from "../../../engine/files/pool_reads.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
 import { editFormBytesMax, readText, textBytesMax } from "../../http/previews.ts";
 import { encodeStored } from "../../http/stored_text.ts";
-import { statusOf } from "../../http/problems.ts";
 import { parseCid } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { sumHeadersOf } from "../../s3/object_sums.ts";
-import { seeOther, uiResponse } from "../../app/page_answer.ts";
-import { nameIn, newNameIn, readForm, requireNoSlash } from "../../app/form_fields.ts";
+import { nameIn } from "../../app/form_fields.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 import { currentFolder } from "./file_pages.ts";
+import { allowed, checkOldName, folderOf } from "../../../../shared/base/name.ts";
+import { type RefusedForm } from "../../../../web/pages/base/form_spec.ts";
+import { saveTextForm } from "../../../../web/pages/files/file_forms.ts";
+import { type FormInput, serveForm } from "../base/serve_form.ts";
+import { formsOf } from "../views/page_forms.ts";
 
 const byteOrderMark = "\ufeff";
 
 /** Adds the page and its form. */
 export function routeEdit(app: App, ui: Ui): void {
-  const { pool } = ui.services;
   openTo(app, "member").get("/ui/edit", async ({ req: { raw: request } }) => {
-    const query = new URL(request.url).searchParams;
-    const name = nameIn(query, "name");
-    const file = query.has("new") ? await openIfThere(name, pool) : await pool.open(name);
-    const text = file === undefined ? "" : (await readText(file, request.signal))?.text;
-    if (text === undefined) {
-      const limit = formatBinarySize(textBytesMax);
-      throw new SkyringError(
-        "bad_request",
-        `Cannot edit ${name}: only text files of up to ${limit} can be edited`,
-      );
-    }
-    const view = { name, cid: file?.info.cid ?? "", text: typedOf(text) };
+    const name = nameIn(new URL(request.url).searchParams, "name");
+    const { refused } = formsOf(request);
+    const view = refused?.action === saveTextForm.action
+      ? await afterRefusal(ui, { name, refused })
+      : await editView(ui.services.pool, { name, request });
     return await page(ui, request, (frame) => EditPage({ view, frame }));
   });
-  // The file exists only once its text is saved.
-  openTo(app, "member").post("/ui/files/text", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const folder = await currentFolder(ui, fields.get("folder"));
-    fields.set("name", folder + requireNoSlash(fields.get("name")?.trim() || newTextName));
-    const name = newNameIn(fields, "name");
-    assertMay(ui.services.caller, "create", name);
-    if (await openIfThere(name, pool) === undefined) return seeOther(`${editHref(name)}&new=1`);
-    throw new SkyringError("exists", `Cannot create ${name}: a file with that name already exists`);
-  });
-  openTo(app, "member").post("/ui/edit", async ({ req: { raw: request } }) => {
-    const fields = await readForm(request, editFormBytesMax);
-    const name = nameIn(fields, "name");
-    const [cid, text] = [fields.get("cid"), fields.get("text")];
-    if (cid === null || text === null) {
-      throw new SkyringError("bad_request", "Cannot save: the form is incomplete; reload the page");
-    }
-    const edit = { name, cid: cid === "" ? cid : parseCid(cid), text: typedOf(text) } as const;
-    try {
-      assertMay(ui.services.caller, cid === "" ? "create" : "write", name);
-      await save(edit, { pool, signal: request.signal, isUtf8: fields.has("utf8") });
-      return seeOther(fileHref(name));
-    } catch (error) {
-      if (!isRefusal(error)) throw error;
-      const view = await afterRefusal(edit, { pool, error });
-      const frame = { ...ui.views.frame(request), here: editHref(name) };
-      const status = statusOf(error.code);
-      return uiResponse(String(await EditPage({ view, frame })), { request, status });
-    }
-  });
+  const spec = { ...saveTextForm, bytesMax: editFormBytesMax };
+  serveForm(app, { ui, spec, access: "member", run: (input) => saveText(ui, input) });
+}
+
+async function editView(
+  pool: Pool,
+  { name, request }: { readonly name: string; readonly request: Request },
+): Promise<EditView> {
+  const isNew = new URL(request.url).searchParams.has("new");
+  const file = isNew ? await openIfThere(name, pool) : await pool.open(name);
+  const text = file === undefined ? "" : (await readText(file, request.signal))?.text;
+  if (text !== undefined) return { name, cid: file?.info.cid ?? "", text: typedOf(text) };
+  const limit = formatBinarySize(textBytesMax);
+  const why = `Cannot edit ${name}: only text files of up to ${limit} can be edited`;
+  throw new SkyringError("bad_request", why);
+}
+
+async function saveText(
+  ui: Ui,
+  { subject, values: { cid, text, utf8 }, request: { signal } }: FormInput<typeof saveTextForm>,
+): Promise<{ told: string; next: string }> {
+  const { pool, caller } = ui.services;
+  if (cid === undefined || text === undefined) {
+    throw new SkyringError("bad_request", "Cannot save: the form is incomplete; reload the page");
+  }
+  const name = await currentName(ui, allowed(checkOldName(subject.name)));
+  assertMay(caller, cid === "" ? "create" : "write", name);
+  const edit = { name, cid: cid === "" ? cid : parseCid(cid), text: typedOf(text) } as const;
+  try {
+    await save(edit, { pool, signal, isUtf8: utf8 });
+  } catch (error) {
+    if (!hasCode(error, "precondition_failed", "exists", "not_found")) throw error;
+    const why = await openIfThere(name, pool) === undefined
+      ? "somebody has deleted or renamed this file. Saving again recreates it"
+      : "somebody has changed this file. Compare both texts. Saving again replaces the other " +
+        "version with yours";
+    throw new SkyringError(error.code, `Not saved: ${why}`, { data: { changed: name } });
+  }
+  return { told: `${baseOf(name)} was saved.`, next: fileHref(name) };
+}
+
+/** A save follows a rename of the file's folder, instead of recreating the old one. */
+async function currentName(ui: Ui, name: string): Promise<string> {
+  const folder = folderOf(name);
+  return await currentFolder(ui, folder) + name.slice(folder.length);
 }
 
 interface Edit {
@@ -114,7 +119,7 @@ async function save(
 ): Promise<void> {
   const file = await openIfThere(name, pool);
   const { text: before = "", encoding = "utf-8" } = (file && await readText(file, signal)) ?? {};
-  // Also after a second click, or a try whose answer was lost.
+  // Also after a try whose answer was lost.
   if (file !== undefined && !file.info.stale && before !== "" && typedOf(before) === text) return;
   const lines = withLineEnds(text, before);
   // Without the mark, Excel and Notepad would go on reading the file as Windows-1252.
@@ -139,26 +144,18 @@ async function save(
   });
 }
 
+/** It never fails, because the page has the only copy of the text, which the form fills in. */
 async function afterRefusal(
-  edit: Edit,
-  { pool, error }: { readonly pool: Pool; readonly error: SkyringError },
+  { services: { pool } }: Ui,
+  { name, refused: { typed, data } }: { readonly name: string; readonly refused: RefusedForm },
 ): Promise<EditView> {
-  const kept = { ...edit, refusal: { why: `${error.message}.`, advice: "Your text is below." } };
-  if ("needsUtf8" in error.data) return { ...kept, offersUtf8: true };
-  if (!hasCode(error, "precondition_failed", "exists", "not_found")) return kept;
+  const kept = { name, cid: String(typed["cid"] ?? ""), text: "" };
+  const changed = data["changed"];
+  if (typeof changed !== "string") return kept;
   try {
-    const file = await openIfThere(edit.name, pool);
+    const file = await openIfThere(changed, pool);
     const theirs = file && (await readText(file))?.text;
-    const refusal = file === undefined
-      ? {
-        why: "Not saved: somebody has deleted or renamed this file.",
-        advice: "Saving again recreates it.",
-      }
-      : {
-        why: "Not saved: somebody has changed this file.",
-        advice: "Compare both texts. Saving again replaces the other version with yours.",
-      };
-    return { ...edit, cid: file?.info.cid ?? "", theirs: theirs && typedOf(theirs), refusal };
+    return { ...kept, cid: file?.info.cid ?? "", theirs: theirs && typedOf(theirs) };
   } catch {
     return kept; // the next try asks again
   }

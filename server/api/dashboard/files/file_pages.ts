@@ -2,30 +2,18 @@
 
 import { reaches } from "../../../../shared/access/address/reach.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
-import { folderOf } from "../../../../shared/base/name.ts";
-import { listed } from "../../../../shared/base/words.ts";
-import { whyNotAccept } from "../../../../shared/jobs/undo/hold.ts";
 import { FileGone, FilePage, FilePart } from "../../../../web/pages/files/file.tsx";
-import { type ActionResult, FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
+import { FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
 import { mayBeOutdated } from "../views/file_views.ts";
 import { RowMenuPage } from "../../../../web/pages/files/row_menu.tsx";
-import { baseOf } from "../../../../web/pages/base/words.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
 import { ShareGone, ShareState } from "../../../../web/pages/files/share_box.tsx";
 import { seeOther } from "../../app/page_answer.ts";
 import { queryInteger, queryTime } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
-import { linksToDeleted } from "../access/links.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
-import { undoForm } from "./undo_offers.ts";
 import { findSplit } from "../../../engine/jobs/folders/split_folders.ts";
 import type { SplitView } from "../../../../web/pages/files/split_notice.tsx";
-
-/**
- * How long after an action a page still shows the action's result message. The limit keeps an old
- * message from reappearing when the page is reloaded or opened from a bookmark.
- */
-const reportMsMax = 120_000;
 
 /** Adds both pages, and their live parts. */
 export function routeFilePages(app: App, ui: Ui): void {
@@ -36,9 +24,7 @@ export function routeFilePages(app: App, ui: Ui): void {
     const view = await files.list(req.raw);
     const said = {
       split: await splitOf(ui, view.prefix),
-      ...await afterRename(ui, req.raw),
-      ...afterRelease(ui, Number(req.query("released"))),
-      ...await afterDeletion(ui, new URL(req.url).searchParams),
+      renamed: await afterRename(ui, req.raw),
     };
     return await page(
       ui,
@@ -62,6 +48,7 @@ export function routeFilePages(app: App, ui: Ui): void {
     const view = {
       name,
       folder: req.query("folder") ?? "",
+      list: req.query("list") ?? "",
       mayChange,
       stale: mayBeOutdated(services),
     };
@@ -135,11 +122,11 @@ async function redirectIfRenamed(
  * Builds the "has been renamed" notice after a redirect. Anyone can put an old name in the URL, so
  * the notice appears only if that rename really happened.
  */
-async function afterRename({ services }: Ui, request: Request): Promise<ActionResult> {
+async function afterRename({ services }: Ui, request: Request): Promise<string | undefined> {
   const query = new URL(request.url).searchParams;
   const old = query.get("formerly");
   const name = old === null ? undefined : await services.undoFor(services.caller).findNewName(old);
-  return name === query.get("prefix") ? { told: `${old} has been renamed to ${name}.` } : {};
+  return name === query.get("prefix") ? `${old} has been renamed to ${name}.` : undefined;
 }
 
 async function splitOf({ services }: Ui, prefix: string): Promise<SplitView | undefined> {
@@ -149,32 +136,6 @@ async function splitOf({ services }: Ui, prefix: string): Promise<SplitView | un
   const { other, job } = split;
   const mayUndo = job !== undefined && await operations.undoOf(caller, job) !== undefined;
   return { other: may(caller, "read", other) ? other : undefined, job: mayUndo ? job : undefined };
-}
-
-/** A file's page leads to the list after it has deleted the file. */
-async function afterDeletion(ui: Ui, query: URLSearchParams): Promise<ActionResult> {
-  const [name, since] = [query.get("deleted"), Number(query.get("since"))];
-  if (name === null || !(ui.services.now() - since < reportMsMax)) return {};
-  const operation = query.get("operation") ?? "";
-  const undo = undoForm({ operation, since, deleted: [name], isExact: true }, {
-    folder: folderOf(name),
-    files: 1,
-  });
-  return { told: `${baseOf(name)} was deleted.`, undo, links: await linksToDeleted(ui, [name]) };
-}
-
-/**
- * Builds the message shown after a hold (protection of a folder's earlier versions) is released.
- * The message lists the folders that are still on hold.
- */
-function afterRelease({ services }: Ui, releasedAt: number): ActionResult {
-  if (!(services.now() - releasedAt < reportMsMax)) return {};
-  const holds = services.undoFor(services.caller).holds();
-  if (holds.length === 0) return { told: "The hold was released." };
-  const folders = listed([...new Set(holds.map(({ folder }) => folder))]);
-  const needsAdmin = holds.every((hold) => whyNotAccept(services.caller, hold) !== undefined);
-  const advice = needsAdmin ? " Only an admin can release the rest early." : "";
-  return { told: `The hold was released. Still on hold: ${folders}.${advice}` };
 }
 
 function nameOf(request: Request): string {

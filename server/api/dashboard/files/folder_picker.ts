@@ -1,44 +1,59 @@
-// One step of the folder picker: opens or creates a folder, and lists where the visitor may write.
+// The folder picker. Each of its pages lists the folders in which the visitor may write.
 
-import { allowed, checkName, folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/name.ts";
 import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { isShare, sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
 import { allowedBelow, homeOf, may } from "../../../../shared/access/people/rights.ts";
-import type { PickerView } from "../../../../web/pages/files/transfer.tsx";
-import { keepFolder } from "../../../engine/files/folder_marks.ts";
+import {
+  pickerPath,
+  type PickerView,
+  TransferPage,
+} from "../../../../web/pages/files/transfer.tsx";
 import { attachmentsOfRows } from "../../../engine/jobs/folders/folder_view.ts";
 import type { Services } from "../../app/services.ts";
 import { visitorOf } from "../views/file_views.ts";
 import { queryInteger } from "../../http/requests.ts";
-import { requireNoSlash } from "../../app/form_fields.ts";
-import { refusalText } from "../base/page_routes.ts";
+import { page, type Ui } from "../base/page_routes.ts";
+import { urlComponent } from "../../../../shared/base/well_formed.ts";
+import { pickTargetForm } from "../../../../web/pages/files/list_forms.ts";
+import { isFolder } from "../../../engine/jobs/bulk/work.ts";
+import { type App, openTo } from "../../app/routes.ts";
+import { serveForm } from "../base/serve_form.ts";
+import { listQueryOf, picksOf, selectionIn, selectionParameter } from "./selections.ts";
 
 const pageFolders = 200;
+const sharedParameters = ["kind", "folder", "list", "pick", "picks", "all"];
 
-/** The picker's next view. The query of `request` names the step. */
-export async function pickerView(
-  services: Services,
-  { kind, picks, folder, fields, request }: Pick<PickerView, "kind" | "picks" | "folder"> & {
-    readonly fields: URLSearchParams;
-    readonly request: Request;
-  },
-): Promise<PickerView> {
+/** Adds the page, and the form that opens it. */
+export function routeFolderPicker(app: App, ui: Ui): void {
+  openTo(app, "member").get(pickerPath, async ({ req }) => {
+    const view = await pickerView(ui.services, new URL(req.url).searchParams);
+    return await page(ui, req.raw, (frame) => TransferPage({ view, frame }));
+  });
+  serveForm(app, {
+    ui,
+    spec: pickTargetForm,
+    access: "member",
+    async run({ subject: { folder }, values, page }) {
+      await picksOf(values, ui.services.pool);
+      const list = listQueryOf(page) || `prefix=${urlComponent(folder)}`;
+      const query = { kind: values.kind, folder, list, ...selectionParameter(values) };
+      return { next: pickerPath, query };
+    },
+  });
+}
+
+async function pickerView(services: Services, query: URLSearchParams): Promise<PickerView> {
   const { caller, pool } = services;
-  const query = new URL(request.url).searchParams;
+  const kind = query.get("kind") === "copy" ? "copy" : "move";
+  const [folder, list] = [query.get("folder") ?? "", query.get("list") ?? ""];
+  const selection = selectionIn(query);
   const isWritable = (name: string) => may(caller, "create", name);
   const asked = folderOf(query.get("open") ?? folder).normalize("NFC");
-  let open = isWritable(asked) ? asked : "";
-  let refusal: string | null = null;
-  const newName = fields.get("newFolder")?.trim().replace(/^\/+|\/+$/g, "");
-  if (query.has("create") && newName) {
-    try {
-      const made = allowed(checkName(open + requireNoSlash(newName)));
-      await keepFolder(made, pool);
-      open = `${made}/`;
-    } catch (error) {
-      refusal = refusalText(error);
-    }
-  }
+  const open = isWritable(asked) ? asked : "";
+  // "Select all" does not cover a target that was created in the picker.
+  const picks = (await picksOf(selection, pool))
+    .filter((pick) => selection.all === undefined || !isFolder(pick) || !open.startsWith(pick));
   const home = homeOf(caller);
   const from = queryInteger(query.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
   const level = isWritable(open) ? await pool.level(open, { from, limit: pageFolders }) : undefined;
@@ -62,7 +77,10 @@ export async function pickerView(
     isForeign: home !== undefined && open !== "" && !open.startsWith(home),
     kind,
     picks,
+    selection: selection.all === undefined ? { pick: picks } : { all: selection.all },
+    query: [...query].filter(([name]) => sharedParameters.includes(name)),
     folder,
+    list,
     open,
     above: above.filter((name) => name === "" || isWritable(name)),
     below: folders.filter((name) => !picked.has(name)),
@@ -71,6 +89,5 @@ export async function pickerView(
     isIndexing: level?.isWhole === false,
     isTarget: isWritable(open) && !isThere,
     mayCreate: isWritable(open),
-    refusal,
   };
 }

@@ -1,7 +1,7 @@
 // Operations on many files in the dashboard. A short one is answered with its result, and a long
 // one with the page that follows its job.
 
-import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   fileJobHref,
   FileJobPage,
@@ -10,19 +10,26 @@ import {
 } from "../../../../web/pages/files/job.tsx";
 import { folderAbove } from "../../../engine/jobs/folders/move_leftovers.ts";
 import type { Operation, Outcome } from "../../../engine/jobs/folders/operations.ts";
-import { readForm } from "../../app/form_fields.ts";
-import { seeOther, uiResponse } from "../../app/page_answer.ts";
-import { type App, openTo } from "../../app/routes.ts";
+import type { App } from "../../app/routes.ts";
 import { routeLive, type Ui } from "../base/page_routes.ts";
-import { undoForm } from "./undo_offers.ts";
-import { ConfirmationPage } from "../../../../web/pages/files/confirmation.tsx";
+import { undoFields } from "./undo_offers.ts";
 import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
 import type { Pair } from "../../../engine/jobs/bulk/work.ts";
+import { capital, counted } from "../../../../web/pages/base/words.ts";
+import { attachedRowsMax } from "../../../../web/pages/files/attachments.tsx";
+import { cancelFileJobForm } from "../../../../web/pages/files/list_forms.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 /** By this time a job is listed, so its page can show it. */
 const firstWaitMs = 1_500;
 /** So few files take longer only on a busy node. Their result says more than the job's page. */
 const [fewFilesMax, fewFilesWaitMs] = [200, 15_000];
+
+const questions = {
+  moved: "If you continue:",
+  "moved back": "Move other people's work too?",
+  restored: "Restore and give more people access?",
+} as const;
 
 /** Adds the routes. */
 export function routeFileJobs(app: App, ui: Ui): void {
@@ -42,14 +49,15 @@ export function routeFileJobs(app: App, ui: Ui): void {
       folder: first ? folderAbove(first.from) : folder,
       files: isDone ? job.blocks.done : 0,
     };
-    return { folder, job, split, undo: `${undoForm(offer, form)}&job=${job.id}` };
+    return { folder, job, split, undo: { ...undoFields(offer, form), job: job.id } };
   };
   routeLive(app, ui, { path: "job", access: "member", read, Page: FileJobPage, Part: FileJobPart });
-  openTo(app, "member").post("/ui/job/cancel", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const id = fields.get("id") ?? "";
-    await cancelJob(ui, id);
-    return seeOther(fileJobHref(fields.get("folder") ?? "", id));
+  serveForm(app, {
+    ui,
+    spec: cancelFileJobForm,
+    access: "member",
+    // The page says how the job has ended.
+    run: ({ subject: { id } }) => cancelJob(ui, id).then(() => ({})),
   });
 }
 
@@ -72,43 +80,41 @@ export async function cancelJob({ services: { nodeActions } }: Ui, id: string): 
 }
 
 /** Runs an operation. The job's page leads to `folder`, and `answer` gets a finished result. */
-export async function runOrShowJob(
+export async function runOrShowJob<Done>(
   { services: { operations, caller } }: Ui,
   operation: Operation,
   { folder, answer }: {
     readonly folder: string;
-    readonly answer: (outcome: Outcome) => Promise<Response>;
+    readonly answer: (outcome: Outcome) => Done | Promise<Done>;
   },
-): Promise<Response> {
+): Promise<Done | { readonly next: string }> {
   let outcome = await operations.run(caller, operation, { waitMs: firstWaitMs });
   const { id, total } = outcome.job;
   if (!outcome.isDone && total <= fewFilesMax) {
     outcome = await operations.follow(caller, { id, waitMs: fewFilesWaitMs });
   }
   if (outcome.isDone) return await answer(outcome);
-  return seeOther(fileJobHref(folder, id));
+  return { next: fileJobHref(folder, id) };
 }
 
-/**
- * Renders a page that lists why a restore or undo was refused, and asks whether to proceed anyway.
- * @throws `error`, unless it is a conflict that lists such reasons in `obstacles`
- */
-export function askToConfirm(
-  ui: Ui,
-  { error, request, fields, back, isMove = false }: {
-    readonly isMove?: boolean;
-    readonly error: unknown;
-    readonly request: Request;
-    readonly fields: URLSearchParams;
-    readonly back: string;
-  },
-): Response {
+/** Turns the obstacles of a move or a restore into a warning that its form can accept. */
+export function consentError(error: unknown, verb: keyof typeof questions): unknown {
   const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
-  if (!Array.isArray(obstacles)) throw error;
-  const [verb, question] = isMove
-    ? ["Undo", "Move other people's work too?"] as const
-    : ["Restore", "Restore and give more people access?"] as const;
-  const view = { verb, question, action: new URL(request.url).pathname, fields, obstacles, back };
-  const frame = { ...ui.views.frame(request), here: back };
-  return uiResponse(String(ConfirmationPage({ view, frame })), { request, status: 409 });
+  if (!Array.isArray(obstacles)) return error;
+  const lines = obstacles.slice(0, attachedRowsMax).map(String);
+  const others = obstacles.length - lines.length;
+  if (others > 0) lines.push(`and ${counted(others, "other")}`);
+  const warning = [
+    `Nothing has been ${verb} yet. ${questions[verb]}`,
+    ...lines.map((line) => `${capital(line)}.`),
+  ].join("\n");
+  return new SkyringError("conflict", warning, { data: { needs: "confirmation" } });
+}
+
+/** Work whose obstacles become a warning. */
+export function askingConsent<Done>(
+  verb: keyof typeof questions,
+  work: Promise<Done>,
+): Promise<Done> {
+  return work.catch((error) => Promise.reject(consentError(error, verb)));
 }

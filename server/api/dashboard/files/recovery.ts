@@ -6,9 +6,14 @@ import type { UndoPlan } from "../../../../shared/api/undo_answers.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { owns } from "../../../../shared/access/people/rights.ts";
 import { keyAuthor, sessionIdOf } from "../../../../shared/jobs/undo/authors.ts";
-import { culpritOf, involves, isAlarm, isUrgent } from "../../../../shared/jobs/undo/hold.ts";
+import {
+  culpritOf,
+  involves,
+  isAlarm,
+  isUrgent,
+  whyNotAccept,
+} from "../../../../shared/jobs/undo/hold.ts";
 import type { DeviceNames } from "../../../../shared/words/restore_words.ts";
-import { changesHref } from "../../../../web/pages/base/words.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import {
   type Cause,
@@ -22,14 +27,19 @@ import { forAdmins } from "../../../engine/access/people/guarded_pool.ts";
 import { revokeUserKey } from "../../../engine/access/people/user_keys.ts";
 import { endLogin } from "../../../engine/access/people/user_logins.ts";
 import type { RecoveryQuery } from "../../../engine/jobs/undo/recovery_plan.ts";
-import { readForm } from "../../app/form_fields.ts";
-import { seeOther } from "../../app/page_answer.ts";
-import { type App, openTo } from "../../app/routes.ts";
+import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { keyPortsOf } from "../../rest/people/access.ts";
 import { readAt } from "../../rest/files/asked_pool.ts";
 import { shownHold } from "../views/file_views.ts";
 import { page, type Ui } from "../base/page_routes.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import {
+  dismissHoldForm,
+  releaseHoldsForm,
+  revokeCauseForm,
+} from "../../../../web/pages/files/past_forms.ts";
+import { type FormInput, serveForm } from "../base/serve_form.ts";
 
 /** What to undo: the mass changes made by one key or session, with an optional start time. */
 type Incident = Omit<RecoveryQuery, "signal">;
@@ -37,49 +47,57 @@ type Incident = Omit<RecoveryQuery, "signal">;
 const refreshSeconds = 2;
 
 /** Adds the forms. The page shares its address with the plan of a restore. */
-export function routeRecoveryForms(app: App, { services }: Ui): void {
-  const members = openTo(app, "member");
+export function routeRecoveryForms(app: App, ui: Ui): void {
+  const { services } = ui;
   const undo = services.undoFor(services.caller);
-  members.post("/ui/undo/accept", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const [[first = "", ...others], ids] = [fields.getAll("folder"), fields.getAll("change")];
-    for (const [index, folder] of [first, ...others].entries()) {
-      await undo.accept(folder, { id: ids[index], always: fields.has("always") });
-    }
-    const query = { prefix: others.length === 0 ? first : "", released: String(services.now()) };
-    return seeOther(`/ui/files?${new URLSearchParams(query)}`);
+  const common = { ui, access: "member" } as const;
+  serveForm(app, {
+    ...common,
+    spec: releaseHoldsForm,
+    async run({ values: { folder: [first = "", ...others], change: ids, always } }) {
+      for (const [index, folder] of [first, ...others].entries()) {
+        await undo.accept(folder, { id: ids[index], always });
+      }
+      const next = filesHref({ prefix: others.length === 0 ? first : "" });
+      return { told: `The hold was released.${stillHeldWords(services)}`, next };
+    },
   });
-  members.post("/ui/undo/dismiss", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const hold = undo.holds().find(({ id, folder }) =>
-      id === fields.get("change") && folder === fields.get("folder")
-    );
-    if (hold !== undefined) await undo.dismiss(hold);
-    return seeOther(filesHref({ prefix: fields.get("prefix") ?? "" }));
+  serveForm(app, {
+    ...common,
+    spec: dismissHoldForm,
+    async run({ subject: { folder, change } }) {
+      const hold = undo.holds().find((one) => one.id === change && one.folder === folder);
+      if (hold !== undefined) await undo.dismiss(hold);
+      return {};
+    },
   });
-  members.post("/ui/undo/revoke", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const incident = findIncident(services, fields);
-    if (
-      incident === undefined ||
-      fields.has("change") && incident.holds[0]?.id !== fields.get("change")
-    ) {
-      const text = "Cannot find that change: it may have been accepted, or flagged as possible " +
-        "ransomware. Reload the page";
-      throw new SkyringError("not_found", text);
-    }
-    const { author, at, holds } = incident;
-    const name = holds[0]?.by ?? fields.get("user") ?? "";
-    const { keys, isRevoked } = await causeOf(services, { ...incident, by: name });
-    if (keys.length === 0 && !isRevoked) throw forAdmins("revoke someone else's key");
-    for (const { id } of keys.filter(({ id }) => id === (fields.get("key") ?? id))) {
-      const session = sessionIdOf(id);
-      if (session !== undefined) await endLogin(services, { name, id: session });
-      else if (name.startsWith(keyAuthor(""))) await revokeKey(keyPortsOf(services), id);
-      else await revokeUserKey(services, { name, id });
-    }
-    return seeOther(changesHref(author, at));
-  });
+  serveForm(app, { ...common, spec: revokeCauseForm, run: (input) => revoke(services, input) });
+}
+
+async function revoke(
+  services: Services,
+  { subject: { by, at, user, key } }: FormInput<typeof revokeCauseForm>,
+): Promise<{ told: string }> {
+  const incident = by ? findIncident(services, new URLSearchParams({ by, at })) : undefined;
+  if (incident === undefined) throw new SkyringError("not_found", "Cannot find that change");
+  const name = incident.holds[0]?.by ?? user;
+  const { keys, isRevoked } = await causeOf(services, { ...incident, by: name });
+  if (keys.length === 0 && !isRevoked) throw forAdmins("revoke someone else's key");
+  if (!keys.some(({ id }) => id === key)) return { told: "It was already revoked." };
+  const session = sessionIdOf(key);
+  if (session !== undefined) await endLogin(services, { name, id: session });
+  else if (name.startsWith(keyAuthor(""))) await revokeKey(keyPortsOf(services), key);
+  else await revokeUserKey(services, { name, id: key });
+  return { told: `The ${session === undefined ? "key" : "session"} was revoked.` };
+}
+
+function stillHeldWords({ undoFor, caller }: Services): string {
+  const holds = undoFor(caller).holds();
+  if (holds.length === 0) return "";
+  const folders = listed([...new Set(holds.map(({ folder }) => folder))]);
+  const needsAdmin = holds.every((hold) => whyNotAccept(caller, hold) !== undefined);
+  const advice = needsAdmin ? " Only an admin can release the rest early." : "";
+  return ` Still on hold: ${folders}.${advice}`;
 }
 
 /** Finds the mass changes to undo, from a URL query with an author, a change ID or a folder. */

@@ -4,89 +4,90 @@ import { controls, homeOf } from "../../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { topFolderOf } from "../../../../shared/base/name.ts";
 import { type FolderSpace, spaceOnDisks } from "../../../../shared/files/space_usage.ts";
-import { spaceHref, SpacePage } from "../../../../web/pages/files/space.tsx";
+import { SpacePage } from "../../../../web/pages/files/space.tsx";
 import type { DiskUsage, SpaceView } from "../../../../web/pages/files/space_view.ts";
 import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
 import { discardStalledUploads } from "../../../engine/files/buckets/uploads.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
-import type { App } from "../../app/routes.ts";
+import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { checkedFolder } from "../../rest/folders/folders.ts";
-import { formPage } from "../base/form_page.ts";
-import { type Ui, unlessRefused } from "../base/page_routes.ts";
+import { page, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { runOrShowJob } from "./jobs.ts";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
-import { seeOther } from "../../app/page_answer.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
+import { discardUploadsForm, purgeSpaceForm } from "../../../../web/pages/files/past_forms.ts";
+import { type Outcome } from "../../../engine/jobs/folders/operations.ts";
+import { serveForm } from "../base/serve_form.ts";
 
-const path = "/ui/space";
 /** How long the page waits for a node's count of unused blocks. */
 const nodeWaitMs = 3_000;
 
 /** Adds the page and its forms. */
 export function routeSpacePage(app: App, ui: Ui): void {
   const { services } = ui;
-  const { form } = formPage(app, {
+  openTo(app, "member").get("/ui/space", async ({ req }) => {
+    const view = await spaceView(services, ownedFolder(services, req.query("folder")));
+    return await page(ui, req.raw, (frame) => SpacePage({ frame, view }));
+  });
+  serveForm(app, {
     ui,
-    path,
+    spec: purgeSpaceForm,
     access: "member",
-    done: {
-      purged: "The earlier versions and the trash were deleted permanently.",
-      held: "The earlier versions and the trash were deleted, except those on hold.",
-      discarded: "The unfinished uploads were discarded.",
-      active: "Uploads that finished a part in the last hour were kept. Any others were discarded.",
-    },
-    async render({ frame, outcome, fields }) {
-      const view = await spaceView(services, ownedFolder(services, fields.get("folder")));
-      return SpacePage({ frame, view: { ...view, outcome } });
-    },
-  });
-  form(`${path}/purge`, async ({ fields }) => {
-    const folder = folderToChange(services, fields);
-    const purge = { kind: "purge", prefix: folder, includesVersions: true } as const;
-    return await runOrShowJob(ui, purge, {
-      folder,
-      answer({ stayed, held }) {
+    async run({ values }) {
+      const folder = folderToChange(services, values.folder);
+      const answer = ({ stayed, held }: Outcome) => {
         assertNoFailure(stayed);
-        return Promise.resolve(
-          seeOther(`${spaceHref(folder)}&done=${held > 0 ? "held" : "purged"}`),
-        );
-      },
-    });
+        const end = held > 0 ? ", except those on hold" : " permanently";
+        return { told: `The earlier versions and the trash were deleted${end}.` };
+      };
+      const purge = { kind: "purge", prefix: folder, includesVersions: true } as const;
+      return await runOrShowJob(ui, purge, { folder, answer });
+    },
   });
-  form(`${path}/uploads`, async ({ fields }) => {
-    const folder = folderToChange(services, fields);
-    const bucket = topFolderOf(folder);
-    if (bucket !== undefined && folder !== `${bucket}/`) {
-      const text = "Cannot discard the uploads of a subfolder: choose its top-level folder";
-      throw new SkyringError("bad_request", text);
-    }
-    const kept = await withAudit(
-      services,
-      { action: "uploads.discard", subject: folder || "the pool" },
-      () => discardStalledUploads(services.own, { bucket, now: services.own.clock.trusted() }),
-    );
-    return `${spaceHref(folder)}&done=${kept > 0 ? "active" : "discarded"}`;
+  serveForm(app, {
+    ui,
+    spec: discardUploadsForm,
+    access: "member",
+    run: ({ values }) => discardUploads(services, folderToChange(services, values.folder)),
   });
 }
 
+async function discardUploads(services: Services, folder: string): Promise<{ told: string }> {
+  const bucket = topFolderOf(folder);
+  if (bucket !== undefined && folder !== `${bucket}/`) {
+    const text = "Cannot discard the uploads of a subfolder: choose its top-level folder";
+    throw new SkyringError("bad_request", text);
+  }
+  const kept = await withAudit(
+    services,
+    { action: "uploads.discard", subject: folder || "the pool" },
+    () => discardStalledUploads(services.own, { bucket, now: services.own.clock.trusted() }),
+  );
+  return {
+    told: kept > 0
+      ? "Uploads that finished a part in the last hour were kept. Any others were discarded."
+      : "The unfinished uploads were discarded.",
+  };
+}
+
 /** The requested folder; by default the caller's home, or the pool. @throws forbidden, bad_name */
-function ownedFolder({ caller }: Services, name: string | null): string {
+function ownedFolder({ caller }: Services, name: string | undefined): string {
   const folder = name ? checkedFolder(name) : homeOf(caller) ?? "";
   if (controls(caller, folder)) return folder;
   const text = "Cannot manage the space of this folder: only its owner and admins can";
   throw new SkyringError("forbidden", text);
 }
 
-function folderToChange(services: Services, fields: URLSearchParams): string {
+function folderToChange(services: Services, name: string | undefined): string {
   // A form without the field must not apply to the whole pool.
-  if (!fields.has("folder")) throw new SkyringError("bad_request", "No folder is selected");
-  const folder = ownedFolder(services, fields.get("folder"));
+  if (name === undefined) throw new SkyringError("bad_request", "No folder is selected");
+  const folder = ownedFolder(services, name);
   assertMay(services.caller, "delete", folder);
   return folder;
 }
 
-async function spaceView(services: Services, folder: string): Promise<Omit<SpaceView, "outcome">> {
+async function spaceView(services: Services, folder: string): Promise<SpaceView> {
   const { pool, caller, buckets, poolSettings } = services;
   const space = await pool.space(folder);
   const top = topFolderOf(folder);

@@ -6,14 +6,13 @@ import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { PastPage, type PastView } from "../../../../web/pages/files/past.tsx";
-import { recoveryHref, TimeControl } from "../../../../web/pages/files/times.tsx";
+import { TimeControl } from "../../../../web/pages/files/times.tsx";
 import {
   UndoJobPage,
   UndoJobPart,
   UndoPage,
   type UndoView,
 } from "../../../../web/pages/files/undo.tsx";
-import { readForm } from "../../app/form_fields.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
@@ -25,6 +24,9 @@ import { mayBeOutdated } from "../views/file_views.ts";
 import { currentFolder } from "./file_pages.ts";
 import { deviceNames, findIncident, recoveryPage, routeRecoveryForms } from "./recovery.ts";
 import { planForForm } from "./restore_plan.ts";
+import { recoverForm, restoreFolderForm } from "../../../../web/pages/files/past_forms.ts";
+import { fieldError } from "../base/form_values.ts";
+import { serveForm } from "../base/serve_form.ts";
 
 /** Adds the pages and their forms. */
 export function routeUndoPages(app: App, ui: Ui): void {
@@ -66,19 +68,7 @@ export function routeUndoPages(app: App, ui: Ui): void {
     const view = { ...shown, devices: await deviceNames(services, [shown.plan]) };
     return await page(ui, req.raw, (frame) => UndoPage({ view, frame }));
   });
-  members.post("/ui/undo", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const [asked, by] = [placeOf(fields), fields.get("by") ?? undefined];
-    const choices = { trashesNewer: fields.has("trash-newer"), isConfirmed: fields.has("confirm") };
-    if (!fields.has("folder") && by !== undefined) {
-      const { id } = await undo.recover({ ...asked, ...choices, by, folders: fields.getAll("in") });
-      return seeOther(`${changesHref(by, asked.at)}&job=${id}`);
-    }
-    const { id } = await undo.start({ ...asked, ...choices, by });
-    const change = fields.get("change");
-    if (change !== null) return seeOther(`${recoveryHref({ ...asked, id: change })}&job=${id}`);
-    return seeOther(`/ui/undo-job?${new URLSearchParams({ folder: asked.folder, id })}`);
-  });
+  routeRestoreForms(app, ui);
   const read = async ({ url }: Request) => {
     const query = new URL(url).searchParams;
     return { folder: folderOf(query.get("folder")), job: await undo.job(query.get("id") ?? "") };
@@ -97,8 +87,33 @@ function folderOf(prefix: string | null | undefined): string {
   return prefix?.slice(0, prefix.lastIndexOf("/") + 1) ?? "";
 }
 
-function placeOf(fields: URLSearchParams): { readonly folder: string; readonly at: number } {
-  return { folder: fields.get("folder") ?? "", at: readAt(fields.get("at") ?? "") };
+function routeRestoreForms(app: App, ui: Ui): void {
+  const undo = ui.services.undoFor(ui.services.caller);
+  const choicesOf = (values: { at: string; "trash-newer": boolean; confirm: boolean }) => ({
+    at: readAt(values.at),
+    trashesNewer: values["trash-newer"],
+    isConfirmed: values.confirm,
+  });
+  serveForm(app, {
+    ui,
+    spec: restoreFolderForm,
+    access: "member",
+    async run({ subject: { folder }, values }) {
+      const { id } = await undo.start({ ...choicesOf(values), folder, by: values.by });
+      return { next: `/ui/undo-job?${new URLSearchParams({ folder, id })}` };
+    },
+  });
+  serveForm(app, {
+    ui,
+    spec: recoverForm,
+    access: "member",
+    async run({ subject: { by }, values }) {
+      if (values.in.length === 0) throw fieldError("in", "Select at least one folder");
+      const choices = choicesOf(values);
+      const { id } = await undo.recover({ ...choices, by, folders: values.in });
+      return { next: `${changesHref(by, choices.at)}&job=${id}` };
+    },
+  });
 }
 
 async function pastView(services: Services, { url, signal }: Request): Promise<PastView> {

@@ -7,7 +7,7 @@ import { tokenAuthor } from "../../../../shared/jobs/undo/authors.ts";
 import { type Hold, isUrgent, whyNotAccept } from "../../../../shared/jobs/undo/hold.ts";
 import type { ShownHold } from "../../../../web/pages/files/times.tsx";
 import { type Caller, homeOf, may, owns } from "../../../../shared/access/people/rights.ts";
-import type { ContentView, FileView, ShareLink } from "../../../../web/pages/base/file_view.ts";
+import type { ContentView, FileView } from "../../../../web/pages/base/file_view.ts";
 import type { LevelOrder } from "../../../../shared/names/folder_level.ts";
 import { lookOf, orderOf } from "../../../../web/pages/files/file_list.tsx";
 import {
@@ -64,8 +64,6 @@ export interface FileViews {
     readonly from: number;
     /** A poll needs neither the content nor the neighbours. */
     readonly isPart?: boolean;
-    readonly share?: ShareLink;
-    readonly refusal?: string;
   }): Promise<FileView>;
 }
 
@@ -151,7 +149,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         attached: await attachedView(services, { request, prefix, level }),
       };
     },
-    async one(name, { from, share, refusal, isPart = false }) {
+    async one(name, { from, isPart = false }) {
       const readDetails = async (info: FileInfo) => {
         const start = Math.min(from, Math.max(0, info.blocks - 1));
         const preview = isPart ? Promise.resolve<ContentView>({}) : contentView(info, pool);
@@ -188,9 +186,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         ...content,
         ...await visitorOf(services),
         mayWrite: may(caller, "write", name),
-        share: share ?? null,
         decryptScript: canSeed() && content.isEncrypted ? decryptAddress() : null,
-        refusal: refusal ?? null,
         versions: versions.items.filter(({ cid }) => !kept.some((row) => row.cid === cid)),
         kept,
         links: linksMaxOf(file.chunkBytes),

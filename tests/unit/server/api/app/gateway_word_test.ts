@@ -5,6 +5,7 @@ import { sealOf } from "../../../../../server/api/http/token_seal.ts";
 import { createFixture, node, now } from "../../../../http/app_fixture.ts";
 import { createFakeActions } from "../../../../http/fake_actions.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
+import { stamped } from "../../../../http/html_forms.ts";
 
 const said = {
   origin: "https://pool.example",
@@ -134,14 +135,10 @@ Deno.test("visitors through one gateway have four streams each, not four in all"
 Deno.test("a link that is made through a gateway begins with the gateway's origin", async () => {
   const { ask, pool } = createFixture();
   await pool.push(ReadableStream.from([new TextEncoder().encode("x")]), { name: "a.txt" });
-  const answer = await ask("/ui/share", {
-    method: "POST",
-    body: new URLSearchParams({ name: "a.txt", days: "1" }),
-    headers: {
-      "content-type": "application/x-www-form-urlencoded",
-      [gatewayHeader]: sealWord(said, testToken),
-    },
-  });
+  const headers = { [gatewayHeader]: sealWord(said, testToken) };
+  const body = stamped({ _page: "/ui/file?name=a.txt", name: "a.txt", days: 1 });
+  const sent = await ask("/ui/forms/file/share", { method: "POST", body, headers });
+  const answer = await ask(sent.headers.get("location") ?? "", { headers });
   assert.match(await answer.text(), /value="https:\/\/pool\.example\/s\//);
 });
 

@@ -15,6 +15,8 @@ const atTerminal = {
   terminal: { outputIsTerminal: true, remark() {} },
 };
 
+const shareBody = () => `${stamped({ _page: "/ui/file?name=a.txt", name: "a.txt", days: 1 })}`;
+
 async function start(config = {}, headers = {}) {
   const { ask, askAsStranger, pool } = createFixture(config);
   await pool.push(new Blob(["a"]).stream(), { name: "a.txt" });
@@ -40,7 +42,7 @@ Deno.test("links and invitations use HTTP if HTTPS would need the pool CA", asyn
   const viaGateway = { [gatewayHeader]: sealWord(word, testToken) };
   for (const [config, headers] of [[lan, overTls], [{}, viaGateway]]) {
     const { post, submit } = await start(config, headers);
-    assert.ok((await submit("/ui/share", "name=a.txt&days=1")).includes(`http://${host}/s/`));
+    assert.ok((await submit("/ui/forms/file/share", shareBody())).includes(`http://${host}/s/`));
     const invite = `${stamped({ _page: "/ui/person?name=anna", name: "anna" })}`;
     assert.ok((await submit("/ui/forms/users/invite", invite)).includes(`http://${host}/invit`));
     const [invitation, client] = [await post("/api/users/anna/invitation"), { url: word.origin }];
@@ -99,7 +101,7 @@ const poolOrigin = (visit?: object) => visit && { url: poolUrl, needsMdns: true 
 
 Deno.test("people get the pool's mDNS name and a fallback, and scripts get the node", async () => {
   const { post, submit } = await start({ loopback: false, poolOrigin }, { host });
-  const page = await submit("/ui/share", "name=a.txt&days=1");
+  const page = await submit("/ui/forms/file/share", shareBody());
   assert.match(page, RegExp(`${poolUrl}/s/[^]*cannot open this link[^]*http://[0-9.:]+/s/`));
   const invitation = await post("/api/users/anna/invitation");
   assert.equal(invitation.address, undefined);

@@ -1,7 +1,7 @@
 // Who may do what through a gateway, and what it passes on unchanged: sessions, events, upgrades.
 
 import assert from "node:assert/strict";
-import { postForm } from "../../../../http/html_forms.ts";
+import { postForm, stamped } from "../../../../http/html_forms.ts";
 import { teamAt } from "../../../../http/team.ts";
 import { rawSocket } from "../../../../http/socket.ts";
 import { fetchWithToken, testToken, tokenHeader } from "../../../../http/token_fetch.ts";
@@ -60,14 +60,17 @@ Deno.test("a share link opens its page through a gateway, for one file and for s
     const form = async (path: string, fields: string[][]) => {
       const answer = await fetchWithToken(base + path, {
         method: "POST",
-        body: new URLSearchParams(fields),
+        body: stamped(new URLSearchParams(fields)),
       });
       return /value="(http[^"]+)"/.exec(await answer.text())?.[1] ?? "";
     };
-    const one = await form("/ui/share", [["name", "a.txt"], ["days", "1"]]);
+    const one = await form("/ui/forms/file/share", [["_page", "/ui/file?name=a.txt"], [
+      "name",
+      "a.txt",
+    ], ["days", "1"]]);
     assert.match(await page(one), /<h1>a\.txt<\/h1>/);
     const picks = [["pick", "a.txt"], ["pick", "b.txt"]];
-    const several = await form("/ui/files/share", [...picks, ["days", "1"]]);
+    const several = await form("/ui/forms/files/share", [...picks, ["days", "1"]]);
     assert.match(await page(several), /<h1>2 files<\/h1>/);
     const archive = await fetch(`${several}?download=1`, { headers });
     assert.equal(archive.headers.get("content-type"), "application/zip");

@@ -32,7 +32,7 @@ Deno.test("needOf() keeps checks, long polls and pages from waiting behind trans
       "GET /api/changes?wait=0",
       "GET /api/files/a?wait=1",
       "GET /ui/preview/a.jpg",
-      "POST /ui/files/archive",
+      "POST /ui/forms/files/archive",
       "PUT /api/status",
       "PROPFIND /dav/",
     ],
@@ -40,5 +40,5 @@ Deno.test("needOf() keeps checks, long polls and pages from waiting behind trans
   for (const [lane, requests] of Object.entries(expected)) {
     for (const request of requests) assert.equal(laneOf(request), lane, request);
   }
-  assert.equal(laneOf("POST /ui/files/upload", MiB), "clients");
+  assert.equal(laneOf("POST /ui/forms/files/upload", MiB), "clients");
 });

@@ -1,0 +1,59 @@
+// The forms for one file. `cid` is the version that the page showed, and no other one is changed.
+
+import * as v from "valibot";
+import { replicasMax } from "../../../shared/base/limits.ts";
+import { trimmed, wholeNumber } from "../base/field_shapes.ts";
+import type { FormSpec } from "../base/form_spec.ts";
+import { actionResult, renameForm } from "./list_forms.ts";
+
+const copiesShape = wholeNumber({ min: 1, max: replicasMax });
+
+/** "Rename…". */
+export const renameFileForm = {
+  action: "/ui/forms/file/rename",
+  subject: ["name"],
+  fields: { cid: v.string(), as: renameForm.fields.as },
+} as const satisfies FormSpec;
+
+/** "Copy…". */
+export const copyFileForm = {
+  ...renameFileForm,
+  action: "/ui/forms/file/copy",
+} as const satisfies FormSpec;
+
+/** Changes the number of copies, or the erasure code. */
+export const copiesForm = {
+  action: "/ui/forms/file/copies",
+  subject: ["name"],
+  fields: { replicas: trimmed },
+  edits: true,
+} as const satisfies FormSpec;
+
+/** "Delete…". */
+export const deleteFileForm = {
+  action: "/ui/forms/file/delete",
+  subject: ["name", "cid"],
+  fields: {},
+  result: actionResult,
+} as const satisfies FormSpec;
+
+/** Restores an earlier version. */
+export const restoreVersionForm = {
+  action: "/ui/forms/file/restore",
+  subject: ["name", "cid"],
+  fields: { replicas: copiesShape },
+} as const satisfies FormSpec;
+
+/** Restores a version that a bucket keeps. */
+export const restoreKeptForm = {
+  action: "/ui/forms/file/restore-kept",
+  subject: ["name", "id"],
+  fields: {},
+} as const satisfies FormSpec;
+
+/** The editor. `cid` is "" if the file must not exist. A missing text is not an empty one. */
+export const saveTextForm = {
+  action: "/ui/forms/file/save",
+  subject: ["name"],
+  fields: { cid: v.optional(v.string()), text: v.optional(v.string()), utf8: v.boolean() },
+} as const satisfies FormSpec;
