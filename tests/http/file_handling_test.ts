@@ -2,10 +2,9 @@
 
 import assert from "node:assert/strict";
 import { canSeed } from "../../server/api/app/tab_bundle.ts";
-import { postForm } from "./html_forms.ts";
+import { postForm, sendForm } from "./html_forms.ts";
 import { withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
-import { sendForm } from "./html_forms.ts";
 
 async function send(ask: Ask, path: string, query: string): Promise<string> {
   return (await postForm(ask, `/ui/forms/${path}`, new URLSearchParams(query))).text;
@@ -37,7 +36,11 @@ Deno.test("the picker offers only folders that the user may write, and creates o
     const foldersIn = (page: string) => wordsIn(page, /<div id="picker".*?<\/ul>/s);
     const step = async (query: string) => foldersIn((await anna(`GET ${picker}&${query}`)).text);
     const create = (name: string) =>
-      sendForm(anna, { page: `${picker}&open=anna/in/`, action: "/ui/forms/files/folder", edits: { name } });
+      sendForm(anna, {
+        page: `${picker}&open=anna/in/`,
+        action: "/ui/forms/files/folder",
+        edits: { name },
+      });
     assert.equal(await step(""), "All files / My files in");
     for (const open of ["", "carl/", "team/"]) {
       assert.equal(
@@ -238,7 +241,10 @@ Deno.test("the picker marks shared folders, and says who can read the open one",
     }
     await share(anna, "anna/clients/");
     const step = async (open: string) =>
-      wordsIn((await anna(`GET /ui/files/target?open=${open}&pick=anna/a`)).text, /<div id="picker".*/s);
+      wordsIn(
+        (await anna(`GET /ui/files/target?open=${open}&pick=anna/a`)).text,
+        /<div id="picker".*/s,
+      );
     assert.match(await step("anna/"), /clients Shared: carl own Name of a new folder/);
     assert.match(await step("anna/clients/acme/"), /This folder is shared with carl\./);
     assert.match(await step("team/offers/"), /This folder is shared\. Everyone/);
@@ -276,7 +282,8 @@ Deno.test("Undo of a move into a shared folder purges the files there, or says t
     await bob("PUT /api/files/team/offers/d/added", { body: "added since" });
     assert.match(await send(anna, "files/undo", undo), /Nothing has been moved back yet/);
     assert.match(
-      (await postForm(anna, "/ui/forms/files/undo", new URLSearchParams(undo), { accepts: true })).text,
+      (await postForm(anna, "/ui/forms/files/undo", new URLSearchParams(undo), { accepts: true }))
+        .text,
       /3 files were moved back\.</,
     );
     const { items } = (await bob("GET /api/files/team/offers/report?view=versions")).json;

@@ -7,7 +7,6 @@ import { moment } from "./past_steps.ts";
 import { codeOf } from "./s3_server.ts";
 import type { Ask } from "./team.ts";
 import { postForm } from "./html_forms.ts";
-import { postForm } from "./html_forms.ts";
 
 const offers = { from: "team/offers/", to: "team/2026/" };
 const ways: Readonly<Record<string, (ask: Ask, pair: typeof offers) => ReturnType<Ask>>> = {

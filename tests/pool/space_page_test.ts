@@ -19,7 +19,10 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
   const anna = await logIn(url, "anna");
   const figures = async (ask: Ask) => spaceFigures((await ask("GET /ui/space")).text);
   const post = async (ask: Ask, action: string, fields = {}) => {
-    const { status, text } = await postForm(ask, `/ui/forms/${action}`, { _page: "/ui/space", ...fields });
+    const { status, text } = await postForm(ask, `/ui/forms/${action}`, {
+      _page: "/ui/space",
+      ...fields,
+    });
     return status === 200 ? /role="status".*?<p>(.*?)</s.exec(text)?.[1] : status;
   };
   const files = [["anna/a", 1_000], ["anna/a", 2_000], ["anna/old/b", 4_000], [

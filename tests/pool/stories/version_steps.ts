@@ -88,7 +88,7 @@ const undelete: Step = {
           ? withFiles(await visitor.api("POST", `/api/trash${queryOf({ prefix, ...confirm })}`))
           : await visitor.form(
             "/ui/forms/trash/restore-all",
-{ prefix, _consent: isConfirmed ? "yes" : undefined },
+            { prefix, _consent: isConfirmed ? "yes" : undefined },
             /Restored [1-9]/,
           );
       },

@@ -136,7 +136,7 @@ Deno.test("a double click on Delete keeps its Undo, and the list keeps its place
   assert.ok(location?.startsWith(`${place}&sent=`), `${location}`);
   assert.match(text, /2 files were deleted/);
   assert.match(
-    await order(fixture, "delete", ["d/a/1"]).then((one) => one.text()),
+    await order(fixture, "delete", ["d/a/"]).then((one) => one.text()),
     /Nothing was deleted/,
   );
   const undone = await sendForm(ask, { page: text, action: "/ui/forms/files/undo" });
@@ -158,7 +158,7 @@ Deno.test("the picker is a page that returns to its list, and a refused name sta
   assert.match(refused.text, /Move 2 items.*value="x\/y".*cannot contain a slash/s);
   const moved = await send((await send(refused.text, "folder", { name: "x" })).text, "move");
   assert.ok(moved.location?.startsWith(place));
-  assert.deepEqual(namesOf(fixture), ["d/x/a", "d/x/b"]);
+  assert.deepEqual(namesOf(fixture), ["d/x/", "d/x/a", "d/x/b"]);
 });
 
 Deno.test("the folder picker pages through all folders, and a search reports its limit", async () => {

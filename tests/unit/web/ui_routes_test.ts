@@ -206,7 +206,7 @@ Deno.test("rename moves the name, and refuses one that is taken or a version tha
     cid,
     as: "taken.txt",
   });
-  assert.equal(taken.status, 409);
+  assert.equal(taken.status, 412);
   assert.match(await taken.text(), /value="taken\.txt".*the name is taken/s);
   assert.equal(await (await fixture.ask("/api/files/taken.txt")).text(), "two");
   const done = await post(fixture, "/ui/forms/file/rename", {

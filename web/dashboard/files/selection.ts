@@ -33,11 +33,6 @@ export function startSelection(): void {
   });
   on("rows", () => isAll && show());
   keepAcrossPages();
-  // A refused order comes back with its selection.
-  on("page", () => {
-    for (const box of boxes()) if (box.defaultChecked) picked.add(box.value);
-    show();
-  });
   addEventListener("keydown", handleKey);
   startDragging();
   // After Back from another site, the browser restores the boxes and not this script's memory.

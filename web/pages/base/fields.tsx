@@ -124,7 +124,13 @@ export function SelectField(
 export function FormerAccessField({ value }: { readonly value?: string }) {
   const options = [["", "choose"], ["end", "revoke it"], ["keep", "keep it"]] as const;
   return (
-    <SelectField label="Existing access" name="formerAccess" {...{ value, options }} required />
+    <SelectField
+      label="Existing access"
+      name="formerAccess"
+      value={value}
+      options={options}
+      required
+    />
   );
 }
 

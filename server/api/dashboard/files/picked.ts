@@ -12,7 +12,7 @@ import {
   shareForm,
 } from "../../../../web/pages/files/list_forms.ts";
 import { archiveFilesMax, filesUnder, titleOf } from "../../../engine/access/links/picked_files.ts";
-import { isFolder } from "../../../engine/jobs/bulk/work.ts";
+import { hasFolder, isFolder } from "../../../engine/jobs/bulk/work.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { revokePaused, shareAsBefore } from "../../../engine/jobs/folders/paused_access.ts";
 import { assertNotSplit } from "../../../engine/jobs/folders/split_folders.ts";
@@ -20,7 +20,7 @@ import type { App } from "../../app/routes.ts";
 import { archiveOf } from "../../rest/files/archive.ts";
 import { checkedFolder } from "../../rest/folders/folders.ts";
 import { linkByForm, linksToDeleted } from "../access/links.ts";
-import type { Ui } from "../base/page_routes.ts";
+import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
 import { mayBeOutdated } from "../views/file_views.ts";
 import { runOrShowJob } from "./jobs.ts";
@@ -68,22 +68,23 @@ export function routePicked(app: App, ui: Ui): void {
   });
 }
 
-function remove(ui: Ui, { names, folder, next, offersUndo }: {
+async function remove(ui: Ui, { names, folder, next, offersUndo }: {
   readonly names: readonly string[];
   readonly folder: string;
   readonly next: string;
   readonly offersUndo: boolean;
 }): Promise<OrderDone> {
   const [first = ""] = names;
+  const hadFolder = !offersUndo || await hasAnyFolder(ui, names);
   const answer = async (change: Outcome): Promise<OrderDone> => {
     const { attached = [], hasHidden = false, files, failed } = change;
     const isOne = names.length === 1 && !isFolder(first) && files === 1;
-    const done = files + failed === 0 && !names.some(isFolder)
+    const done = files + failed === 0 && !hadFolder
       ? "Nothing was deleted: the selection had already been deleted or renamed."
       : isOne
       ? `${baseOf(first)} was deleted.`
       : changeWords(change, "deleted");
-    const hasChanged = files > 0 || failed === 0 && names.some(isFolder);
+    const hasChanged = files > 0 || failed === 0 && hadFolder;
     const result = {
       row: first,
       left: { attached, hasHidden },
@@ -95,7 +96,18 @@ function remove(ui: Ui, { names, folder, next, offersUndo }: {
     };
     return { next, result };
   };
-  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer });
+  return await runOrShowJob(ui, { kind: "delete", names }, { folder, answer });
+}
+
+/** The outcome of a deletion does not tell an empty folder from one that had already gone. */
+async function hasAnyFolder(
+  { services: { pool } }: Ui,
+  names: readonly string[],
+): Promise<boolean> {
+  for (const name of names.filter(isFolder)) {
+    if (await unlessRefused(hasFolder(pool, name)) ?? true) return true;
+  }
+  return false;
 }
 
 async function archive(
