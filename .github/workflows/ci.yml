@@ -84,7 +84,10 @@ jobs:
 
   advisories:
     name: Known vulnerabilities in dependencies
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    # A called workflow sees its caller's event, which for a release is the push of a tag.
+    if: >-
+      github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' ||
+      github.ref_type == 'tag'
     runs-on: ubuntu-latest
     container: node:20-bookworm
     timeout-minutes: 10

@@ -136,6 +136,8 @@ Deno.test("Help opens the page's topic, and serves no other file of the checkout
     ) ??
       [];
     assert.equal(href, "/ui/help/docs/files.md#help-trash");
+    const { text: install } = await anna("GET /ui/help/docs/install.md");
+    assert.ok(install.includes("markdown-alert-warning") && !install.includes("[!WARNING]"));
     const picture = await anna("GET /ui/help/web/static/pictures/file.webp");
     assert.equal(picture.headers.get("content-type"), "image/webp");
     assert.equal((await stranger("GET /ui/help")).status, 401);

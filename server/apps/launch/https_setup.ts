@@ -7,6 +7,7 @@ import type { ManagedHttps } from "../../api/http/managed_https.ts";
 import { ManagedCertificate } from "../../engine/access/https/managed_certificate.ts";
 import { isPrivateName } from "../../engine/access/https/private_names.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
+import { rankHosts } from "../../platform/net/lan_interfaces.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { type Config, httpsUrlOf, publicUrlOf } from "./config.ts";
@@ -111,7 +112,7 @@ export function isPrimaryNode(): boolean {
 /** The host name or address by which other devices are most likely to reach this server. */
 function lanHost(config: Config, ownNames: readonly string[]): string {
   if (!["0.0.0.0", "::"].includes(config.host)) return config.host;
-  return [...ownNames, ...Deno.networkInterfaces().map(({ address }) => address)]
+  return [...ownNames, ...rankHosts(Deno.networkInterfaces().map(({ address }) => address))]
     .find((name) => isPrivateName(name) && !isLoopback(name)) ?? config.host;
 }
 

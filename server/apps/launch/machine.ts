@@ -1,6 +1,7 @@
 // The default zone of this machine. Nodes of one machine must get the same zone, and
 // those of two machines different ones. Node.js loads this file, too.
 
+import { spawnSync } from "node:child_process";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 import process from "node:process";
@@ -14,6 +15,8 @@ export interface MachineFacts {
   readonly machineId: string | undefined;
   /** The same in all containers of a machine, until it boots again. */
   readonly bootId: string | undefined;
+  /** Only on macOS, whose host name changes with the network, and need not be unique. */
+  readonly platformId?: string | undefined;
 }
 
 /** The launcher passes the zone on in this variable, since a node may not read those ids. */
@@ -29,16 +32,16 @@ const factoryNames = ("localhost raspberrypi dietpi ubuntu debian fedora archlin
 
 /**
  * The zone of a node without --zone. It follows from the host name alone where that names one
- * machine, as in the rosters of version 0.1.0.
+ * machine permanently, as in the rosters of version 0.1.0.
  */
 export function zoneOf(facts: MachineFacts, advertise: readonly string[]): string {
-  const { hostname: name, machineId, bootId } = facts;
+  const { hostname: name, machineId, bootId, platformId } = facts;
   const mark = containerId.test(name)
     ? advertise.map(hostOf).find((host) => isIP(host) !== 0) ?? bootId ?? "container"
     : factoryNames.includes(name.toLowerCase().replace(/\..*/, "")) && machineId !== undefined
     ? `${name} ${machineId}`
     : name;
-  return toHex(sha256Text(mark)).slice(0, 12);
+  return toHex(sha256Text(platformId ?? mark)).slice(0, 12);
 }
 
 /** The default zone of this process. */
@@ -47,7 +50,18 @@ export function machineZone(advertise: readonly string[]): string {
     hostname: hostname(),
     machineId: readSystemFile("/etc/machine-id").trim() || undefined,
     bootId: machineBootId(),
+    platformId: process.platform === "darwin" ? readPlatformId() : undefined,
   }, advertise);
+}
+
+function readPlatformId(): string | undefined {
+  try {
+    const args = ["-rd1", "-c", "IOPlatformExpertDevice"];
+    const { stdout } = spawnSync("/usr/sbin/ioreg", args, { encoding: "utf8", timeout: 5_000 });
+    return /"IOPlatformUUID" = "([\w-]+)"/.exec(stdout ?? "")?.[1];
+  } catch {
+    return undefined; // A process in a sandbox may not run programs.
+  }
 }
 
 /** The ID that Linux draws at each boot; undefined on other systems. */

@@ -14,7 +14,7 @@ import type { Log } from "../../platform/work/log.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { publishWithChain, readProcessConfig } from "../launch/process_config.ts";
-import { renewSeat, takeSeat } from "./seat.ts";
+import { renewSeat, type Seat, takeSeat } from "./seat.ts";
 import { noteStartingFolder, noteUsedFolder, requireUsedFolder } from "./used_folders.ts";
 import { announce, type NodeFace } from "./node_output.ts";
 import { createProcessLog, isForPerson, isRelayed, tellPerson } from "../launch/process_output.ts";
@@ -148,7 +148,8 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       const node = await start({ config: settings, seat, log });
       await note();
       const { id, bootId, host, http, line, certificate } = node;
-      const info = { ...seat.info, id, bootId, http, p2p: [...node.p2p], line };
+      const zone = config.zone === undefined ? zoneInPool(node, seat) : undefined;
+      const info = { ...seat.info, id, bootId, http, p2p: [...node.p2p], line, zone };
       await publishWithChain(seat.lock, { info, certificate, log });
       // It heeds signals before it says that it runs.
       const told = untilTold(node, log);
@@ -200,4 +201,9 @@ async function untilTold(node: RunningNode, log: Log): Promise<NodeExit | "told"
 async function stopInTime(node: RunningNode, log: Log, msMax = stopMsMax): Promise<void> {
   const stopped = await within(node.stop().then(() => true), msMax);
   if (!stopped) log.error("stop_late", { afterMs: msMax });
+}
+
+/** A member keeps the zone with which it joined, even if its machine's default has changed. */
+function zoneInPool(node: RunningNode, seat: Seat): string {
+  return node.look().nodes.find(({ id }) => id === node.id)?.zone ?? seat.zone;
 }

@@ -33,7 +33,8 @@ import {
 import { minutesWarning } from "../../../shared/words/setting_words.ts";
 import { spellDuration } from "../../../shared/base/duration_words.ts";
 import { dashboardOrigin as origin, withSwitches } from "../launch/network_switches.ts";
-import { openPort, type Seat } from "./seat.ts";
+import { openPort } from "../../platform/net/free_port.ts";
+import type { Seat } from "./seat.ts";
 import { configKeys } from "./node_settings.ts";
 
 /**

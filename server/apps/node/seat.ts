@@ -5,6 +5,7 @@
 // Every node has a pool secret. The nodes of one home share it, so that they admit each other, and
 // one token, so that one login and one gateway serve all.
 
+import { openPort, wouldShadow } from "../../platform/net/free_port.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { basename, dirname, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -42,8 +43,10 @@ import { choosePeers, type Peers } from "./neighbours.ts";
 const defaultPort = 8080;
 const defaultP2pPort = 10_090;
 const lastPort = 65_535;
-/** How many names or ports a node tries on one machine. */
+/** How many data folders a node tries on one machine. */
 const seatsMax = 100;
+/** Windows reserves ranges of 100 ports, often several in a row. */
+const portsMax = 1_000;
 
 /** Everything that a node holds before it opens a socket. */
 export interface Seat extends Omit<Peers, "source"> {
@@ -113,10 +116,12 @@ export async function takeSeat(
         ? undefined
         : await requirePort("line-port", config.linePort, { claims, host: config.lineHost }),
     };
-    const zone = config.zone ?? machineZone(config.advertise);
     const { source, ...peers } = await choosePeers(config, { ...info, folder: lock.folder });
     const hasPool = peers.join.length > 0 || config.newPool;
     const wasEmptied = await emptyOutdatedFolder(lock.folder, { hasPool });
+    // The host name may have changed since this machine's other nodes got their zone.
+    const inherited = await hasBeenInPool(lock.folder) ? undefined : source?.holder?.zone;
+    const zone = config.zone ?? inherited ?? machineZone(config.advertise);
     await recordGroup({ ...config, folder: lock.folder });
     const isSurprise = config.join.length === 0 && peers.join.length > 0 &&
       (wasEmptied || !source?.isBeside);
@@ -199,9 +204,10 @@ async function requirePort(
   { claims, host }: { readonly claims: PortClaims; readonly host: string },
 ): Promise<number> {
   await claims.take(host, asked);
-  const port = openPort(host, asked);
+  const port = await freePort(host, asked);
   if (port !== undefined) return port;
-  const text = `Cannot listen on ${setting} ${asked} at ${host}: the port is in use`;
+  const text = `Cannot listen on ${setting} ${asked} at ${host}: the port is in use` +
+    (Deno.build.os === "windows" ? ", or reserved by Windows" : "");
   throw new SkyringError("bad_setting", text, { data: { setting, port: asked, host } });
 }
 
@@ -212,10 +218,10 @@ async function choosePort(
   options: Parameters<typeof requirePort>[2] & { readonly from: number; readonly taken?: number },
 ): Promise<number> {
   if (asked !== undefined) return await requirePort(setting, asked, options);
-  const last = Math.min(lastPort, options.from + seatsMax);
+  const last = Math.min(lastPort, options.from + portsMax);
   for (let candidate = options.from; candidate <= last; candidate++) {
     if (candidate === options.taken) continue;
-    const port = openPort(options.host, candidate);
+    const port = await freePort(options.host, candidate);
     if (port !== undefined && await options.claims.take(options.host, port)) return port;
   }
   throw new SkyringError(
@@ -224,27 +230,9 @@ async function choosePort(
   );
 }
 
-/**
- * The port, or any free one for 0, when it can be opened now; undefined when it is in use.
- * @throws {SkyringError} bad_setting
- */
-export function openPort(hostname: string, port: number): number | undefined {
-  try {
-    const listener = Deno.listen({ hostname, port });
-    const found = listener.addr.port;
-    listener.close();
-    return found;
-  } catch (error) {
-    if (error instanceof Deno.errors.AddrInUse) return undefined;
-    throw new SkyringError(
-      "bad_setting",
-      `Cannot listen on ${hostname}:${port}: the operating system refused`,
-      {
-        cause: error,
-        data: { host: hostname, port },
-      },
-    );
-  }
+async function freePort(hostname: string, port: number): Promise<number | undefined> {
+  const found = openPort(hostname, port);
+  return found === undefined || await wouldShadow({ hostname, port }) ? undefined : found;
 }
 
 async function takeToken(

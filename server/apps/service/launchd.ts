@@ -2,6 +2,7 @@
 // Source: launchd.plist(5), launchctl(1)
 
 import { join } from "node:path";
+import { messageOf } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import {
@@ -19,6 +20,8 @@ import {
 import { shellWord } from "../../../shared/base/shell.ts";
 
 const pollMs = 250;
+/** launchctl's errors for a user who is logged in only over SSH. */
+const missingDomain = /\b125: |Could not find domain/;
 
 /** `library` is /Library, or the user's ~/Library. `logs` must exist before a service starts. */
 export function launchd({ isSystem, library, uid, logs, run }: {
@@ -55,8 +58,15 @@ export function launchd({ isSystem, library, uid, logs, run }: {
     variablesOf: (name) => variablesIn(readTextFile(pathOf(name)) ?? ""),
     start: async (name) => {
       await stop(name);
-      await run("launchctl", ["enable", `${domain}/${name}`]);
-      await run("launchctl", ["bootstrap", domain, pathOf(name)]);
+      try {
+        await run("launchctl", ["enable", `${domain}/${name}`]);
+        await run("launchctl", ["bootstrap", domain, pathOf(name)]);
+      } catch (cause) {
+        if (isSystem || !missingDomain.test(messageOf(cause))) throw cause;
+        const text = `Cannot start ${name}: this user is not logged in at the Mac's desktop. ` +
+          "Run the command with sudo to install a system service";
+        throw new Error(text, { cause });
+      }
     },
     stop,
     stateOf: async (name) => {
@@ -88,6 +98,8 @@ function plistOf(
     ProgramArguments: commandOf(service),
     EnvironmentVariables: { ...service.environment, ...service.secrets },
     RunAtLoad: true,
+    // By default, launchd limits a job's CPU and disk use.
+    ...service.kind === "node" ? { ProcessType: "Interactive" } : {},
     KeepAlive: { SuccessfulExit: false },
     ThrottleInterval: restartSeconds,
     ExitTimeOut: stopSeconds,

@@ -39,6 +39,8 @@ const infoSchema = v.object({
   line: v.nullable(v.string()),
   /** Milliseconds since the epoch. */
   startedAt: v.number(),
+  /** Its zone in the pool, unless --zone has set it. A new node on this machine takes it too. */
+  zone: v.optional(v.string()),
   /** True during a failure drill. */
   isDown: v.optional(v.boolean()),
   /** Set while a new node waits for a pool that it will not found itself. */

@@ -1,6 +1,7 @@
-// The local networks on which this machine can answer an mDNS name, and which visitors are on them.
+// Classifies this machine's interfaces: which address other devices are given, on which networks it
+// can answer an mDNS name, and which visitors are on those.
 
-import { hostname, networkInterfaces } from "node:os";
+import { hostname, type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { isInRanges } from "./address_ranges.ts";
 import { isLoopback } from "./loopback.ts";
 
@@ -23,6 +24,14 @@ export interface LanInterface {
   readonly ipv6Zone?: string | undefined;
 }
 
+interface Adapter {
+  readonly name: string;
+  readonly kind: "physical" | "tunnel" | "internal";
+  readonly addresses: readonly NetworkInterfaceInfo[];
+  /** For an alias, the addresses of its interface; otherwise its own. */
+  readonly siblings: readonly NetworkInterfaceInfo[];
+}
+
 /** The host that a visitor used, and the visitor's IP address. */
 export interface DirectVisit {
   readonly host: string;
@@ -31,13 +40,8 @@ export interface DirectVisit {
 
 /** This machine's interfaces on private networks, without VPNs and internal bridges. */
 export function lanInterfaces(all = networkInterfaces()): LanInterface[] {
-  return Object.entries(all).flatMap(([label, addresses = []]) => {
-    // An alias such as eth0:1 is listed without its interface's hardware address.
-    const name = label.replace(/:\w+$/, "");
-    const siblings = all[name] ?? addresses;
-    const mac = siblings[0]?.mac ?? tunnelMac;
-    if (internalBridge.test(name) || hostOnlyAdapter.test(name)) return [];
-    if (mac === tunnelMac || virtualBoxMac.test(mac)) return [];
+  return adaptersIn(all).flatMap(({ name, kind, addresses, siblings }) => {
+    if (kind !== "physical") return [];
     const linkLocal = siblings.find(({ address }) => address.startsWith("fe80:"));
     const zone = Deno.build.os === "windows" ? String(linkLocal?.scopeid) : name;
     const ipv6Zone = linkLocal && zone;
@@ -45,6 +49,24 @@ export function lanInterfaces(all = networkInterfaces()): LanInterface[] {
       cidr && !cidr.endsWith("/32") && isInRanges(ip, lanRanges) ? [{ ip, cidr, ipv6Zone }] : []
     );
   });
+}
+
+/**
+ * Sorts hosts by how likely other devices are to reach them: the LAN, any other network, VPNs,
+ * internal bridges, and loopback. Hosts of equal rank keep their order.
+ */
+export function rankHosts(hosts: readonly string[], all = networkInterfaces()): string[] {
+  const [lan, adapters] = [lanInterfaces(all), adaptersIn(all)];
+  const rankOf = (host: string): number => {
+    if (isLoopback(host)) return 5;
+    const onLan = lan.find(({ ip }) => ip === host);
+    // Interfaces without a carrier are listed too, but get no link-local address until they have one.
+    if (onLan !== undefined) return onLan.ipv6Zone === undefined ? 1 : 0;
+    const adapter = adapters.find(({ addresses }) => addresses.some((one) => one.address === host));
+    if (adapter?.kind === "internal" || /^(169\.254\.|fe80:)/.test(host)) return 4;
+    return adapter?.kind === "tunnel" ? 3 : 2;
+  };
+  return hosts.toSorted((one, other) => rankOf(one) - rankOf(other));
 }
 
 /** Keeps one interface of each subnet, so that a node cannot be its own standby. */
@@ -68,4 +90,18 @@ export function isLanVisit(
   if (host === `${label}.local`) return true;
   const isOwnHost = host === label || interfaces.some(({ ip }) => ip === host);
   return isOwnHost && (isLoopback(peer) || isInRanges(peer, interfaces.map(({ cidr }) => cidr)));
+}
+
+function adaptersIn(all: ReturnType<typeof networkInterfaces>): Adapter[] {
+  return Object.entries(all).map(([label, addresses = []]) => {
+    // An alias such as eth0:1 is listed without its interface's hardware address.
+    const name = label.replace(/:\w+$/, "");
+    const siblings = all[name] ?? addresses;
+    const mac = siblings[0]?.mac ?? tunnelMac;
+    // WSL 2 puts a private address on the loopback interface.
+    const isInternal = internalBridge.test(name) || hostOnlyAdapter.test(name) ||
+      virtualBoxMac.test(mac) || name === "lo";
+    const kind = isInternal ? "internal" : mac === tunnelMac ? "tunnel" : "physical";
+    return { name, kind, addresses, siblings };
+  });
 }

@@ -3,10 +3,10 @@
 
 import { getThinWaistAddresses } from "@libp2p/utils";
 import { multiaddr } from "@multiformats/multiaddr";
-import { isLoopback } from "./loopback.ts";
+import { rankHosts } from "./lan_interfaces.ts";
 
 /**
- * `own` in the order for others: announced ones, then each interface, loopback last. A listener on
+ * `own` in the order for others: announced ones, then each interface by its rank. A listener on
  * `::` also takes IPv4, which libp2p does not announce, so those are added. @throws never
  */
 export function ownAddresses(
@@ -25,8 +25,7 @@ export function ownAddresses(
     ? ip4().flatMap((host) => tailsOf(bound).map((tail) => `/ip4/${host}${tail}`))
     : [];
   const byHost = Map.groupBy([...bound, ...more], (address) => address.split("/")[2] ?? "");
-  const hosts = [...byHost.keys()];
-  const ordered = [...hosts.filter((host) => !isLoopback(host)), ...hosts.filter(isLoopback)];
+  const ordered = rankHosts([...byHost.keys()]);
   return [...new Set([...first, ...ordered.flatMap((host) => byHost.get(host) ?? [])])];
 }
 

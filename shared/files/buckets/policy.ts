@@ -64,7 +64,7 @@ export function readPolicy(text: string, { bucket }: { readonly bucket: string }
     document = JSON.parse(text);
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
-    throw refused("it is not JSON");
+    throw refused(syntaxFault(text, cause));
   }
   // MinIO gives a policy back with `ID`.
   const { Statement } = fieldsIn(document, ["Version", "Id", "ID", "Statement"]);
@@ -278,4 +278,17 @@ export function levelOf(grants: readonly Grant[], bucket: string): PublicLevel |
     )
   );
   return level === undefined || (level === "none" && grants.length > 0) ? "custom" : level;
+}
+
+/** Where a policy stops being JSON. The parser gives no position for some trailing commas. */
+function syntaxFault(text: string, { message }: SyntaxError): string {
+  const lineAt = (index: number): number => text.slice(0, index).split("\n").length;
+  const slip = [...text.matchAll(/"(?:[^"\\\n]|\\.)*"|(\/[/*]|#|,(?=\s*[\]}]))/g)]
+    .find(([, found]) => found !== undefined);
+  if (slip !== undefined) {
+    const what = slip[1] === "," ? "a trailing comma" : "a comment";
+    return `line ${lineAt(slip.index)} has ${what}, which JSON does not allow`;
+  }
+  const position = /position (\d+)/.exec(message)?.[1];
+  return `${position === undefined ? "it" : `line ${lineAt(Number(position))}`} is not JSON`;
 }

@@ -13,7 +13,8 @@ export async function renderManualPage(
 ): Promise<{ readonly title: string; readonly html: string }> {
   // Loading the parser with this module would lengthen every node's start.
   const { default: markdownIt } = await import("markdown-it");
-  const parser = markdownIt({ html: true });
+  const { alert } = await import("@mdit/plugin-alert");
+  const parser = markdownIt({ html: true }).use(alert);
   // A wide table scrolls in its own area, which the keyboard must reach.
   parser.renderer.rules["table_open"] = () => '<div class="wrap" tabindex="0"><table>';
   parser.renderer.rules["table_close"] = () => "</table></div>";

@@ -58,8 +58,10 @@ export const machineForm = {
 
 const systems = { linux: "Linux", macos: "macOS", windows: "Windows" };
 const sites = { local: "On this network or VPN", remote: "In another home or office" };
-const windowsFirewallRule = "netsh advfirewall firewall add rule name=Skyring dir=in " +
-  "action=allow protocol=TCP localport=8080,10090,10091 remoteip=localsubnet";
+const windowsFirewallRules = ["TCP localport=8080,10090,10091", "UDP localport=5353"].map((ports) =>
+  "netsh advfirewall firewall add rule name=Skyring dir=in action=allow " +
+  `protocol=${ports} remoteip=localsubnet`
+);
 
 /** Asks about the new machine, and then shows the commands to run on it. */
 export function AddMachinePage({ view, frame }: PageProps<{ readonly isSecond: boolean }>) {
@@ -189,7 +191,7 @@ function Steps(view: Machine & Invitation) {
         {isWindows && (
           <li>
             Open the node's ports to the local network in Windows Firewall:
-            <Command text={windowsFirewallRule} />
+            {windowsFirewallRules.map((text) => <Command text={text} />)}
           </li>
         )}
         <li>

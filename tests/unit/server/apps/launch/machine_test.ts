@@ -22,6 +22,9 @@ Deno.test("zoneOf() joins the containers of a machine, and parts machines with o
   assert.equal(zone(one, "a", "http://10.0.0.1:8080"), zone(other, "b", "/ip4/10.0.0.1/tcp/1"));
   assert.notEqual(zone(one, "a", "http://10.0.0.1:8080"), zone(one, "a", "http://10.0.0.2:8080"));
   assert.notEqual(zone("raspberrypi", "a"), zone("raspberrypi", "b"));
+  const mac = (hostname: string, platformId: string) => zoneOf({ hostname, platformId }, []);
+  assert.equal(mac("Annas-MacBook.local", "a"), mac("annas-mbp.fritz.box", "a"));
+  assert.notEqual(mac("MacBookPro", "a"), mac("MacBookPro", "b"));
   assert.equal(zone("attic", "a"), toHex(sha256Text("attic")).slice(0, 12), "as in 0.1.0");
 });
 

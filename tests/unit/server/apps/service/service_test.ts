@@ -387,3 +387,13 @@ Deno.test("planService() asks for low ports only if the node listens on one", ()
   assert.equal(plan(["--https=a.example"]).needsLowPorts, true);
   assert.equal(plan(["--https-lan", "--port=8080"]).needsLowPorts, undefined);
 });
+
+Deno.test("launchd does not throttle a node, and advises sudo without a desktop login", async () => {
+  const run = () => Promise.reject(new Error("125: Domain does not support specified action"));
+  const manager = launchd({ isSystem: false, library: "/", uid: 501, logs: "/", run });
+  for (const kind of ["node", "backup"] as const) {
+    const text = manager.filesOf({ ...odd, kind })[0]?.text ?? "";
+    assert.equal(/ProcessType<\/key>\s*<string>Interactive/.test(text), kind === "node");
+  }
+  await assert.rejects(manager.start("skyring"), /not logged in at the Mac's desktop.*sudo/);
+});

@@ -4,6 +4,7 @@ import {
   isLanVisit,
   lanInterfaces,
   onePerSubnet,
+  rankHosts,
 } from "../../../../../server/platform/net/lan_interfaces.ts";
 
 const at = (
@@ -53,4 +54,21 @@ Deno.test("aliases count as LANs, unlike disabled interfaces and host-only adapt
     "192.168.1.3",
     "192.168.2.3",
   ]);
+});
+
+Deno.test("rankHosts() puts the LAN first, whatever the order of the interfaces", () => {
+  const none = "00:00:00:00:00:00";
+  const all = {
+    lo: [...at("127.0.0.1", none), ...at("10.255.255.254", none)],
+    docker0: at("172.17.0.1"),
+    tailscale0: at("100.64.0.1", none),
+    eth1: at("203.0.113.2"),
+    idle0: at("192.168.7.1"),
+    eth0: [...at("192.168.1.20"), ...at("fe80::1")],
+  };
+  const hosts = Object.values(all).flat().map(({ address }) => address);
+  assert.equal(
+    rankHosts(hosts, all).join(" "),
+    "192.168.1.20 192.168.7.1 203.0.113.2 100.64.0.1 10.255.255.254 172.17.0.1 fe80::1 127.0.0.1",
+  );
 });
