@@ -1,7 +1,7 @@
 // What needs real nodes of each release that is too old for this one: the current command line and
 // an upgraded node refuse them, and `sync` continues from the state that the release left on disk.
 // The gate uses the smallest pools of the oldest and the newest of them, since stored_data_test.ts
-// opens the data of every release. In an exhaustive run, three nodes of each store all of its kinds.
+// opens the data of every release. In an exhaustive run, three nodes of each store all kinds.
 
 import { needing } from "../gate/needs.ts";
 import { repetitions, sampleOf } from "../repetitions.ts";

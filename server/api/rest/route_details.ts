@@ -21,9 +21,9 @@ export const routeDetails: Readonly<Record<Endpoint["at"], string>> = {
     upload that changes neither content, mtime nor mode records no ID.
 
     If you may write to the name, two more fields of that response cover your own uploads, and those
-    without a single known author. "movedOperations" lists the IDs of moved uploads. "purgedUntil" is
-    the last time at which a purged upload was the current version. If no version remains, both are
-    in the "data" of the 404 response for 30 days.`,
+    without a single known author. "movedOperations" lists the IDs of moved uploads. "purgedUntil"
+    is the last time at which a purged upload was the current version. If no version remains, both
+    are in the "data" of the 404 response for 30 days.`,
   "PATCH /api/files/*": `If the conversion times out after a minute, repeat the request to resume
     it.`,
   "GET /api/files/*": `After a 503, add ?stale=1 to get the last version that the node knows.

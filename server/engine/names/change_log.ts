@@ -33,9 +33,9 @@ const weightOf = (...columns: string[]): string =>
 const entryWeight = weightOf("name", "old_body", "new_body");
 const lastSeq = "ifnull((SELECT max(seq) FROM change_log), 0)";
 /**
- * A purge or a move of the trash changes a name that has no file. Logging it would show that name to
- * users whose permission is newer than the deletion. If this node has missed a change in between,
- * the name may have had a file, so it is logged.
+ * A purge or a move of the trash changes a name that has no file. Logging it would show that name
+ * to users whose permission is newer than the deletion. If this node has missed a change in
+ * between, the name may have had a file, so it is logged.
  */
 const staysDeleted = `new.deleted = 1 AND ifnull(
   (SELECT deleted = 1 AND (n + 1 = new.n OR version = new.version)
