@@ -23,6 +23,10 @@ const job = {
   endedAt: v.nullable(time),
 };
 
+const endsBackups = v.exactOptional(
+  v.pipe(texts, v.description("The targets of the backups that the node runs")),
+);
+
 /** What an order would move. */
 export const planShape = v.object({
   action: v.picklist(["leave", "stop", "capacity"]),
@@ -53,6 +57,7 @@ export const planShape = v.object({
     action: text,
     safeBytes: v.exactOptional(v.pipe(bytes, v.description("A capacity that avoids it"))),
   })),
+  endsBackups,
   refusal: v.exactOptional(v.pipe(text, v.description("Why the operation would be refused"))),
 });
 
@@ -114,6 +119,7 @@ export const forgottenAnswer = answer(
     lineage: text,
     forced: v.boolean(),
     mayBeLost: lossesShape,
+    endsBackups,
   }),
 );
 

@@ -72,9 +72,7 @@ Deno.test("an idle hour with 50 shares writes nothing, and then silence is flagg
     await order("PATCH /api/groups/jobs", { add: ["dora"], grants });
     const idle = { questions: [], shares: { deselected: [shareKey("job-7/")], replaces: "c" } };
     const report = (details: object) => ({
-      ...reportWith({ ...idle, failedFolders: 0, ...details }),
-      failed: 0,
-      isWaiting: false,
+      body: { ...reportWith({ ...idle, ...details }).body, failed: 0, isWaiting: false },
     });
     await dora("POST /api/syncs", report({}));
     let last = (await dora("GET /api/syncs/b?all=1")).json;

@@ -15,6 +15,7 @@ import { simulatedTest } from "../sim/world/simulate.ts";
 import { destroy, problemsOf } from "./backup_fixture.ts";
 import { assertHidden, create, remove, type Scene, withScene } from "./dashboard_backups.ts";
 import { startBackup } from "./backup_setup.ts";
+import { cli } from "../e2e/verdicts.ts";
 
 const dayMs = 86_400_000;
 
@@ -56,6 +57,59 @@ simulatedTest(
       assert.equal(Array.from(Deno.readDirSync(join(pool.folder, "usb/pool/runs"))).length, 6);
       await post("backup/edit", { id: scene.id, keep: "2d" });
       await see(/keeps 7 daily.*drops to 2 daily/);
+    }),
+);
+
+simulatedTest(
+  "a backup's node leaves only with consent, and health and the webhook report what has stopped",
+  (_, world) =>
+    withScene(async (scene) => {
+      const { pool, post, posts, see, send } = scene;
+      const posted = (pattern: RegExp) =>
+        until(String(pattern), () => pattern.test(posts.join("\n")), {
+          detail: () => posts.join("\n"),
+        });
+      await create(scene, { kind: "disk", target: "pool" });
+      await see(/The last backup succeeded/);
+      assert.match(
+        (await cli(pool.node(0), "leave", "--dry-run", "n1")).out,
+        /backup without a node/,
+      );
+      const refused = await cli(pool.node(0), "leave", "--force", "n1");
+      assert.equal(refused.code, 4);
+      assert.match(refused.out, /no node would run the backup to .*pool.*confirm with --yes$/m);
+      const node = pool.node(1).running.id;
+      assert.match(
+        await post("nodes/leave", { node, _page: `/ui/node?order=leave&node=${node}` }),
+        /No node would run the backup.*Do it anyway/s,
+      );
+      const left = await cli(pool.node(0), "leave", "--yes", "--force", "n1");
+      assert.equal(left.code, 0, left.out);
+      await posted(/^problem: No node runs the backup/m);
+      await see(/A backup has no node/);
+
+      const report = { id: "a", computer: "lap", folder: "f", isContinuous: true, failed: 2 };
+      const body = JSON.stringify(report);
+      await pool.node(0).fetch("/api/syncs", {
+        method: "POST",
+        body,
+        headers: { "content-type": "application/json" },
+      });
+      await world.root.sleep(50_000);
+      assert.doesNotMatch(
+        JSON.stringify(await send("GET /api/health")),
+        /sync_stopped/,
+        "it may be off",
+      );
+      await send("GET /api/syncs/a");
+      await posted(/^problem: The computer lap cannot sync 2 files/m);
+      assert.match(await scene.get("/"), /backup_orphaned.*sync_stopped.*Show the computer/s);
+
+      await post("settings/daily-notify", { isDaily: "on" });
+      world.epochMs += new Date(Date.now() + dayMs).setHours(8, 0, 0) - Date.now();
+      await posted(/^summary: .*No node runs the backup.* is free/m);
+      await world.root.sleep(60_000);
+      assert.equal(posts.filter((one) => one.startsWith("summary")).length, 1);
     }),
 );
 

@@ -26,6 +26,7 @@ export async function withScene(use: (scene: Scene) => Promise<void>): Promise<v
       const { event, detail } = await request.json();
       if (scene.isReceiverDown) return new Response(null, { status: 500 });
       if (event === "backup_changed") scene.notices.push(detail);
+      else scene.posts.push(`${event}: ${detail}`);
       return new Response();
     },
   );
@@ -48,7 +49,13 @@ function sceneOf(pool: LocalPool) {
     const read = async () => text = (await get("/ui/part/backup")).replace(/<[^>]*>/g, "");
     return until(String(pattern), async () => pattern.test(await read()), { detail: () => text });
   };
-  const state = { id: "", key: "", notices: [] as string[], isReceiverDown: false };
+  const state = {
+    id: "",
+    key: "",
+    notices: [] as string[],
+    posts: [] as string[],
+    isReceiverDown: false,
+  };
   return { ...operate(pool), ...state, pool, ask, get, post, tryTarget, see };
 }
 

@@ -22,8 +22,9 @@ simulatedTest(
       { hostname: "127.0.0.1", port: 0, onListen() {} },
       async (request) => {
         const { event, code } = await request.json();
-        if (code === "node_expelled" && refusals-- > 0) return new Response(null, { status: 503 });
-        posts.push(`${event} ${code}`);
+        const about = /^node_(down|expelled)$/.test(code) ? "node" : code;
+        if (about === "node" && refusals-- > 0) return new Response(null, { status: 503 });
+        posts.push(`${event} ${about}`);
         return new Response("ok");
       },
     );
@@ -62,15 +63,12 @@ async function throughFaults(pool: LocalPool, posts: readonly string[]): Promise
   });
   assert.doesNotMatch(await (await first.fetch("/")).text(), /were recreated in/);
   assert.match((await cli(first, "nodes")).out, /^n2 +removed /m);
-  await within(postMs + retryMs + reactionMs, posted("problem node_expelled"));
+  await within(postMs + retryMs + reactionMs, posted("problem node"));
 
   assert.equal((await cli(second, "health", "--accept")).code, 0);
   await keepsPromise([first, second], { files, copies: 2 });
-  await within(postMs + reactionMs, posted("resolved node_expelled"));
-  assert.deepEqual(posts.filter((post) => post.endsWith("node_expelled")), [
-    "problem node_expelled",
-    "resolved node_expelled",
-  ]);
+  await within(postMs + reactionMs, posted("resolved node"));
+  assert.deepEqual(posts, ["problem node", "resolved node"]);
 
   // Both machines lose power, and the one that decides stays off.
   assert.equal((await cli(second, "health", "--unaccept")).code, 0);

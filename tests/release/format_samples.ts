@@ -384,6 +384,10 @@ export const samples = {
       ...profile,
       report: { damagedRecords: { count: 2, first: "file a" } },
     },
+    "about a service and an emptied disk": {
+      ...profile,
+      report: { badBlocks: { found: 2, unrepaired: 0, lastAt: at, emptied: 2 }, noService: true },
+    },
     "about the index": { ...profile, report: { indexFailed: true } },
     "about the name": {
       ...profile,

@@ -24,7 +24,7 @@ const groups: Readonly<Record<string, readonly SettingKey[]>> = {
   ],
   "S3 and websites": ["accessKey", "secretKey", "buckets", "s3Domains", "siteDomains"],
   "Line protocol": ["linePort", "lineHost", "noLineAuth", "lineAuth"],
-  "Logs and alerts": ["log", "logLevel", "notify"],
+  "Logs and alerts": ["log", "logLevel", "notify", "notifyDaily"],
   "Recovery": ["renew", "newPool"],
 };
 

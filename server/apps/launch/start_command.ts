@@ -211,6 +211,16 @@ export function isRestartable(config: Config): boolean {
   return process.env[supervisedVariable] === "launcher" || startOf(config).kind.endsWith("service");
 }
 
+/** Whether nothing would start this node again after its machine has restarted. */
+export function isStartedByHand(config: Config): boolean {
+  // These variables show another service manager, unless a desktop's terminal has inherited them.
+  const isManaged = !process.stderr.isTTY &&
+    ["INVOCATION_ID", "KUBERNETES_SERVICE_HOST", "SUPERVISOR_ENABLED"].some((name) =>
+      process.env[name]
+    );
+  return ["terminal", "cluster"].includes(startOf(config).kind) && !isManaged;
+}
+
 function kindOf({ stayDown, log, data }: Config, environment: Environment): Start["kind"] {
   if (environment[supervisedVariable] === "1") return "cluster";
   if (environment[serviceVariable] !== undefined) return "service";

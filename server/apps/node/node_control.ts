@@ -41,6 +41,7 @@ import type { NodeTokens } from "./node_tokens.ts";
 import { isRestartable } from "../launch/start_command.ts";
 import { requestStart } from "./start_requests.ts";
 import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
+import { backupRecords } from "../../../shared/backup/backup_report.ts";
 
 export interface NodeControlOptions extends CommonParts, Pick<NodeTokens, "tokens"> {
   readonly workers: Pick<Workers, "snapshot">;
@@ -133,6 +134,10 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     name: seat.name,
     look,
     settings: config.settings,
+    backupsOn: (id) =>
+      [...engines.own.localIndex(backupRecords).all()].filter(({ value }) => value.node === id).map(
+        ({ value }) => value.target,
+      ),
     cancelPoolJob: (id, atNode) => bulkJobs.cancel(id, atNode),
     poolJobs: followJobs(engines.catalog),
     self,

@@ -9,17 +9,17 @@ import {
   reportedTasksMax,
 } from "../../../shared/cluster/membership/node_report.ts";
 import type { HealthReport } from "../../../shared/upkeep/health/problem.ts";
-import { urlAddress } from "../../platform/net/address.ts";
+import { dialableAddress, isLoopbackAddress, urlAddress } from "../../platform/net/address.ts";
 import { dependsOnRouterAddress } from "../../platform/net/entry_addresses.ts";
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import { Notifier } from "../../engine/upkeep/health/notifier.ts";
-import { poolNotifyUrl } from "../../engine/upkeep/health/notify_address.ts";
+import { poolNotifyUrl, postsDailySummary } from "../../engine/upkeep/health/notify_address.ts";
 import { followJobs } from "../../engine/jobs/bulk/job_records.ts";
 import { followUnfinishedRenames } from "../../engine/jobs/folders/unfinished_renames.ts";
 import { sortedById } from "../../engine/files/own/record_index.ts";
 import { HealthWatch, type PoolHealth } from "../../engine/upkeep/health/pool_health.ts";
-import { postNotice } from "../../engine/upkeep/health/webhook.ts";
+import { postNotice, postSummary, type Sender } from "../../engine/upkeep/health/webhook.ts";
 import { copiesKnown } from "../../api/rest/files/copies_known.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
@@ -35,6 +35,7 @@ import type { CredentialUpkeep } from "../../engine/access/revocation/credential
 import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
 import { recordKinds, subjectOf } from "../../engine/jobs/resets/record_kinds.ts";
 import { computerRecords } from "../../engine/access/people/computer_records.ts";
+import { isStartedByHand } from "../launch/start_command.ts";
 
 /** The health report of a node, with its loops. */
 export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange" | "noteKill"> {
@@ -102,6 +103,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       unreadableFiles: engines.repair.lostFiles(filesNamedMax),
     }),
   });
+  const isManual = isStartedByHand(config);
   const notifier = makeNotifier(parts, watch);
   report.add(() => watch.ownReport());
   report.add(() => taskReport(parts));
@@ -112,6 +114,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     noRelay: config.noRelay || undefined,
     needsDns: needsDns(parts) || undefined,
     staleReads: config.staleReads,
+    noService: isManual && network.host.addresses().some(isOnNetwork) || undefined,
   }));
   report.add(() => ({ metadataMax: Math.floor(engines.store.use().metadataBytesMax) }));
   report.add(() => notifier.ownReport());
@@ -175,6 +178,11 @@ function linksOf(peers: readonly PeerInfo[]): NodeReport["links"] {
   return relayed.size === 0 ? undefined : { relayed: some(relayed), direct: some(direct) };
 }
 
+function isOnNetwork(text: string): boolean {
+  const address = dialableAddress(text);
+  return address !== undefined && !isLoopbackAddress(address);
+}
+
 function needsDns({ config, network: { netmap, host, self } }: HealthParts): boolean {
   if (config.advertise.length === 0) return false;
   const advertised = config.advertise.map((address) => urlAddress(address) ?? address);
@@ -185,17 +193,21 @@ function needsDns({ config, network: { netmap, host, self } }: HealthParts): boo
 }
 
 function makeNotifier(
-  { config: { notify, group }, seat, log, network, engines }: HealthParts,
+  { config: { notify, notifyDaily, group }, seat, log, network, engines }: HealthParts,
   health: PoolHealth,
 ): Notifier {
+  const sender = (): Sender => ({ group, node: seat.name, now: Date.now() });
   return new Notifier({
     url: async () => notify ?? await poolNotifyUrl(engines.own),
     monotonic,
     netmap: network.netmap,
     file: network.healthFile,
     problems: () => health.report().problems,
-    post: (notice, { url, signal }) =>
-      postNotice(url, { notice, sender: { group, node: seat.name, now: Date.now() }, signal }),
+    post: (notice, { url, signal }) => postNotice(url, { notice, sender: sender(), signal }),
+    now: Date.now,
+    wantsSummary: async () => notifyDaily || await postsDailySummary(engines.own),
+    postSummary: ({ url, signal }) =>
+      postSummary(url, { report: health.report(), sender: sender(), signal }),
     onFailed: (error) => log.warn("notify_failed", { error }),
   });
 }

@@ -28,6 +28,10 @@ const query = {
   "dry-run": onOff("Returns the plan, and changes nothing"),
   force: onOff("Continues even if a safety check fails"),
 };
+const removalQuery = {
+  ...query,
+  yes: onOff("Confirms that the backups which the node runs will end"),
+};
 const order = {
   access: "admin",
   params,
@@ -91,6 +95,7 @@ export const nodeApi = declareApi("Nodes", {
   },
   leaveNode: {
     ...order,
+    query: removalQuery,
     at: "POST /api/nodes/:id/leave",
     summary: "Copies all blocks to other nodes, then takes the node out of the pool",
   },
@@ -106,6 +111,7 @@ export const nodeApi = declareApi("Nodes", {
   },
   eraseNode: {
     ...order,
+    query: removalQuery,
     at: "POST /api/nodes/:id/erase",
     summary: "Like leave, but the node then also deletes its blocks and databases",
   },
@@ -127,7 +133,7 @@ export const nodeApi = declareApi("Nodes", {
     summary: "Removes an offline node from the pool",
     access: "admin",
     params,
-    query,
+    query: removalQuery,
     gives: forgottenAnswer,
   },
   resizeNode: {

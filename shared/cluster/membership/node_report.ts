@@ -102,7 +102,15 @@ export type OverdueTask = Readonly<v.InferOutput<typeof overdueTask>>;
 /** The shape of a report. */
 export const nodeReportShape = v.object({
   /** Damaged blocks: found on this disk, those of them not replaced yet, and the last find. */
-  badBlocks: fact(v.object({ found: count, unrepaired: count, lastAt: time })),
+  badBlocks: fact(
+    v.object({
+      found: count,
+      unrepaired: count,
+      lastAt: time,
+      /** Those of `found` that were missing because the whole block folder was empty. */
+      emptied: v.optional(count),
+    }),
+  ),
   /** Records that it cannot repair: how many, and which one it found first. */
   damagedRecords: fact(
     v.object({ count, first: v.pipe(v.string(), v.maxLength(reportedRecordCharactersMax)) }),
@@ -168,6 +176,8 @@ export const nodeReportShape = v.object({
   unreached: fact(nodes),
   /** Present while it needs a relay: the members that it reaches so, and those without one. */
   links: fact(v.object({ relayed: nodes, direct: nodes })),
+  /** Present if it listens on a network, and no service manager has started it. */
+  noService: fact(v.literal(true)),
   /** Present with --no-relay. */
   noRelay: fact(v.literal(true)),
   /** Present with --https; "lan" if its own addresses have HTTPS too. It then has no `mdns`. */
@@ -231,7 +241,7 @@ export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 export function briefReport(
   { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, absent: _absent, ...longer }: NodeReport,
 ): NodeReport {
-  const { tabsSent: _tabsSent, killed: _killed, ...shorter } = longer;
+  const { tabsSent: _tabsSent, killed: _killed, noService: _noService, ...shorter } = longer;
   const { timeGap: _timeGap, strictTime: _strictTime, staleReads: _staleReads, ...report } =
     shorter;
   const { awaited, collectorWaits, keysOfOldSecret, mdns, refused, stoppedWorkers } = report;

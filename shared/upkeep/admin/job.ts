@@ -124,9 +124,10 @@ export interface RoomChange {
 }
 
 /**
- * To the plan of a leave or a new capacity, the node that took the order adds the room, and why the
- * order would be refused.
+ * To the plan of a leave or a new capacity, the node that took the order adds the room, the
+ * backups that would end, and why the order would be refused.
  */
 export type MovePlan = v.InferOutput<typeof planShape> & Partial<RoomChange> & {
   readonly refusal?: string;
+  readonly endsBackups?: readonly string[];
 };

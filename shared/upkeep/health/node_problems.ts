@@ -68,7 +68,8 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       "and link `blocks` into the new folder. See docs/data-folder.md.",
     ],
   bad_blocks: ({ name, report }, { now }) => {
-    const { found = 0, unrepaired = 0, lastAt = 0 } = report?.badBlocks ?? {};
+    const { found: lost = 0, emptied = 0, unrepaired = 0, lastAt = 0 } = report?.badBlocks ?? {};
+    const found = lost - emptied;
     if (unrepaired === 0 && (found === 0 || now - lastAt > badBlocksMs)) return undefined;
     const state = unrepaired > 0 ? `${unrepaired} not repaired yet` : "all repaired";
     return [

@@ -52,6 +52,7 @@ const deeds: Readonly<Record<string, string>> = {
   "address.set": "set the pool's address to",
   "repair.limit": "set the repair limit to",
   "notify.set": "set the notification address to",
+  "notify.daily": "turned the daily summary",
   "notify.remove": "removed the notification address",
   "node.revoke": "replaced the pool secret, and shut out",
   "revocation.keep": "kept the exposed credential",

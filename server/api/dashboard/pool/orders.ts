@@ -161,7 +161,9 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
     if (kind === "forget") {
       const check = actions.forget(node.id, { ...dry, isPoll: isPlanOnly });
       const result = await within(check, forgetWaitMs.preview);
-      if (result !== undefined) return { ...base, mayBeLost: result.mayBeLost };
+      if (result !== undefined) {
+        return { ...base, mayBeLost: result.mayBeLost, endsBackups: result.endsBackups };
+      }
       const job = actions.jobs().findLast((job) => job.kind === kind && job.state === "running");
       return { ...base, checking: job?.note ?? "starting" };
     }
@@ -179,7 +181,14 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
       return { ...view, plan, refusal: plan.refusal ? `${plan.refusal}.` : null };
     }
     const after = sharesAfter(nodes, { kind, id: node.id, bytes });
-    return { ...view, plan, after, bytes, ...kind === "stop" ? {} : verdictOn(plan, bytes) };
+    return {
+      ...view,
+      plan,
+      after,
+      bytes,
+      endsBackups: plan.endsBackups,
+      ...kind === "stop" ? {} : verdictOn(plan, bytes),
+    };
   } catch (error) {
     return { ...view, refusal: refusalText(error) };
   }
@@ -215,7 +224,7 @@ function sharesAfter(
 /** Runs the order. @returns the next page */
 async function carryOut(
   ui: Ui,
-  { kind, subject: { node: id }, values }: FormInput<ReturnType<typeof orderForm>> & {
+  { kind, subject: { node: id }, values, force: yes }: FormInput<ReturnType<typeof orderForm>> & {
     readonly kind: OrderKind;
   },
 ): Promise<string> {
@@ -223,7 +232,7 @@ async function carryOut(
   const { size, planned, erase, downtime } = values;
   // The user has accepted the risk of the planned size only.
   const force = values.force && size === planned;
-  const given = { dryRun: false, force, erase, ...downtime && { downtimeMs: downtime } };
+  const given = { dryRun: false, force, yes, erase, ...downtime && { downtimeMs: downtime } };
   if (kind === "forget") {
     return await within(actions.forget(id, given), forgetWaitMs.order) ? "/ui/nodes" : "/ui/jobs";
   }

@@ -3,7 +3,12 @@
 import { listed } from "../../../../shared/base/words.ts";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { SettingsPage, typedRate } from "../../../../web/pages/pool/settings/settings.tsx";
-import { poolNotifyUrl, setPoolNotifyUrl } from "../../../engine/upkeep/health/notify_address.ts";
+import {
+  poolNotifyUrl,
+  postsDailySummary,
+  setDailySummary,
+  setPoolNotifyUrl,
+} from "../../../engine/upkeep/health/notify_address.ts";
 import { postTest } from "../../../engine/upkeep/health/webhook.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { readRepairLimit } from "../../../engine/upkeep/replication/repair_limit.ts";
@@ -18,6 +23,7 @@ import { page, type Ui } from "../base/page_routes.ts";
 import { changeSetting } from "../../rest/pool/settings.ts";
 import {
   addressForm,
+  dailyNotifyForm,
   notifyForm,
   offerTokenForm,
   poolSettingForm,
@@ -42,7 +48,11 @@ export function routeSettingsPage(app: App, ui: Ui): void {
   const { own, notifyUrl } = services;
   app.get("/ui/settings", ({ req }) =>
     page(ui, req.raw, async (frame) => {
-      const notify = { pool: hostOf(await poolNotifyUrl(own)), own: hostOf(notifyUrl) };
+      const notify = {
+        pool: hostOf(await poolNotifyUrl(own)),
+        own: hostOf(notifyUrl),
+        isDaily: await postsDailySummary(own),
+      };
       const repair = { pool: await readRepairLimit(own), own: services.repairRate };
       const [address, settings] = [services.address.status(), await services.poolSettings.list()];
       return SettingsPage({ view: { settings, address, notify, repair }, frame });
@@ -90,6 +100,15 @@ function routeNotifications(app: App, ui: Ui): void {
       const deed = { action: "notify.set", subject: URL.parse(url)?.host ?? "" };
       await atField("url", withAudit(services, deed, () => setPoolNotifyUrl(own, url)));
       return { told: "The address was saved. Send a test message to check that it works." };
+    },
+  });
+  serveForm(app, {
+    ui,
+    spec: dailyNotifyForm,
+    async run({ values: { isDaily } }) {
+      const deed = { action: "notify.daily", subject: isDaily ? "on" : "off" };
+      await withAudit(services, deed, () => setDailySummary(own, isDaily));
+      return { told: `The daily summary is ${deed.subject}.` };
     },
   });
   serveForm(app, {

@@ -56,6 +56,8 @@ function answerOf(ordered: Ordered): JsonResponse<Shaped<typeof orderedAnswer>> 
   }
 }
 
-function optionsOf(query: Parsed<typeof nodeApi.stopNode>["query"]): OrderOptions {
-  return { dryRun: query["dry-run"], force: query.force };
+function optionsOf(
+  query: Parsed<typeof nodeApi.stopNode>["query"] & { readonly yes?: boolean },
+): OrderOptions {
+  return { dryRun: query["dry-run"], force: query.force, ...query.yes && { yes: true } };
 }

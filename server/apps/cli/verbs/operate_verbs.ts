@@ -24,10 +24,15 @@ import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_f
 import type { Command, Verb } from "../../../command/command.ts";
 import { followErasure } from "./erasure_wait.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
-import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
+import {
+  forgottenAccessWarning,
+  unreadCopiesWarning,
+} from "../../../../shared/words/removal_words.ts";
 import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
 import { downtimeShape } from "../../../../shared/upkeep/admin/drill.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { warningOf } from "../../../../shared/base/consent.ts";
+import { requireConsent } from "../../../command/question.ts";
 
 const planSchema = allFieldsOf(planShape);
 
@@ -42,8 +47,11 @@ const handOverFlags = {
 };
 type HandOverFlags = FlagsOf<typeof handOverFlags>;
 
+const yesFlags = { "--yes": "confirms that the node's backups end; skips no safety check" };
+
 const leaveFlags = {
   ...handOverFlags,
+  ...yesFlags,
   "--erase": "also deletes the node's blocks and databases",
 };
 type LeaveFlags = FlagsOf<typeof leaveFlags>;
@@ -51,7 +59,7 @@ type LeaveFlags = FlagsOf<typeof leaveFlags>;
 /** The verb `leave`. */
 export const leaveVerb: Verb<typeof leaveFlags> = {
   group: "Nodes",
-  usage: "leave [--dry-run] [--erase] [--force] [--detach] NODE",
+  usage: "leave [--dry-run] [--erase] [--force] [--yes] [--detach] NODE",
   help: "moves a node's blocks to other nodes, then removes the node",
   examples: ["leave --dry-run node-3", "leave node-3"],
   operands: [1, 1],
@@ -61,11 +69,36 @@ export const leaveVerb: Verb<typeof leaveFlags> = {
 
 async function leave(command: Command<LeaveFlags>): Promise<void> {
   if (!command.args.flags.has("erase")) {
-    return order(command, requestFor(nodeApi.leaveNode, targetOf(command)));
+    return withBackupConsent(
+      command,
+      (target) => order(command, requestFor(nodeApi.leaveNode, target)),
+    );
   }
   const { id: servedBy } = await callApi(command.client, nodeApi.getStatus);
   const follow = (leaveId: string): Promise<void> => followErasure(command, { leaveId, servedBy });
-  return order(command, requestFor(nodeApi.eraseNode, targetOf(command)), follow);
+  return withBackupConsent(
+    command,
+    (target) => order(command, requestFor(nodeApi.eraseNode, target), follow),
+  );
+}
+
+/** Sends a node's removal, and again with consent if that would end a backup. */
+async function withBackupConsent<Result>(
+  command: Command<ForgetFlags>,
+  send: (target: Input<typeof nodeApi.leaveNode>) => Promise<Result>,
+): Promise<Result> {
+  const target = targetOf(command);
+  try {
+    return await send(target);
+  } catch (error) {
+    const warning = warningOf(error);
+    if (warning === undefined) throw error;
+    const { message: refusal, problem } = failureOf(error);
+    const question = { text: `${warning} Continue?`, refusal, problem };
+    await requireConsent(command, { ...question, flag: "yes", exitCode: exitCodes.notEnough });
+    if (command.args.flags.has("yes")) command.terminal.warn(warning);
+    return await send({ ...target, query: { ...target.query, yes: true } });
+  }
 }
 
 const stopFlags = { ...dryRunFlags, "--force": "stops the node even if it is the only relay" };
@@ -157,13 +190,14 @@ async function placementWarning({ client }: Command): Promise<string | undefined
 const forgetFlags = {
   "--dry-run": "lists the files that would be lost, and changes nothing",
   "--force": "continues even if files would be lost, or the pool has no quorum",
+  ...yesFlags,
 };
 type ForgetFlags = FlagsOf<typeof forgetFlags>;
 
 /** The verb `forget`. */
 export const forgetVerb: Verb<typeof forgetFlags> = {
   group: "Nodes",
-  usage: "forget [--dry-run] [--force] NODE",
+  usage: "forget [--dry-run] [--force] [--yes] NODE",
   help: "removes a permanently lost node",
   examples: ["forget --dry-run node-3"],
   operands: [1, 1],
@@ -173,8 +207,14 @@ export const forgetVerb: Verb<typeof forgetFlags> = {
 
 async function forget(command: Command<ForgetFlags>): Promise<void> {
   const { client, terminal } = command;
-  const request = callApi(client, nodeApi.forgetNode, targetOf(command));
-  const answer = await showJobDuring(command, { kind: "forget", request }).catch((error) => {
+  const answer = await withBackupConsent(
+    command,
+    (target) =>
+      showJobDuring(command, {
+        kind: "forget",
+        request: callApi(client, nodeApi.forgetNode, target),
+      }),
+  ).catch((error) => {
     const { message, problem } = failureOf(error);
     const isLost = typeof problem?.["blocksLost"] === "number";
     if (!isLost && typeof problem?.["filesUnknown"] !== "number") throw error;
@@ -204,7 +244,9 @@ async function forget(command: Command<ForgetFlags>): Promise<void> {
       : [],
     ...lost.histories.map((name) => ["", name]),
     ["ring slots that may lose recent metadata changes", `${lost.slotsUndecided} of ${lost.slots}`],
+    ...backupRows(answer),
   ], answer);
+  terminal.say(unreadCopiesWarning);
   if (lost.waitsFor.length > 0) {
     const count = lost.waitsFor.length;
     const them = agreeing(count, "it");
@@ -256,6 +298,7 @@ async function order(
 
 /** The refusal of an unsafe operation has exit code 4 and says how to continue anyway. */
 function withForceAdvice(error: unknown): unknown {
+  if (warningOf(error) !== undefined) return error;
   const { message, problem } = failureOf(error);
   if (problem?.["needs"] === "confirmation") {
     return new CliFailure(exitCodes.notEnough, `${message}; --force continues anyway`, { problem });
@@ -295,9 +338,14 @@ function rowsOf(plan: Plan): string[][] {
   if (plan.colocation) {
     rows.push(["warning", plan.colocation.message], ["", `-> ${plan.colocation.action}`]);
   }
+  rows.push(...backupRows(plan));
   if (plan.estimated) rows.push(["accuracy", "estimated, since an exact count takes too long"]);
   if (plan.refusal !== undefined) rows.push(["it would be refused", plan.refusal]);
   return rows;
+}
+
+function backupRows({ endsBackups = [] }: Pick<Plan, "endsBackups">): string[][] {
+  return endsBackups.map((target) => ["backup without a node afterwards", target]);
 }
 
 /** The node that a command names, and its switches. */

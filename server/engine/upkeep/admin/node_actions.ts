@@ -23,6 +23,8 @@ import { type KnownJobPorts, type KnownJobs, knownJobs } from "./known_jobs.ts";
 import { assertOrder } from "./local_actions.ts";
 import { killRisks } from "../../../../shared/upkeep/admin/kill_risks.ts";
 import { assert } from "../../../../shared/base/assert.ts";
+import { confirmationNeeded } from "../../../../shared/base/consent.ts";
+import { endedBackupsWarning } from "../../../../shared/words/removal_words.ts";
 
 /** The result of an order: a plan, a started job, or done. */
 export type Ordered =
@@ -32,6 +34,8 @@ export type Ordered =
 export interface OrderOptions {
   readonly dryRun: boolean;
   readonly force: boolean;
+  /** For leave and forget: the consent to end the node's backups. It waives no safety check. */
+  readonly yes?: boolean;
   /** For leave: the node deletes its data and credentials after the handover. */
   readonly erase?: boolean;
   /** For kill: the node starts again after this time. */
@@ -52,7 +56,10 @@ export interface NodeActions extends KnownJobs {
   /** Ends the failure drill of a killed node, even if the pool has removed it meanwhile. */
   start(node: string): Promise<void>;
   resize(node: string, bytes: number, options: OrderOptions): Promise<Ordered>;
-  forget(node: string, options: Omit<ForgetRequest, "id">): Promise<Forgotten>;
+  forget(
+    node: string,
+    options: Omit<ForgetRequest, "id"> & Pick<OrderOptions, "yes">,
+  ): Promise<Forgotten>;
   cancel(id: string): Promise<JobSnapshot>;
   /** Starts to remove unreferenced blocks on all nodes. `force` releases their brakes. */
   collect(options?: { readonly force?: boolean }): Promise<JobSnapshot>;
@@ -80,6 +87,8 @@ export interface NodeActionsOptions extends KnownJobPorts, ForgetPorts {
   readonly onKilled: (id: NodeId, by: string) => void;
   /** Whether some members reach each other only through this one. */
   readonly isOnlyRelay: (id: NodeId) => boolean;
+  /** The targets of the backups that a node runs. */
+  readonly backupsOn: (id: NodeId) => readonly string[];
   /** Whether a member is offline, or some block may have too few copies. */
   readonly mayLackCopies: () => boolean;
   /** The members that this node reaches and that can vote, including itself. */
@@ -109,20 +118,24 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
   const forget = registerForget(options);
 
   return {
-    leave: (node, { dryRun, force, erase }) =>
-      order(resolveToEnd(options, node, { dryRun, force }), {
-        kind: "leave",
-        dryRun,
-        force,
-        ...erase && { erase },
-      }),
+    async leave(node, given) {
+      const { dryRun, force, erase } = given;
+      const id = resolveToEnd(options, node, given);
+      const ended = endedBackups(options, { ...given, id });
+      const result = await order(id, { kind: "leave", dryRun, force, ...erase && { erase } });
+      return result.kind === "plan" ? { ...result, plan: { ...result.plan, ...ended } } : result;
+    },
     stop: (node, given) =>
       order(resolveToEnd(options, node, given), { kind: "stop", dryRun: given.dryRun }),
     kill: (node, given) => kill({ ...options, order }, resolve(options, node), given),
     start: (node) => start(options, node),
     resize: (node, bytes, { dryRun, force }) =>
       order(resolve(options, node), { kind: "resize", bytes, dryRun, force }),
-    forget: async (node, given) => await forget({ ...given, id: resolvePast(options, node) }),
+    async forget(node, given) {
+      const request = { ...given, id: resolvePast(options, node) };
+      const ended = endedBackups(options, request);
+      return { ...await forget(request), ...ended };
+    },
     ...known,
     look: async (node) => {
       if (node === self) return options.look();
@@ -154,6 +167,17 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
       jobs.unfinished("heal")[0]?.snapshot ?? await jobs.start("heal", { what: "read all blocks" }),
     collect: ({ force = false } = {}) => startCollect(jobs, force),
   };
+}
+
+/** The backups that end with a node's removal. @throws {SkyringError} conflict without consent */
+function endedBackups(
+  { backupsOn, nameOf }: NodeActionsOptions,
+  { id, dryRun, yes }: OrderOptions & { readonly id: NodeId },
+): Pick<MovePlan, "endsBackups"> {
+  const endsBackups = [...backupsOn(id)];
+  if (endsBackups.length === 0) return {};
+  if (dryRun || yes) return { endsBackups };
+  throw confirmationNeeded(`remove ${nameOf(id)}`, endedBackupsWarning(endsBackups));
 }
 
 async function kill(

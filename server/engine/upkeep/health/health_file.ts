@@ -36,7 +36,12 @@ const memoryShape = v.object({
   ),
   acceptance: v.optional(acceptanceShape),
   badBlocks: v.optional(
-    v.object({ found: v.number(), lastAt: v.number(), unrepaired: v.array(v.string()) }),
+    v.object({
+      found: v.number(),
+      emptied: v.optional(v.number()),
+      lastAt: v.number(),
+      unrepaired: v.array(v.string()),
+    }),
   ),
   absences: v.fallback(v.optional(absencesShape), undefined),
   ledger: v.fallback(v.optional(ledgerShape), undefined),

@@ -5,13 +5,20 @@ import { backoffMs } from "../../../../shared/base/backoff.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import { counted } from "../../../../shared/base/words.ts";
-import { type Notice, Notices, type Poster } from "../../../../shared/upkeep/health/notices.ts";
+import {
+  isFirstPoster,
+  type Notice,
+  type NoticeMoment,
+  Notices,
+  type Poster,
+} from "../../../../shared/upkeep/health/notices.ts";
 import type { Problem } from "../../../../shared/upkeep/health/problem.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import { orAborted } from "../../../../shared/peer/wait.ts";
 import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { Netmap } from "../../cluster/membership/netmap.ts";
 import type { HealthFile } from "./health_file.ts";
+import { summaryDayAt } from "../../../../shared/upkeep/health/daily_summary.ts";
 
 /** What the notifier needs. */
 export interface NotifierPorts {
@@ -20,6 +27,10 @@ export interface NotifierPorts {
   readonly netmap: Pick<Netmap, "self" | "roster" | "profileOf" | "stateOf">;
   readonly problems: () => readonly Problem[];
   readonly post: (notice: Notice, to: { url: string; signal: AbortSignal }) => Promise<void>;
+  readonly wantsSummary: () => Promise<boolean>;
+  readonly postSummary: (to: { url: string; signal: AbortSignal }) => Promise<void>;
+  /** Milliseconds since the epoch. */
+  readonly now: () => number;
   readonly file: HealthFile;
   /** Milliseconds that never go back. */
   readonly monotonic: () => number;
@@ -40,6 +51,7 @@ export class Notifier {
   #target: string | undefined;
   /** The last reports. That of a member that has left counts once more, for the take-over. */
   readonly #posters = new Map<string, Poster>();
+  #summarizedDay: string | undefined;
   #failures = 0;
   #postFrom = -Infinity;
 
@@ -73,12 +85,19 @@ export class Notifier {
     this.#follow(url);
     const self = { id: netmap.self, isFailing: this.#failures >= failuresMax };
     const found = url === undefined ? [] : problems();
-    const moment = () => ({ now: monotonic(), problems: found, self, others: this.#others() });
-    const [notice] = url === undefined ? [] : this.#notices.due(moment());
-    if (url !== undefined && notice !== undefined && monotonic() >= this.#postFrom) {
+    const others = url === undefined ? [] : this.#others();
+    const moment = { now: monotonic(), problems: found, self, others };
+    const [notice] = url === undefined ? [] : this.#notices.due(moment);
+    const day = url === undefined || notice ? undefined : await this.#dueSummary(moment);
+    if (url !== undefined && (notice ?? day) !== undefined && monotonic() >= this.#postFrom) {
       try {
-        await post(notice, { url, signal });
-        this.#notices.delivered(notice);
+        if (notice === undefined) {
+          await this.#ports.postSummary({ url, signal });
+          this.#summarizedDay = day;
+        } else {
+          await post(notice, { url, signal });
+          this.#notices.delivered(notice);
+        }
         this.#failures = 0;
       } catch (error) {
         signal.throwIfAborted();
@@ -95,6 +114,16 @@ export class Notifier {
     // A notice becomes due some time after its problem begins or ends.
     const restMs = found.length + posted.length > 0 ? everyMs : undefined;
     return { more: false, restMs, progress: url === undefined ? "no address is set" : progress };
+  }
+
+  /** The day of the summary that this node must post, if any. */
+  async #dueSummary(moment: NoticeMoment): Promise<string | undefined> {
+    const day = summaryDayAt(new Date(this.#ports.now()));
+    if (day === undefined || day === this.#summarizedDay || !isFirstPoster(moment)) {
+      return undefined;
+    }
+    if (moment.problems.some(({ code }) => code === "starting")) return undefined;
+    return await this.#ports.wantsSummary() ? day : undefined;
   }
 
   /** A new receiver has heard nothing yet, and has not failed. */

@@ -9,7 +9,7 @@ import type { OwnRecords } from "../../files/own/own_records.ts";
 /** There is at most one such record. */
 export const notifyRecords = {
   folder: notifyFolder,
-  shape: v.object({ url: v.string() }),
+  shape: v.object({ url: v.string(), isDaily: v.optional(v.boolean()) }),
   isUrgent: true,
 } as const;
 const id = "pool";
@@ -26,5 +26,16 @@ export async function setPoolNotifyUrl(own: OwnRecords, url: string | undefined)
     const text = "Cannot use that address: expected a URL that begins with http:// or https://";
     throw new SkyringError("bad_setting", text);
   }
-  await own.change(notifyRecords, { id, edit: () => ({ url }) });
+  await own.change(notifyRecords, { id, edit: (old) => ({ ...old, url }) });
+}
+
+/** Whether the pool posts a daily summary to its address. */
+export async function postsDailySummary(own: OwnRecords): Promise<boolean> {
+  return (await own.peek(notifyRecords, id, { tolerate: true }))?.value.isDaily === true;
+}
+
+/** Turns the daily summary on or off. @throws {SkyringError} conflict; as OwnRecords */
+export async function setDailySummary(own: OwnRecords, isDaily: boolean): Promise<void> {
+  if (await own.changeIfThere(notifyRecords, { id, edit: (old) => ({ ...old, isDaily }) })) return;
+  throw new SkyringError("conflict", "Cannot change the daily summary: no address is set");
 }

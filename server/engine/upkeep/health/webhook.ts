@@ -9,6 +9,12 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import type { Notice } from "../../../../shared/upkeep/health/notices.ts";
 import { problemKinds } from "../../../../shared/upkeep/health/problem_kinds.ts";
+import {
+  type HealthReport,
+  isFault,
+  type Problem,
+} from "../../../../shared/upkeep/health/problem.ts";
+import { describeDay } from "../../../../shared/upkeep/health/daily_summary.ts";
 
 const answerMsMax = 10_000;
 /** Discord refuses a longer message. */
@@ -64,6 +70,23 @@ export function postBackupChange(
   return post(address, { body, isUrgent: false, tag: "warning", signal });
 }
 
+/** Posts the daily summary. @throws as postNotice() */
+export function postSummary(
+  address: string,
+  { report, sender, signal }: { report: HealthReport; sender: Sender; signal: AbortSignal },
+): Promise<void> {
+  const { status, problems } = report;
+  const words = { title: `Daily summary (${status})`, detail: describeDay(report) };
+  const facts = { event: "summary", status, problems: problems.map(factsOf) };
+  const tag = problems.some(isFault) ? "warning" : "white_check_mark";
+  return post(address, {
+    body: { ...commonFields(words, sender), ...facts },
+    isUrgent: false,
+    tag,
+    signal,
+  });
+}
+
 async function post(
   address: string,
   { body, signal, ...look }: Look & { body: object; signal: AbortSignal },
@@ -95,14 +118,24 @@ async function post(
   }
 }
 
-function bodyOf({ event, problem }: Notice, sender: Sender) {
-  const { code, id, severity, nodes, files } = problem;
-  const [message, action] = [problem.message, problem.action].map(printable);
+function bodyOf({ event, problem, related = [] }: Notice, sender: Sender) {
   const isOver = event === "resolved";
-  const title = `${problemKinds[code].title}${isOver ? " (resolved)" : ""}`;
-  const detail = isOver ? `Resolved: ${message}` : `${message} ${action}`;
-  const facts = { event, code, id, severity, message, action, nodes, files };
-  return { ...commonFields({ title, detail }, sender), ...facts };
+  const title = `${problemKinds[problem.code].title}${isOver ? " (resolved)" : ""}`;
+  const facts = factsOf(problem);
+  const others = related.map((one) => factsOf(one.problem));
+  const messages = [facts, ...others].map(({ message }) => message).join(" ");
+  const detail = isOver ? `Resolved: ${messages}` : `${messages} ${facts.action}`;
+  return {
+    ...commonFields({ title, detail }, sender),
+    event,
+    ...facts,
+    ...others.length > 0 && { related: others },
+  };
+}
+
+function factsOf({ code, id, severity, message, action, remedy, nodes, files }: Problem) {
+  const words = { message: printable(message), action: printable(action) };
+  return { code, id, severity, ...words, remedy, nodes, files };
 }
 
 function commonFields(words: { title: string; detail: string }, { group, node, now }: Sender) {

@@ -9,6 +9,7 @@ import type { NodeReport } from "../../../../shared/cluster/membership/node_repo
 /** What is saved for the next start. */
 export interface SavedBadBlocks {
   readonly found: number;
+  readonly emptied?: number | undefined;
   readonly lastAt: number;
   readonly unrepaired: readonly string[];
 }
@@ -25,6 +26,8 @@ export interface BadBlocksOptions {
   readonly now: () => number;
   /** Blocks whose bytes were gone at the start. The survey of all slots finds out which. */
   readonly missingAtStart?: number | undefined;
+  /** Whether no block was left at the start. That is a new disk, not a failing one. */
+  readonly isEmpty?: boolean;
 }
 
 const savedCidsMax = 200;
@@ -33,16 +36,19 @@ const savedCidsMax = 200;
 export class BadBlocks {
   readonly #options: BadBlocksOptions;
   readonly #unrepaired = new Set<Cid>();
+  readonly #emptied: { readonly emptied?: number };
   #found: number;
   #lastAt: number;
 
   constructor(options: BadBlocksOptions) {
     this.#options = options;
-    const { memory: { saved } = {}, missingAtStart = 0, now } = options;
+    const { memory: { saved } = {}, missingAtStart = 0, isEmpty, now } = options;
     const isRecent = saved && (saved.unrepaired.length > 0 || now() - saved.lastAt < badBlocksMs);
     const earlier = isRecent ? saved : undefined;
     for (const cid of earlier?.unrepaired ?? []) this.#unrepaired.add(asCid(cid));
     this.#found = (earlier?.found ?? 0) + missingAtStart;
+    const emptied = (earlier?.emptied ?? 0) + (isEmpty ? missingAtStart : 0);
+    this.#emptied = emptied > 0 ? { emptied } : {};
     this.#lastAt = earlier && missingAtStart === 0 ? earlier.lastAt : now();
     if (missingAtStart > 0) this.#save();
   }
@@ -65,11 +71,16 @@ export class BadBlocks {
     }
     if (this.#unrepaired.size < size) this.#save();
     const lastAt = Math.floor(this.#lastAt);
-    return { found: this.#found, unrepaired: this.#unrepaired.size, lastAt };
+    return { found: this.#found, unrepaired: this.#unrepaired.size, lastAt, ...this.#emptied };
   }
 
   #save(): void {
     const unrepaired = this.#unrepaired.values().take(savedCidsMax).toArray();
-    this.#options.memory?.save({ found: this.#found, lastAt: this.#lastAt, unrepaired });
+    this.#options.memory?.save({
+      found: this.#found,
+      lastAt: this.#lastAt,
+      unrepaired,
+      ...this.#emptied,
+    });
   }
 }

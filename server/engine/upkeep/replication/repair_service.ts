@@ -334,12 +334,13 @@ export function watchLosses<Store extends VerifiableStore>(
 }
 
 function badBlocksOf(
-  { badBlocksMemory: memory, missingAtStart, clock }: RepairServiceOptions,
+  { badBlocksMemory: memory, missingAtStart, store, clock }: RepairServiceOptions,
   { references, sweep }: { readonly references: References; readonly sweep: ReferenceSweep },
 ): BadBlocks {
   return new BadBlocks({
     memory,
     missingAtStart,
+    isEmpty: Boolean(missingAtStart) && store.use().blocks === 0,
     known: () => sweep.known,
     isWanted: (cid) => references.wanted.has(cid),
     now: () => clock.now(),

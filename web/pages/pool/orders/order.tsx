@@ -15,10 +15,15 @@ import type { RingSummary } from "../../base/pool_view.ts";
 import { gainedBytes, ResizeEffect } from "./resize_effect.tsx";
 import { Deed, orderForm, type OrderKind } from "./order_forms.tsx";
 import { SizeChoice } from "./size_choice.tsx";
-import { agreeing, counted, listed, percent } from "../../base/words.ts";
-import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
+import { agreeing, capital, counted, listed, percent } from "../../base/words.ts";
+import {
+  endedBackupsWarning,
+  forgottenAccessWarning,
+  unreadCopiesWarning,
+} from "../../../../shared/words/removal_words.ts";
 import { ColocationNotice } from "./disk_notices.tsx";
 import { bindForm, Form, type FormProps } from "../../base/form.tsx";
+import { Advice } from "../status/advice.tsx";
 
 export interface OrderView {
   readonly kind: OrderKind;
@@ -31,6 +36,8 @@ export interface OrderView {
   readonly plan: MovePlan | null;
   /** What a forget order may lose. */
   readonly mayBeLost: Losses | null;
+  /** The targets of the backups that end with the node. */
+  readonly endsBackups?: readonly string[] | undefined;
   /** The progress of the check for losses, while it runs. */
   readonly checking?: string;
   /** Whether other nodes would lose each other by this order. */
@@ -196,6 +203,11 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
         <TextNotice sign="dead" tone="risk">
           <b>{node.name} is the only relay between other nodes.</b>{" "}
           Without it they cannot reach each other, and saving may fail.
+        </TextNotice>
+      )}
+      {view.endsBackups && form.props.refused === undefined && (
+        <TextNotice sign="suspect" tone="risk">
+          {capital(endedBackupsWarning(view.endsBackups))}.
         </TextNotice>
       )}
       {kind === "kill" && node.id === frame.node.id && (
@@ -468,7 +480,8 @@ function LostBlocks({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"
   if (lost.blocksLost === 0) {
     return (
       <TextNotice sign="seeding" tone="held">
-        <b>No block is lost:</b> every current file is complete on the online nodes.
+        <b>No block is lost:</b> every current file is complete on the online nodes.{" "}
+        <Advice text={unreadCopiesWarning} />
       </TextNotice>
     );
   }

@@ -37,6 +37,13 @@ export const testNotifyForm = {
   fields: {},
 } as const satisfies FormSpec;
 
+/** Turns the daily summary on or off. */
+export const dailyNotifyForm = {
+  action: "/ui/forms/settings/daily-notify",
+  subject: [],
+  fields: { isDaily: v.boolean() },
+} as const satisfies FormSpec;
+
 /** "Remove the address". */
 export const removeNotifyForm = {
   action: "/ui/forms/settings/remove-notify",

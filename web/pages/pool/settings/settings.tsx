@@ -14,6 +14,7 @@ import {
 import { AddressSection } from "./pool_address.tsx";
 import { ResetButton, SaveButton, SettingField, settingValues } from "./setting_fields.tsx";
 import {
+  dailyNotifyForm,
   notifyForm,
   offerTokenForm,
   poolSettingForm,
@@ -25,12 +26,17 @@ import {
 } from "./setting_forms.ts";
 import { ActionButton, bindForm, buttonForm, Form, FormNotice } from "../../base/form.tsx";
 import { resultOf } from "../../base/form_spec.ts";
+import { summaryHour } from "../../../../shared/upkeep/health/daily_summary.ts";
 
 interface SettingsView {
   readonly address: AddressStatus;
   readonly settings: readonly PoolSetting[];
   /** The hosts of the pool's address, and of this node's --notify. The rest may be a secret. */
-  readonly notify: { readonly pool: string | undefined; readonly own: string | undefined };
+  readonly notify: {
+    readonly pool: string | undefined;
+    readonly own: string | undefined;
+    readonly isDaily?: boolean;
+  };
   /** The pool's repair limit and this node's --repair-rate, in bytes per second. */
   readonly repair: { readonly pool: number | null; readonly own: number | undefined };
 }
@@ -65,7 +71,7 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
   );
 }
 
-function Notifications({ view: { pool, own }, frame }: PageProps<SettingsView["notify"]>) {
+function Notifications({ view: { pool, own, isDaily }, frame }: PageProps<SettingsView["notify"]>) {
   const form = bindForm(frame, notifyForm, {});
   const host = own ?? pool;
   return (
@@ -103,6 +109,14 @@ function Notifications({ view: { pool, own }, frame }: PageProps<SettingsView["n
               Remove the address
             </button>
           )}
+        </Form>
+      )}
+      {pool !== undefined && (
+        <Form {...buttonForm(dailyNotifyForm, { isDaily: !isDaily })} look="acts">
+          <button type="submit" class="btn">{isDaily ? "Stop the" : "Send a"} daily summary</button>
+          <span class="caption">
+            It is sent at {summaryHour}:00. If it does not arrive, the whole pool may be down.
+          </span>
         </Form>
       )}
     </Section>

@@ -32,7 +32,8 @@ function createPool() {
         for (const notice of node.due({ now, problems, self, others })) {
           if (self.isFailing) continue;
           node.delivered(notice);
-          posts.push(`${self.id} ${notice.event} ${notice.problem.code}`);
+          const codes = [notice, ...notice.related ?? []].map(({ problem }) => problem.code);
+          posts.push(`${self.id} ${notice.event} ${codes.join(" ")}`);
         }
       }
     }
@@ -65,6 +66,39 @@ Deno.test("the next member ends what a dead one has posted, and posts that death
   assert.deepEqual(pass(60, [slow]), ["b resolved node_down"]);
   down.add("a");
   assert.deepEqual(pass(60, []), ["b resolved disk_slow"]);
+});
+
+Deno.test("a restart is one message, and its end another once the copies are complete", () => {
+  const { pass } = createPool();
+  const missing = about("copies_missing");
+  assert.deepEqual(pass(16, [about("node_stopped"), missing]), ["a problem node_stopped"]);
+  assert.deepEqual([...pass(20, [about("counting")]), ...pass(60, [missing])], []);
+  assert.deepEqual(pass(60, []), ["a resolved node_stopped"]);
+});
+
+Deno.test("nodes that fail together share a message, and their removal sends none", () => {
+  const { pass } = createPool();
+  const [x, y] = [about("node_down", "x"), about("node_down", "y")];
+  assert.deepEqual(pass(3, [x]), []);
+  assert.deepEqual(pass(60, [x, y, about("names_blocked")]), [
+    "a problem names_blocked node_down node_down",
+  ]);
+  const removed = [about("node_expelled", "x"), about("few_copies"), about("copies_missing")];
+  assert.deepEqual(pass(600, removed), []);
+  assert.deepEqual(pass(60, []), ["a resolved names_blocked node_down node_down"]);
+});
+
+Deno.test("an outage hides neither a second failure nor a repair that does not end", () => {
+  const { pass } = createPool();
+  const [x, y, missing] = [
+    about("node_down", "x"),
+    about("node_down", "y"),
+    about("copies_missing"),
+  ];
+  pass(60, [x, missing]);
+  assert.deepEqual(pass(60, [x, y, missing]), ["a problem node_down"]);
+  assert.deepEqual(pass(60, [x, missing]), ["a resolved node_down"]);
+  assert.deepEqual(pass(3_700, [missing]), ["a resolved node_down", "a problem copies_missing"]);
 });
 
 Deno.test("a member that cannot deliver leaves it to the next one", () => {

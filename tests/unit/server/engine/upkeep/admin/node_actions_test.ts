@@ -28,7 +28,7 @@ function actionsOf(asked: string[], onlyRelay?: string) {
     },
   };
   // Only what choosing a node needs: the other ports are not touched.
-  return createNodeActions(options as unknown as NodeActionsOptions);
+  return createNodeActions({ backupsOn: () => [], ...options } as unknown as NodeActionsOptions);
 }
 
 Deno.test("stop() takes an id, the end of one, or a name that is one node's alone", async () => {
