@@ -79,9 +79,13 @@ export async function wasReplacedAt(
 }
 
 /** The rows of a table, with its head. */
-export function keptRows(kept: readonly KeptVersion[]): string[][] {
+export async function keptRows(
+  client: Command["client"],
+  kept: readonly KeptVersion[],
+): Promise<string[][]> {
+  const now = kept.some(({ retention }) => retention !== null) ? await client.now() : 0;
   const rows = kept.map(({ id, writtenAt, cid, size, retention, legalHold, by }) => {
-    const until = retention !== null && retention.until > Date.now() &&
+    const until = retention !== null && retention.until > now &&
       `${retention.mode.toLowerCase()} until ${timeText(retention.until)}`;
     const lock = [until, legalHold && "legal hold"].filter(Boolean).join(", ");
     const stored = timeText(writtenAt) + (by === undefined ? "" : ` by ${by}`);
@@ -93,7 +97,10 @@ export function keptRows(kept: readonly KeptVersion[]): string[][] {
 /** Runs `versions FOLDER/`, which also shows the files that are deleted. */
 export async function listKeptBelow({ client, terminal }: Command, folder: string): Promise<void> {
   const kept = await Array.fromAsync(client.files.kept.below(folder));
-  const rows = keptRows(kept).map((row, at) => [...row, kept[at - 1]?.name ?? "file"]);
+  const rows = (await keptRows(client, kept)).map((
+    row,
+    at,
+  ) => [...row, kept[at - 1]?.name ?? "file"]);
   terminal.table(kept.length === 0 ? [] : rows, { kept });
   if (kept.length === 0) terminal.remark(`${folder} has no files and no kept versions`);
 }

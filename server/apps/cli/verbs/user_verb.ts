@@ -125,7 +125,7 @@ async function add(command: Command<UserFlags>, [name = ""]: readonly string[]):
 }
 
 async function show(command: Command, [name = ""]: readonly string[]): Promise<void> {
-  print(command, await callApi(command.client, userApi.getUser, { params: { name } }));
+  await print(command, await callApi(command.client, userApi.getUser, { params: { name } }));
 }
 
 async function set(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
@@ -160,7 +160,7 @@ async function set(command: Command<UserFlags>, [name = ""]: readonly string[]):
 }
 
 async function grant(command: Command, [name = "", ...right]: readonly string[]): Promise<void> {
-  print(
+  await print(
     command,
     await callApi(command.client, userApi.changeUser, { params: { name }, json: grantOf(right) }),
   );
@@ -221,7 +221,10 @@ function quotaOf({ args: { flags } }: Command<UserFlags>): { quota?: number | nu
   return { quota: quota.value };
 }
 
-function print({ terminal }: Command, user: ResultOf<typeof userApi.getUser>): void {
+async function print(
+  { client, terminal }: Command,
+  user: ResultOf<typeof userApi.getUser>,
+): Promise<void> {
   terminal.table([
     ["name", user.displayName ? `${user.name} (${user.displayName})` : user.name],
     ["role", user.role + (user.maySeed ? ", may seed" : "")],
@@ -230,7 +233,7 @@ function print({ terminal }: Command, user: ResultOf<typeof userApi.getUser>): v
     ...user.sso
       ? [[
         "subject",
-        [user.sso.subject, keysPauseText(user, Date.now())].filter(Boolean).join(". "),
+        [user.sso.subject, keysPauseText(user, await client.now())].filter(Boolean).join(". "),
       ]]
       : [],
     ["used", usedText(user)],

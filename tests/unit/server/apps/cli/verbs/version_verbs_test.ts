@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { timeText } from "../../../../../../server/command/terminal.ts";
 import { versionAt } from "../../../../../../server/apps/cli/verbs/version_verbs.ts";
+import { keptRows } from "../../../../../../server/apps/cli/verbs/kept_versions.ts";
 import { withVerbs } from "../verb_bench.ts";
 
 const hour = 3_600_000;
@@ -47,6 +48,15 @@ Deno.test("restore brings back the last version, or a deleted file with its date
     await store("new", "only version");
     await assert.rejects(run("restore", "new"), /it has no earlier version/);
   });
+});
+
+Deno.test("versions shows a lock that has ended only by this computer's clock", async () => {
+  const retention = { mode: "COMPLIANCE", until: Date.now() - 3_600_000 };
+  const kept = [{ id: "a", writtenAt: 1, cid: null, size: 0, retention, legalHold: false }];
+  const lockAt = async (now: number) =>
+    (await keptRows({ now: () => Promise.resolve(now) } as never, kept as never))[1]?.[3];
+  assert.match(await lockAt(retention.until - 1) ?? "", /^compliance until/);
+  assert.equal(await lockAt(retention.until), "");
 });
 
 Deno.test("trash restores a folder, and asks before anything goes for good", async () => {
