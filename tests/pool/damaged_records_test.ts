@@ -51,6 +51,23 @@ function flip(node: LocalNode, [from, to]: readonly [string, string], nth?: numb
   return places.length;
 }
 
+/** Replaces a text in the only page of a table or an index. */
+function flipIn(node: LocalNode, tree: string, [from, to]: readonly [string, string]): void {
+  const path = `${node.folder}/skyring.db`;
+  execute(node, "VACUUM; PRAGMA wal_checkpoint(TRUNCATE)");
+  const database = new DatabaseSync(path);
+  const { start, size } = database.prepare(
+    `SELECT (rootpage - 1) * page_size AS start, page_size AS size
+     FROM sqlite_schema, pragma_page_size WHERE name = ?`,
+  ).get(tree) as Record<"start" | "size", number>;
+  database.close();
+  const bytes = Buffer.from(Deno.readFileSync(path));
+  const page = bytes.subarray(start, start + size);
+  assert.ok(page.includes(from), `${from} is in ${tree}`);
+  page.write(to, page.indexOf(from));
+  Deno.writeFileSync(path, bytes);
+}
+
 function execute(node: LocalNode, sql: string): void {
   using database = new DatabaseSync(`${node.folder}/skyring.db`);
   database.exec(sql);
@@ -148,6 +165,18 @@ simulatedTest("a single node repairs names and promises, and names what it canno
     const at = nth < places ? nth : undefined;
     await damage(pool, () => places = flip(node, ["books/ledger", "books/medger"], at));
     await assertRepaired(pool);
+  }
+  // The name is damaged in the table, or in the index, where it also ends the scan of its folder.
+  for (
+    const change of [
+      ["filebooks/ledger", "filebooks/medger"],
+      ["filebooks/ledger", "filecooks/ledger"],
+    ] as const
+  ) {
+    for (const isIndex of [false, true]) {
+      await damage(pool, () => flipIn(node, isIndex ? "catalog_names" : "catalog", change));
+      await assertServed(node);
+    }
   }
   await damage(pool, () => execute(node, `UPDATE register_row SET ${spoil("promised")}`));
   await assertServed(node);

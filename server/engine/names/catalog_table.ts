@@ -31,7 +31,7 @@ import {
   type StoredEntry,
   sumOf,
 } from "../cluster/consensus/row_sums.ts";
-import { assertIntact, standInOf } from "./catalog_damage.ts";
+import { assertIntact, damageError, standInOf } from "./catalog_damage.ts";
 
 /** The catalog's table, for openDatabase(). */
 export const catalogMigrations: Migrations = {
@@ -137,9 +137,10 @@ const liveNames = "FROM catalog INDEXED BY catalog_names WHERE deleted = 0";
  * damaged internal record, so that one gets a stand-in, which its readers treat as unreadable.
  */
 export function readNames(database: Tables, kind: RecordKind, page: NamePage): CatalogEntry[] {
+  if (kind !== "file") return readListed(database, kind, { ...page, delimiter: "" }).map(entryOf);
   const rows = visibleRows(`SELECT ${columns} ${liveNames}`);
   return database.read<Row>(`${rows} LIMIT ?7`, ...pageParams(kind, page)).map((row) =>
-    kind === "file" && isOwnName(row.name) && !isIntactEntry(row) ? standInOf(row) : entryOf(row)
+    isOwnName(row.name) && !isIntactEntry(row) ? standInOf(row) : entryOf(row)
   );
 }
 
@@ -172,7 +173,10 @@ export interface LevelRow {
   readonly body: Uint8Array;
 }
 
-const allNames = `${visibleRows(`SELECT ${columns}, NULL AS common ${liveNames}`)} LIMIT ?7`;
+/** A plain join would skip a name that is damaged in the index or in the table. */
+const withRows = "LEFT JOIN catalog ON kind = ?1 AND name = listed";
+const allNames = `WITH found (listed) AS (${visibleRows(`SELECT name ${liveNames}`)} LIMIT ?7)
+  SELECT ${columns}, listed, NULL AS common FROM found ${withRows}`;
 
 /** `name` up to and with the first delimiter after the prefix; NULL without one. */
 const commonOf = (name: string) =>
@@ -184,26 +188,41 @@ const nameAfter = (name: string) =>
   `${visibleRows(`SELECT name ${liveNames}`, endOf(name))} LIMIT 1`;
 /** Each entry costs one search in the index, however many names are below it. */
 const oneLevel = `
-  WITH RECURSIVE found (name) AS (
+  WITH RECURSIVE found (listed) AS (
     SELECT (${nameAfter("?4")})
     UNION ALL
-    SELECT (${nameAfter("found.name")})
-      FROM found WHERE found.name IS NOT NULL LIMIT ?7
+    SELECT (${nameAfter("listed")})
+      FROM found WHERE listed IS NOT NULL LIMIT ?7
   )
-  SELECT ${columns}, ${commonOf("name")} AS common
-  FROM found CROSS JOIN catalog USING (name) WHERE kind = ?1`;
+  SELECT ${columns}, listed, ${commonOf("name")} AS common
+  FROM found ${withRows} WHERE listed IS NOT NULL`;
+/** The index entry that follows a key, if the table has no row for it. */
+const strayAfter = `SELECT name AS listed FROM (SELECT kind, name ${liveNames}
+    AND (kind, name) > (?, ?) ORDER BY kind, name LIMIT 1) AS next
+  WHERE NOT EXISTS (SELECT 1 FROM catalog WHERE kind = next.kind AND name = next.name)`;
 
 /** Live names and common prefixes below a prefix, in byte order. */
 export function readLevel(database: Tables, kind: RecordKind, page: LevelPage): LevelRow[] {
-  const [{ delimiter }, params] = [page, pageParams(kind, page)];
-  type Found = Row & Pick<LevelRow, "common">;
-  const rows = delimiter === ""
-    ? database.read<Found>(allNames, ...params)
-    : database.read<Found>(oneLevel, ...params, delimiter, afterPrefix(""));
-  return rows.map((row) => {
+  return readListed(database, kind, page).map((row) => {
     assertIntact(row);
     return { name: row.name, common: row.common, changedAt: row.stamp_ms, body: row.body };
   });
+}
+
+/** The rows of a page, unchecked. @throws {SkyringError} record_damaged if a name is misplaced */
+function readListed(database: Tables, kind: RecordKind, page: LevelPage) {
+  const [{ delimiter, prefix, after = prefix }, params] = [page, pageParams(kind, page)];
+  type Found = Row & Pick<LevelRow, "common"> & { readonly listed: string };
+  const rows = delimiter === ""
+    ? database.read<Found>(allNames, ...params)
+    : database.read<Found>(oneLevel, ...params, delimiter, afterPrefix(""));
+  const last = rows.at(-1);
+  const end = last?.common ? afterPrefix(last.common) : last?.name ?? after;
+  // A damaged name that sorts after the prefix ends the scan, and hides all names behind it.
+  const stray = rows.find((row) => row.kind === null) ??
+    (rows.length < page.limit ? database.readOne<Found>(strayAfter, kind, end) : undefined);
+  if (stray !== undefined) throw damageError({ kind, name: stray.listed });
+  return rows;
 }
 
 /** How many live entries of a kind have a prefix, and the bytes of all their bodies. */
