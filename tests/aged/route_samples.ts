@@ -273,10 +273,11 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "needs a CA, and reads only the records of certificates": /^POST \/api\/certificates\/actions$/,
   "accepts only the admin token, and reads two records by name": /^POST \/api\/certificates$/,
   "the fixture fakes the management of nodes":
-    /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|(cancel-)?jobs?)\b/,
+    /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|jobs?)\b/,
   "the fixture has no node that could save switches or a secret":
     /^POST \/ui\/forms\/network\/|\/ui\/part\/network$/,
   "the fixture fakes the pool's settings": /\/api\/settings\b|\/forms\/settings\//,
+  "the fixture's jobs end at once": /\/cancel-job$/,
   "the fixture fakes revocations": /\/revocation\b|\/ui\/revoke$/,
   "the fixture fakes this store": /\/(policies|sets?|kv|entries|backup)\b|\/ui\/key\b/,
   "it changes every user, and would revoke the sessions of this test": /^DELETE \/api\/logins$/,

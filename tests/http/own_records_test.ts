@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import * as v from "valibot";
-import { ownFolders } from "../../shared/names/own_names.ts";
+import { ownFolders, receiptFolder } from "../../shared/names/own_names.ts";
 import { now } from "./app_fixture.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 import { s3Client } from "./s3_client.ts";
@@ -20,7 +20,8 @@ const counters = {
 const form = (fields: Record<string, string>) => ({ body: stamped(fields) });
 
 async function ownNames({ services: { own } }: RealFixture): Promise<readonly unknown[]> {
-  return (await own.files.entries({ prefix: ".skyring/", limit: 100 })).items;
+  const { items } = await own.files.entries({ prefix: ".skyring/", limit: 100 });
+  return items.filter(({ info }) => !info.name.startsWith(receiptFolder));
 }
 
 Deno.test("no API changes the pool's own records, and a revoked key stays revoked", () =>
@@ -51,10 +52,10 @@ Deno.test("no API changes the pool's own records, and a revoked key stays revoke
     for (const request of refused) assert.equal((await send(...request)).status, 403, request[0]);
     const forms: readonly (readonly [string, Record<string, string>])[] = [
       ["files/delete", { pick: ".skyring/" }],
-      ["files/move", { pick: ".skyring/revoked/", inas: "out" }],
+      ["files/move", { pick: ".skyring/revoked/", into: "out" }],
       ["files/move", { pick: "photos/a", into: ".skyring/revoked" }],
       ["file/delete", { name, cid: record.cid }],
-      ["file/rename", { name, cid: record.cid, to: "out" }],
+      ["file/rename", { name, cid: record.cid, as: "out" }],
     ];
     for (const [path, fields] of forms) {
       assert.match((await postForm(send, `/ui/forms/${path}`, fields)).text, /is reserved/, path);

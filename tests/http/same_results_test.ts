@@ -10,6 +10,7 @@ import { statusFor, withOffice } from "./office.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 import { s3Client } from "./s3_client.ts";
 import { postForm } from "./html_forms.ts";
+import { folderOf } from "../../shared/base/name.ts";
 
 /** A name that ends with a slash is a folder. */
 type Step = readonly ["put" | "move", string, string] | readonly ["delete", string];
@@ -174,7 +175,9 @@ const apis: Readonly<Record<string, WithApi<RealFixture>>> = {
     return use({
       move: (from, to) => post("rename", from, to),
       delete: (name) => post("delete", name),
-      takes: ([, name]) => !isFolder(name),
+      // It renames only within a folder.
+      takes: ([verb, name, to = ""]) =>
+        !isFolder(name) && (verb !== "move" || folderOf(name) === folderOf(to)),
     });
   },
   "S3": async (fixture, use) => {

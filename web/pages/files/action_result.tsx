@@ -25,8 +25,18 @@ import {
 import { PausedLink, ShareAddress } from "./share_box.tsx";
 
 const specs = [
-  ...[moveForm, copyForm, renameForm, deleteForm, deleteFileForm, detachForm, shareForm, undoForm],
-  ...[restoreAllForm, emptyTrashForm, restorePickedForm, purgePickedForm],
+  moveForm,
+  copyForm,
+  renameForm,
+  deleteForm,
+  deleteFileForm,
+  detachForm,
+  shareForm,
+  undoForm,
+  restoreAllForm,
+  emptyTrashForm,
+  restorePickedForm,
+  purgePickedForm,
 ];
 
 /** The notice of any form, and the result of one that has changed files. */

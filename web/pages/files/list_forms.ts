@@ -5,7 +5,7 @@ import { MiB } from "../../../shared/base/limits.ts";
 import { required, ticked, trimmed, wholeNumber } from "../base/field_shapes.ts";
 import type { ShareLink } from "../base/file_view.ts";
 import { type FormSpec, resultType, type Shown, type Subject } from "../base/form_spec.ts";
-import type { AttachedView } from "./files_view.ts";
+import type { FolderView } from "../../../shared/api/folder_answers.ts";
 import { linkDaysShape, type LinkToDeleted } from "./share_box.tsx";
 
 /** What an action has done with files, for the page that follows. */
@@ -19,7 +19,7 @@ export interface ActionResult {
   /** The folder into which it has moved or copied, if the list shows another one. */
   readonly target?: string | undefined;
   /** What is still attached to the folders that it has deleted. */
-  readonly left?: AttachedView;
+  readonly left?: Pick<FolderView, "attached" | "hasHidden">;
   readonly links?: readonly LinkToDeleted[];
   /** A new link to the files that were selected. */
   readonly share?: ShareLink & { readonly title: string };

@@ -14,7 +14,6 @@ import type { Services } from "../../app/services.ts";
 import { visitorOf } from "../views/file_views.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { page, type Ui } from "../base/page_routes.ts";
-import { urlComponent } from "../../../../shared/base/well_formed.ts";
 import { pickTargetForm } from "../../../../web/pages/files/list_forms.ts";
 import { isFolder } from "../../../engine/jobs/bulk/work.ts";
 import { type App, openTo } from "../../app/routes.ts";
@@ -36,7 +35,7 @@ export function routeFolderPicker(app: App, ui: Ui): void {
     access: "member",
     async run({ subject: { folder }, values, page }) {
       await picksOf(values, ui.services.pool);
-      const list = listQueryOf(page) || `prefix=${urlComponent(folder)}`;
+      const list = listQueryOf(page, folder);
       const query = { kind: values.kind, folder, list, ...selectionParameter(values) };
       return { next: pickerPath, query };
     },

@@ -12,6 +12,7 @@ import type { ActionResult } from "../../../../web/pages/files/list_forms.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { entryPages } from "../../../engine/files/pool_reads.ts";
 import { pageAddressOf } from "../../app/form_stamps.ts";
+import { urlComponent } from "../../../../shared/base/well_formed.ts";
 
 /** The fields of a selection. `all` stands for everything directly below a prefix. */
 export interface Selection {
@@ -62,15 +63,17 @@ export function selectionIn(query: URLSearchParams): Selection {
   }
 }
 
-/** The query of the list from which the user has come to a page; "" if there was none. */
-export function listQueryOf(page: URL): string {
-  if (page.pathname !== "/ui/files") return page.searchParams.get("list") ?? "";
-  return pageAddressOf(page).slice("/ui/files?".length);
+/** The query of the list from which the user has come to a page, or else that of `folder`. */
+export function listQueryOf(page: URL, folder: string): string {
+  if (page.pathname === "/ui/files") {
+    return pageAddressOf(page).slice("/ui/files?".length) || "prefix=";
+  }
+  return page.searchParams.get("list") || `prefix=${urlComponent(folder)}`;
 }
 
 /** The list that follows an order: the one that the user came from, or else that of `folder`. */
 export function listAfter(page: URL, folder: string): string {
-  return listHref({ list: listQueryOf(page), folder });
+  return listHref({ list: listQueryOf(page, folder), folder });
 }
 
 async function namesBelow(prefix: string, pool: Pool): Promise<string[]> {

@@ -16,7 +16,7 @@ import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
 import { askingConsent, runOrShowJob } from "./jobs.ts";
 import { changeWords, sentence } from "./outcome_words.ts";
-import { listAfter, listQueryOf, type OrderDone, picksOf } from "./selections.ts";
+import { listAfter, type OrderDone, picksOf } from "./selections.ts";
 import { exactUndo } from "./undo_offers.ts";
 
 /** How many names one lookup asks for. */
@@ -49,7 +49,7 @@ async function transfer(
     .filter((pick) => values.all === undefined || !isFolder(pick) || !target.startsWith(pick));
   const as = picks.length === 1 ? values.as : undefined;
   const wanted = picks.map((from) => ({ from, to: target + (as ?? baseOf(from)) }));
-  const next = listAfter(page, listQueryOf(page) === "" && as === undefined ? target : folder);
+  const next = listAfter(page, target);
   if (wanted.every((pair) => kind === "move" && isInPlace(pair))) {
     return { next, result: { told: "Nothing was changed: the selection is already there." } };
   }
