@@ -63,7 +63,7 @@ export function choicesOf(
 /** The fields that a user fills in or ticks so that a form that edits nothing succeeds. */
 export function neededIn(offer: Offer): string[] {
   return offer.controls.filter(isVisible).filter(({ name, type, tag }) =>
-    !/^(select|radio|checkbox)$/.test(type) || name === "force" ||
+    !/^(select|radio|checkbox)$/.test(type) || /^(force|pick)$/.test(name) ||
     sampleKey(offer, name) in samples ||
     attributeOf(tag, "required") !== undefined && !offer.fields.get(name)
   ).map(({ name }) => name);

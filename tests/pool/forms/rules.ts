@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { FormReceipts } from "../../../server/engine/access/people/form_receipts.ts";
 import { attributeOf, consentIn } from "../../http/html_forms.ts";
-import type { Ask } from "../../http/team.ts";
+import type { Ask, Asked } from "../../http/team.ts";
 import {
   bodyOf,
   choicesOf,
@@ -15,6 +15,7 @@ import {
 } from "./filling.ts";
 import { endingSession, movingOn } from "./samples.ts";
 import type { Role, Stage } from "./stage.ts";
+import { uploadForm } from "../values/writer.ts";
 
 type Reply = Awaited<ReturnType<Ask>>;
 
@@ -33,6 +34,7 @@ const place = "place=kept";
 export class Trial {
   readonly #stage: Stage;
   readonly #target: Target;
+  #takesFiles = false;
 
   constructor(stage: Stage, target: Target) {
     [this.#stage, this.#target] = [stage, target];
@@ -40,13 +42,9 @@ export class Trial {
 
   /** The form as its page shows it now. */
   async open(): Promise<Offer> {
-    const { from, action } = this.#target;
-    if (typeof from !== "string") {
-      const before = new Trial(this.#stage, from);
-      return offerIn(await before.checkRepeat(await before.open()), action);
-    }
-    const { text } = await this.#ask(`GET ${from}${from.includes("?") ? "&" : "?"}${place}`);
-    return offerIn(text, action);
+    const offer = offerIn(await this.#page(), this.#target.action);
+    this.#takesFiles = attributeOf(offer.html, "enctype") === "multipart/form-data";
+    return offer;
   }
 
   /** Rule 1: a refusal changes nothing, and returns the page with the input and the reason. */
@@ -76,7 +74,7 @@ export class Trial {
     using acts = countActs();
     const [first, second] = await this.#accept(body, 2);
     // A download has no next page.
-    if (!fields.has("_once") && first.status === 200) return "";
+    if (first.headers.has("content-disposition")) return "";
     assert.equal(first.status, 303, reasonIn(first));
     const next = first.headers.get("location")?.replace(/#.*/, "") ?? "";
     if (!endingSession.test(action)) {
@@ -130,6 +128,15 @@ export class Trial {
     }
   }
 
+  async #page(): Promise<string> {
+    const { from } = this.#target;
+    if (typeof from === "string") {
+      return (await this.#ask(`GET ${from}${from.includes("?") ? "&" : "?"}${place}`)).text;
+    }
+    const before = new Trial(this.#stage, from);
+    return await before.checkRepeat(await before.open());
+  }
+
   #edits(offer: Offer, names: readonly string[]): Values {
     const choices = choicesOf(offer, this.#stage.values);
     return Object.fromEntries(
@@ -155,7 +162,8 @@ export class Trial {
 
   #post(body: URLSearchParams, { isElsewhere = false } = {}): Promise<Reply> {
     const { role, action } = this.#target;
-    return this.#stage.browser(role, { isElsewhere })(`POST ${action}`, { body });
+    const asked = this.#takesFiles ? withFile(body) : { body };
+    return this.#stage.browser(role, { isElsewhere })(`POST ${action}`, asked);
   }
 
   #ask(request: string): Promise<Reply> {
@@ -169,6 +177,11 @@ export function reasonIn({ status, text }: Reply): string {
     /<main[^>]*>(.*)/s.exec(text) ??
     [];
   return `${status} ${reason.replace(/<[^>]*>/g, " ").replace(/\s+/g, " ").trim().slice(0, 200)}`;
+}
+
+function withFile(fields: URLSearchParams): Asked {
+  const { headers, body } = uploadForm(Object.fromEntries(fields));
+  return { headers, body: String(body).replace("{file=b.txt}", "uploaded.txt") };
 }
 
 function offerIn(page: string, action: string): Offer {

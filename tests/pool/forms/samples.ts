@@ -29,6 +29,11 @@ export const samples: Readonly<Record<string, readonly string[]>> = {
   "connect/find code": ["$userCode"],
   "links/create name": ["anna/docs/"],
   "links/revoke-address link": ["$link"],
+  as: ["renamed"],
+  text: ["one\n</textarea>"],
+  "files/folder name": ["New folder"],
+  "files/text name": ["new.txt"],
+  "file/copies replicas": ["1", "2", "4"],
   "buckets/create name": ["fresh"],
   "buckets/save quota": ["5GB", "6GB", "7GB"],
   "buckets/save index": ["a.html", "b.html", "c.html"],
@@ -62,15 +67,18 @@ export const movingOn: Readonly<Record<string, RegExp>> = {
     /\/(users|groups|buckets)\/create$|\/second-factor\/(setup|codes)$/,
   "its page's subject has gone":
     /\/(computers|users|backup)\/remove$|\/(entries|sets|groups)\/delete$/,
+  "it opens the file or folder that it has changed":
+    /\/file\/(rename|copy|delete|save)$|\/files\/(move|copy|rename|detach)$|\/undo\/accept$/,
+  "it opens the picker or the editor": /\/files\/(pick-target|text)$/,
   "it ends a dialogue":
     /\/(policies|voters)\/set$|\/backup\/(create|edit|restore)$|\/revocation\/revoke$/,
   "the next page shows its progress":
-    /\/maintenance\/|\/network\/change$|\/nodes\/(restart|resize|leave|stop|kill|forget)$/,
+    /\/maintenance\/|\/undo\/(restore|recover)$|\/network\/change$|\/nodes\/(restart|resize|leave|stop|kill|forget)$/,
 };
 
 /** The forms that end their own session, so that a later copy is a stranger's. */
 export const endingSession =
-  /\/(token\/use|revocation\/revoke|account\/password|logins\/end|second-factor\/disable)/;
+  /\/(token\/use|revocation\/revoke|account\/password|logins\/end|second-factor\/disable|undo\/revoke)/;
 
 /** The forms that are only refused here, by the reason, with the test that sends them. */
 export const neverAccepted: Readonly<Record<string, RegExp>> = {
@@ -81,5 +89,4 @@ export const neverAccepted: Readonly<Record<string, RegExp>> = {
 /** The POST routes that are no forms, by the reason. */
 export const notForms: Readonly<Record<string, RegExp>> = {
   "the upload script sends a link's parts": /^\/s\/parts\//,
-  "not converted yet": /^\/ui\/(?!forms\/)/,
 };

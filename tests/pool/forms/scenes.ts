@@ -1,6 +1,7 @@
 // The states of a pool in which its forms appear. Each scene begins with a saved office.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { valueHeader } from "../../../shared/names/own_names.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
@@ -15,6 +16,9 @@ import { LocalPool, type SavedPool } from "../local_pool.ts";
 import { runVerb } from "../local_verbs.ts";
 import { password } from "./samples.ts";
 import { type Role, Stage } from "./stage.ts";
+import { asking } from "../../http/team.ts";
+import { noise } from "../../unit/shared/jobs/undo/damaged_files.ts";
+import { Records } from "../../../server/engine/names/records.ts";
 
 /** The pages on which to look for forms, by role. */
 export type Pages = Partial<Record<Role, readonly string[]>>;
@@ -31,6 +35,18 @@ export interface Scene {
 }
 
 export type SavedOffice = Pick<Stage, "jars" | "values"> & { readonly pool: SavedPool };
+
+/** Enough files for a mass change. */
+const many = Array.from({ length: 101 }, (_, index) => `anna/many/${index}.txt`);
+/** The crawl would begin with the home folder's row, which cannot be renamed or moved. */
+const filePages = [
+  "/ui/files?prefix=anna/",
+  "/ui/file?name=anna/a.txt",
+  "/ui/files/menu?name=anna/a.txt&folder=anna/",
+  ...["copy", "move"].map((kind) =>
+    `/ui/files/target?kind=${kind}&folder=anna/&pick=anna/a.txt&open=anna/spare/`
+  ),
+];
 
 /** A node with the member anna, and one of everything that has a form. */
 export async function saveOffice(): Promise<SavedOffice> {
@@ -67,6 +83,7 @@ export async function saveOffice(): Promise<SavedOffice> {
       await anna(`PUT /api/files/${name}`, text);
     }
   }
+  await anna("PUT /api/files/anna/spare/b.txt", "b");
   await anna("DELETE /api/files/anna/deleted.txt");
   await anna("PUT /api/rights", { folder: "anna/docs/", user: "carl", access: "read" });
   const link = async (wish: object) => {
@@ -88,13 +105,68 @@ export const scenes: readonly Scene[] = [{
   leavesOut: /\/(reset-factor|sso\/change|backup\/test|test-notify)$/,
   prepare: () =>
     Promise.resolve({
-      member: ["/ui/files"],
+      member: [...filePages, "/ui/files", "/ui/file?name=team/a.txt"],
       admin: [
+        ...filePages,
         ...["/", "/ui/person?name=anna", "/ui/person?name=dave", "/ui/key?key=key", "/ui/revoke"],
         ...["/ui/set?id=set", "/ui/policies/plan?folder=team&form=2"],
         "/ui/network?way=proxy&name=files.example.org",
       ],
     }),
+}, {
+  name: "deleted folders that were shared",
+  async prepare(stage) {
+    const member = stage.browser("member");
+    const edits = { pick: "anna/docs/" };
+    const form = { page: "/ui/files", action: "/ui/forms/files/delete", edits, accepts: true };
+    await sendForm(member, form);
+    await stage.must("member", "PUT /api/files/anna/docs/new.txt", "new");
+    const grants = [{ folder: "empty", access: "read" }];
+    await stage.must("admin", "PATCH /api/users/carl", { grants });
+    return { member: ["/ui/files?prefix=anna/docs/"], admin: ["/ui/files?prefix=empty/"] };
+  },
+}, {
+  name: "a hold after an attack",
+  async prepare(stage) {
+    await changeMany(stage, (name) => Buffer.from(noise(name)).toString("base64"));
+    return { member: ["/ui/undo?folder=anna/"] };
+  },
+}, {
+  name: "a hold after ordinary edits",
+  async prepare(stage) {
+    await changeMany(stage, (name) => `${name}, edited`);
+    return { member: ["/ui/files?prefix=anna/"] };
+  },
+}, {
+  name: "a folder with recent changes",
+  async prepare(stage) {
+    const at = Date.now();
+    await waitFor(5_000);
+    await stage.must("member", "PUT /api/files/anna/a.txt", "changed");
+    const pages = [`/ui/undo?folder=anna/&at=${at}`];
+    return { member: pages, admin: pages };
+  },
+}, {
+  name: "a slow deletion",
+  async prepare(stage) {
+    const names = many.slice(0, 3);
+    for (const name of names) await stage.must("member", `PUT /api/files/${name}`, name);
+    const { change } = Records.prototype;
+    stage.servers.defer(() => void (Records.prototype.change = change));
+    Records.prototype.change = async function (key, ...rest) {
+      if (names.includes(key.name)) await waitFor(25_000);
+      return await change.call(this, key, ...rest);
+    };
+    const edits = { pick: "anna/many/" };
+    const form = {
+      page: "/ui/files?prefix=anna/",
+      action: "/ui/forms/files/delete",
+      edits,
+      accepts: true,
+    };
+    const { location } = await sendForm(stage.browser("member"), form);
+    return { member: [location?.replace(/&sent=.*/, "") ?? ""] };
+  },
 }, {
   name: "a computer that asks for a login",
   async prepare(stage) {
@@ -212,3 +284,17 @@ export const scenes: readonly Scene[] = [{
     return { admin: ["/ui/jobs"] };
   },
 }];
+
+/** Overwrites many files with a key of anna, and waits for the hold. */
+async function changeMany(stage: Stage, contentOf: (name: string) => string): Promise<void> {
+  const node = stage.pool.node(0);
+  const { secret } = await stage.must("admin", "POST /api/users/anna/keys", { label: "desk" });
+  const desk = asking(node.url, { authorization: `Bearer ${secret}` });
+  for (const name of many) await stage.must("member", `PUT /api/files/${name}`, name);
+  await waitFor(40_000);
+  for (const name of many) await desk(`PUT /api/files/${name}`, { body: contentOf(name) });
+  await until(
+    "the hold",
+    () => node.look().health.problems.some(({ code }) => code === "mass_change"),
+  );
+}

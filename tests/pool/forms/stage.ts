@@ -16,7 +16,7 @@ export class Stage {
   readonly jars: Jars;
   /** What a scene has created, for the samples that must name it. */
   readonly values: Record<string, string>;
-  /** The servers that the pool talks to. */
+  /** What ends with the scene, such as the servers that the pool talks to. */
   readonly servers = new AsyncDisposableStack();
 
   constructor(pool: LocalPool, saved?: Pick<Stage, "jars" | "values">) {

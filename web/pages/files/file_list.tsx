@@ -54,8 +54,9 @@ export function listHref({ list, folder }: Readonly<Record<"list" | "folder", st
 
 /** The selection of the form that was just refused. */
 export function refusedPicks({ forms: { refused } }: FrameView): readonly string[] {
-  const picks = refused?.typed["pick"];
-  return typeof picks === "object" ? picks : [];
+  // "Select all" has the folder's own name, which no row has.
+  const { pick, all } = refused?.typed ?? {};
+  return [pick, all].flat().filter((name) => typeof name === "string");
 }
 
 /** The folders above a name, as links. `home` is a member's own folder. */
@@ -187,6 +188,7 @@ export function ListTools(
           form={pickForm}
           name={isLevel ? "all" : undefined}
           value={prefix}
+          checked={isLevel && view.picked?.includes(prefix)}
           data-rows={isLevel ? level.rows : undefined}
         />
         Select all
