@@ -77,8 +77,6 @@ const copy: Step = {
       if (way === "dashboard" && folderOf(from) === folderOf(to)) {
         return await visitor.form("/ui/forms/file/copy", { name: from, cid, as: baseOf(to) });
       }
-      // The picker would give the copy a free name.
-      if (way === "dashboard") return await visitor.json("POST", "/api/copy", { from, to });
       const path = filePath(to, { from: cid, [variant ? "formerly" : "like"]: from });
       return await visitor.api("PUT", path, { headers: replace ? {} : { "if-none-match": "*" } });
     };
@@ -134,10 +132,8 @@ export const move: Step = {
       if (!isSplit && folderOf(from) === folderOf(to)) {
         return await visitor.form("/ui/forms/file/rename", { name: from, cid, as: baseOf(to) });
       }
-      if (!isSplit) {
-        const fields = { pick: from, into: folderOf(to), as: baseOf(to) };
-        return await visitor.form("/ui/forms/files/move", fields, /1 file was moved\./);
-      }
+      // A file's page renames only within a folder.
+      if (!isSplit) return await visitor.json("POST", "/api/moves", { from, to });
       const named = await visitor.api("PUT", filePath(to, { from: cid, formerly: from }));
       return named.ok ? await visitor.api("DELETE", filePath(from, { moved: "1", to })) : named;
     };
