@@ -39,7 +39,7 @@ Deno.test({
     await check(page, "network-confirm");
     await follow(page.getByRole("button", { name: "Open it" }));
     await shoot(page, "network-progress");
-    const command = await page.locator(".cmd code").innerText();
+    const command = await page.locator(".cmd code", { hasText: "--join" }).innerText();
     const address = await page.getByLabel("Address for other devices").inputValue();
     assert.equal(address, `http://${home.address}:8080`);
     await check(page, "network-opened");

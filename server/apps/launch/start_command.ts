@@ -121,6 +121,11 @@ export function commandWithFolders(start: Start, disks: readonly string[]): stri
   return commandOf({ ...start, kind, flags, disks }).command;
 }
 
+/** The command that installs a service in place of a start in a terminal. */
+export function serviceCommandOf(start: Start): string {
+  return commandOf({ ...start, kind: "service" }, "skyring service install").command;
+}
+
 /** A size in the largest unit that needs no rounding. */
 function exactSize(bytes: number): string {
   const units = { TiB: 2 ** 40, TB: 1e12, GiB: 2 ** 30, GB: 1e9, MiB: 2 ** 20, MB: 1e6 };
@@ -185,9 +190,10 @@ export function restartForAccess(
 
 function commandOf(
   { kind, flags, disks, variables, home }: Start & Pick<StartCommand, "kind">,
+  program: string = programs[kind],
 ): StartCommand {
   const data = disks.map((disk) => `--data=${disk}`);
-  const command = shellCommand(programs[kind], [], [...flags, ...data]);
+  const command = shellCommand(program, [], [...flags, ...data]);
   if (kind === "container") return { kind, variables, command };
   if (process.platform === "win32") {
     return {

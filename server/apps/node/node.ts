@@ -13,6 +13,7 @@ import { withDiskAdvice } from "../../platform/disk/disk_failure.ts";
 import { lineAddress } from "../../api/line/line_address.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
+import { automaticCapacity, shareDiskIfNew } from "./automatic_capacity.ts";
 import { openNodeDisk } from "./node_disk.ts";
 import { inviteOf, makeLine } from "./node_faces.ts";
 import type { NodeNetworkOptions } from "./node_network.ts";
@@ -44,9 +45,11 @@ export async function startNode(
     options.log.error("node_failed", { error: withDiskAdvice(error, options.seat.lock.folder) });
     exit.resolve(1);
   };
+  await shareDiskIfNew(options);
   const disk = await openNodeDisk({
     folder: options.seat.lock.folder,
     capacityBytes: options.config.capacity,
+    automaticBytes: automaticCapacity(options),
     renew: options.config.renew,
     newPool: options.config.newPool,
     hasOthers: options.seat.join.length > 0,

@@ -16,7 +16,7 @@ import {
 import type { JobParams } from "../../engine/upkeep/admin/jobs.ts";
 import { isOwnIp } from "../../platform/net/lan_discovery.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { hostOf } from "../launch/machine.ts";
+import { hostOf, machineZone } from "../launch/machine.ts";
 import { obstacleTo, withSwitches } from "../launch/network_switches.ts";
 import { runRestart } from "../../engine/upkeep/admin/restart_job.ts";
 import { poolNotifyUrl } from "../../engine/upkeep/health/notify_address.ts";
@@ -35,8 +35,13 @@ import {
   commandWithDisk,
   pinnedStart,
   restartForAccess,
+  serviceCommandOf,
   startOf,
 } from "../launch/start_command.ts";
+import { diskBudgetOf } from "../../../shared/upkeep/admin/disk_share.ts";
+import { givenCapacity } from "../../engine/cluster/membership/capacity_row.ts";
+import { freeBytes } from "../../platform/disk/disk_space.ts";
+import { deviceOf, isCapacitySet, shareDisk } from "./automatic_capacity.ts";
 import type { CommonParts } from "./engine_parts.ts";
 
 interface AdminParts
@@ -102,7 +107,7 @@ export function makeAdmin(
         mode: httpsModeOf(config),
         localUrl: localUrl({ host: config.host, port: seat.port }),
       }),
-      ...networkCalls(parts, () => callNode),
+      ...networkCalls({ ...parts, backups }, () => callNode),
       "blocks.unused": () => parts.engines.repair.measureUnused(),
       "restart.state": () => ({
         bootId,
@@ -139,21 +144,38 @@ export function makeAdmin(
   return { callNode, backups };
 }
 
-function restartPorts({ view, network: { self, host } }: AdminParts, call: CallNode): NetworkPorts {
+function restartPorts(
+  { view, control, network: { self, host } }: AdminParts,
+  call: CallNode,
+): NetworkPorts {
   const isElsewhere = (member: string): boolean =>
     host.peers().some(({ id, via, address }) =>
       id === member &&
       (via !== undefined || !isLoopback(hostOf(address)) && !isOwnIp(hostOf(address)))
     );
-  return { self, call, nodes: view.nodes, clock: systemClock, isElsewhere };
+  return {
+    self,
+    call,
+    actions: control.actions,
+    nodes: view.nodes,
+    clock: systemClock,
+    isElsewhere,
+  };
 }
 
 function networkCalls(
-  parts: AdminParts,
+  parts: AdminParts & { readonly backups: NodeBackups },
   router: () => CallNode,
-): Pick<CallHandlers, Extract<keyof CallHandlers, `network.${string}`>> {
+): Pick<CallHandlers, Extract<keyof CallHandlers, `network.${string}` | "capacity.share">> {
   return {
-    "network.read": (wish) => readNetwork(parts, wish),
+    "network.read": async (wish) => ({
+      ...readNetwork(parts, wish),
+      setup: await readSetup(parts),
+    }),
+    async "capacity.share"() {
+      const budgetBytes = proposedBudget(parts);
+      if (budgetBytes !== null) await shareDisk(parts, budgetBytes);
+    },
     "network.save": (wish) => parts.settings.saveNetwork(wish),
     "network.plan": (wish) => planNetwork(restartPorts(parts, router()), wish),
     async "network.job"(wish) {
@@ -179,6 +201,30 @@ function readNetwork(
     needsRestart: next.host !== config.host || next.httpsLan !== config.httpsLan,
     obeysOthers: config.control === "any",
   };
+}
+
+async function readSetup(
+  parts: AdminParts & { readonly backups: NodeBackups },
+): Promise<CallOutput<"network.read">["setup"]> {
+  const { config, seat: { port, lock: { folder } }, backups } = parts;
+  const start = pinnedStart(startOf(config), { folder, port });
+  const isInTerminal = start.kind === "terminal";
+  return {
+    disk: `${machineZone(config.advertise)} ${await deviceOf(folder) ?? folder}`,
+    budgetBytes: proposedBudget(parts),
+    mayRetire: isInTerminal && start.disks.length <= 1 && backups.status().length === 0,
+    serviceCommand: isInTerminal ? serviceCommandOf(start) : null,
+  };
+}
+
+/** Null if someone has chosen the node's capacity, or it already has a share of its disk. */
+function proposedBudget(parts: AdminParts): number | null {
+  const { config, disk, seat, settings } = parts;
+  const isDecided = isCapacitySet(parts) || settings.diskShare() !== undefined ||
+    givenCapacity(disk.database, config.capacity) !== undefined;
+  return isDecided
+    ? null
+    : diskBudgetOf(freeBytes(seat.lock.folder) + disk.blocks.use().blockBytes);
 }
 
 function makeBackups(parts: AdminParts): NodeBackups {

@@ -9,7 +9,7 @@ import { asNodeId, type Cid, type NodeId, type Slot } from "../../../shared/base
 import { lookRowsMax, type NodeLook } from "../../../shared/upkeep/admin/control_message.ts";
 import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { capacityAtStart, putCapacity } from "../../engine/cluster/membership/capacity_row.ts";
+import { givenCapacity, putCapacity } from "../../engine/cluster/membership/capacity_row.ts";
 import { markDeparted } from "../../engine/cluster/membership/departed.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { collectAll, type CollectPorts } from "../../engine/upkeep/admin/collect_job.ts";
@@ -30,6 +30,8 @@ import { fetchBlock } from "../../engine/blocks/pull.ts";
 import { decidersOf } from "../../../shared/cluster/ring/placement.ts";
 import type { EventHub } from "../../api/app/event_hub.ts";
 import type { CommonParts } from "./engine_parts.ts";
+import { automaticCapacity, reviewShare } from "./automatic_capacity.ts";
+import type { SavedSettings } from "./saved_settings.ts";
 import { possibleCapacity } from "./node_disk.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import type { Policies } from "../../engine/upkeep/policies/policy_service.ts";
@@ -46,6 +48,7 @@ import { backupRecords } from "../../../shared/backup/backup_report.ts";
 export interface NodeControlOptions extends CommonParts, Pick<NodeTokens, "tokens"> {
   readonly workers: Pick<Workers, "snapshot">;
   readonly health: NodeHealth;
+  readonly settings: SavedSettings;
   readonly engines: NodeEngines;
   readonly events: EventHub;
   readonly nodes: () => readonly NodeSnapshot[];
@@ -161,7 +164,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     policies,
     bulkJobs,
     collect,
-    growth: createGrowth(ports.resize),
+    growth: createGrowth({ ...ports.resize, review: () => reviewCapacity(options, local) }),
     leaving: () => local.leaving(),
     handingOff: () => state.handingOff,
     lookup: (key, cid) => lookup(lookupPorts(options), { key, cid }),
@@ -307,7 +310,9 @@ function portsOf(
   const resize = {
     ...shared,
     possible: () => possibleCapacity(disk.blocks, folder),
-    asked: () => capacityAtStart(disk.database, config.capacity),
+    asked: () =>
+      givenCapacity(disk.database, config.capacity) ?? automaticCapacity(options) ??
+        config.capacity,
     keep: (bytes: number) => disk.database.write([putCapacity(bytes, config.capacity)]),
   };
   return { leave, resize };
@@ -360,4 +365,9 @@ function lookupPorts(options: NodeControlOptions) {
     },
     findOwner: (position: bigint) => engines.chord.lookup(position),
   };
+}
+
+/** A node that is leaving keeps its capacity, because its handover was planned with it. */
+async function reviewCapacity(options: NodeControlOptions, local: LocalActions): Promise<void> {
+  if (local.leaving() === "no") await reviewShare(options, options.disk.blocks.use().blockBytes);
 }

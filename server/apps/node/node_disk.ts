@@ -11,10 +11,7 @@ import { storedSizesOf } from "../../engine/blocks/shards/shard_format.ts";
 import { addressMigrations } from "../../engine/cluster/membership/mesh.ts";
 import { consensusMigrations } from "../../engine/cluster/consensus/consensus_tables.ts";
 import { type BlockFiles, openBlockFiles } from "../../engine/blocks/store/block_files.ts";
-import {
-  capacityAtStart,
-  capacityMigrations,
-} from "../../engine/cluster/membership/capacity_row.ts";
+import { capacityMigrations, givenCapacity } from "../../engine/cluster/membership/capacity_row.ts";
 import { blockMigrations } from "../../engine/blocks/store/block_index.ts";
 import { pieceBytes } from "../../engine/blocks/store/block_sums.ts";
 import { catalogMigrations } from "../../engine/names/catalog_table.ts";
@@ -88,6 +85,8 @@ export interface NodeDiskOptions extends Told {
   readonly folder: string;
   /** The capacity from the settings; the free space of the disk limits it. */
   readonly capacityBytes: number;
+  /** The node's share of its disk, which replaces the settings' default. */
+  readonly automaticBytes?: number | undefined;
   /** Start as a new node if the database is damaged or lost. */
   readonly renew: boolean;
   readonly now: () => number;
@@ -204,7 +203,8 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
       onRebuilding: (progress) => log.info("block_index_rebuilding", { progress }),
       allocate: buffers.take,
       release: buffers.free,
-      capacityBytes: capacityAtStart(database, options.capacityBytes),
+      capacityBytes: givenCapacity(database, options.capacityBytes) ?? options.automaticBytes ??
+        options.capacityBytes,
     });
     boundCapacity(blocks, options);
     const stop = async () => {

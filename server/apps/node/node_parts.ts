@@ -224,6 +224,7 @@ export async function makeParts(
 
   const control = makeControl({
     config,
+    settings,
     live,
     seat,
     log,

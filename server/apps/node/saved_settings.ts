@@ -40,8 +40,8 @@ import { configKeys } from "./node_settings.ts";
 /**
  * The settings that the dashboard can change. It excludes addresses, discovery, credentials and
  * paths, which could lock the admin out; settings that limit a stolen admin token, such as `notify`
- * and `lock-max`; and the zone, which is fixed when a node joins. The two network switches are
- * saved beside these.
+ * and `lock-max`; and the zone, which is fixed when a node joins. The two network switches and
+ * the automatic capacity are saved beside these.
  */
 const editable = [
   "keepVersionsMs",
@@ -55,6 +55,7 @@ const editable = [
   "logLevel",
 ] as const;
 
+type DiskShare = Readonly<Record<"bytes" | "budgetBytes", number>>;
 type Saved = Readonly<Record<string, string | undefined>>;
 
 /** A node's dashboard settings: the values in effect, and those that wait for a restart. */
@@ -125,6 +126,21 @@ export class SavedSettings {
       await this.#write(withSwitchTexts(this.#saved, switches));
       this.#log.info("network_saved", { ...switches });
     });
+  }
+
+  /** The node's automatic capacity, and the space that the nodes on its disk share. */
+  diskShare(): DiskShare | undefined {
+    const [bytes, budgetBytes] = [this.#saved["disk-share"], this.#saved["disk-budget"]];
+    const share = { bytes: Number(bytes), budgetBytes: Number(budgetBytes) };
+    return Object.values(share).every((one) => Number.isSafeInteger(one) && one > 0)
+      ? share
+      : undefined;
+  }
+
+  /** @throws {SkyringError} disk_failed */
+  saveDiskShare({ bytes, budgetBytes }: DiskShare): Promise<void> {
+    const texts = { "disk-share": String(bytes), "disk-budget": String(budgetBytes) };
+    return this.#turn.run(() => this.#write({ ...this.#saved, ...texts }));
   }
 
   list(live?: LiveSettings): CallOutput<"settings.read"> {

@@ -21,6 +21,12 @@ const startCommand = v.object({
 export type StartCommand = v.InferOutput<typeof startCommand>;
 const httpsMode = v.nullable(v.picklist(["https", "https-lan", "tls-cert"]));
 const switches = v.object({ network: flag, httpsLan: flag });
+const networkChange = v.object({
+  ...switches.entries,
+  /** The IDs of the nodes that leave first, because they share a disk with another. */
+  retire: v.optional(v.array(text)),
+  sharesDisks: v.optional(flag),
+});
 /** A node's network settings, and what the switches in the call's input would do to them. */
 const networkState = v.object({
   bootId: text,
@@ -42,6 +48,17 @@ const networkState = v.object({
   isSwitchable: flag,
   /** False with `--control self`. */
   obeysOthers: flag,
+  /** What turning a trial into a real pool needs to know. A node of 0.10.0 omits it. */
+  setup: v.optional(v.object({
+    /** The same for all nodes on one disk of one machine. */
+    disk: text,
+    /** What the nodes on that disk could share; null unless the node has the trial's capacity. */
+    budgetBytes: v.nullable(number),
+    /** Whether it runs alone in a terminal, and has no backup that would end with it. */
+    mayRetire: flag,
+    /** The command that installs it as a service, if it runs in a terminal. */
+    serviceCommand: v.nullable(text),
+  })),
 });
 
 /** What "Open to my network" saves on each node. */
@@ -145,7 +162,9 @@ export const nodeCalls = {
       })),
     }),
   },
-  "network.job": { input: switches, output: v.object({ id: text }) },
+  /** Replaces the trial's capacity by a share of the disk. A chosen capacity stays. */
+  "capacity.share": { input: nothing, output: nothing },
+  "network.job": { input: networkChange, output: v.object({ id: text }) },
   /** The size of the blocks that await deletion, and when the last is due; 0 if there are none. */
   "blocks.unused": {
     isRead: true,

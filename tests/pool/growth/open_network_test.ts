@@ -81,10 +81,8 @@ simulatedTest("one confirmation opens a pool, and its undo keeps the secret", as
   assert.equal(downMax, 1);
   const secret = await untilWhole(pool);
   assert.deepEqual(hostsOf(pool), Array(3).fill("0.0.0.0"));
-  assert.deepEqual(
-    JSON.parse(await Deno.readTextFile(`${pool.node(1).folder}/settings.json`)),
-    { network: "true", "https-lan": "true" },
-  );
+  const saved = JSON.parse(await Deno.readTextFile(`${pool.node(1).folder}/settings.json`));
+  assert.deepEqual([saved.network, saved["https-lan"]], ["true", "true"]);
   assert.deepEqual(await working(all, node.url), Object.keys(all));
   const [, token = ""] = /--https-lan --join (\w+)/.exec(
     await textOf(node, "/ui/forms/network/invite", { _page: "/ui/network/job" }),
@@ -109,6 +107,40 @@ simulatedTest("one confirmation opens a pool, and its undo keeps the secret", as
   assert.deepEqual(hostsOf(pool), Array(3).fill("127.0.0.1"));
   assert.equal(await untilWhole(pool), secret);
   assert.deepEqual(await working(all, node.url), Object.keys(all));
+});
+
+simulatedTest("opening a trial retires the ticked nodes, and keeps a chosen capacity", async () => {
+  await using pool = await readmePool(4);
+  const [node, chosen] = [pool.node(0), pool.node(1)];
+  await chosen.stop();
+  await chosen.start(["--capacity=10GiB"]);
+  await pool.settled();
+  await node.fetch("/api/files/a.txt", { method: "PUT", body: "kept" });
+  const question = await textOf(node, "/ui/network/change?network=on");
+  assert.match(question, /shared by n0, n2 and n3 .*Retire n1, which shares a disk with n0/);
+  const action = "/ui/forms/network/change";
+  const refused = await textOf(node, action, { network: true, retire: [node.running.id] });
+  assert.match(refused, /choose again which of them to retire/);
+
+  await using _restarts = restartingOnRequest([node, chosen]);
+  const ask = askBy((path, init) => node.fetch(path, init));
+  const retire = [2, 3].map((index) => pool.node(index).running.id);
+  const edits = { network: true, sharesDisks: true, retire };
+  const answer = await node.fetch(action, {
+    method: "POST",
+    body: stamped(edits),
+    redirect: "manual",
+  });
+  await answer.text();
+  const id = /job=([^&]*)/.exec(answer.headers.get("location") ?? "")?.[1] ?? "";
+  const job = await untilEnded(node, id);
+  assert.equal(job.state, "done", job.error?.detail);
+  const sizes = () =>
+    node.look().nodes.map(({ name, capacity }) => `${name} ${capacity > 10 * 2 ** 30}`).sort();
+  await until("the capacity", () => sizes().join() === "n0 true,n1 false");
+  assert.equal((await ask("GET /api/files/a.txt")).text, "kept");
+  const opened = await textOf(node, "/ui/forms/network/invite", { _page: "/ui/network/job" });
+  assert.match(opened, /skyring service install .*--data=/);
 });
 
 simulatedTest("a flag wins over the switches, and an offline node stops the change", async () => {

@@ -3,6 +3,7 @@
 import { reachOf } from "../../../../shared/access/address/reach.ts";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import type { NetworkSwitches } from "../../../../shared/upkeep/admin/node_calls.ts";
+import { trialSetupOf } from "../../../../shared/upkeep/admin/trial_setup.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   NetworkChangePage,
@@ -43,6 +44,7 @@ export function routeOpenNetwork(app: App, ui: Ui): void {
         wish,
         plan,
         publicBuckets,
+        setup: trialSetupOf(wish.network ? plan.nodes : [], services.status().id),
         nextUrl: own?.takesPart && own.state?.needsRestart
           ? urlAfterChange(visitedOrigin(request, services.config), {
             wish,
@@ -56,13 +58,14 @@ export function routeOpenNetwork(app: App, ui: Ui): void {
   serveForm(app, {
     ui,
     spec: networkForm,
-    async run({ values: { network, httpsLan } }) {
+    async run({ values: { network, httpsLan, retire, sharesDisks } }) {
       const wish = { network, httpsLan: network && httpsLan };
       const subject = network ? `this network${httpsLan ? ", with HTTPS" : ""}` : "this machine";
       const { id } = await withAudit(
         services,
         { action: "network.set", subject },
-        () => services.callNode(services.status().id, "network.job", wish),
+        () =>
+          services.callNode(services.status().id, "network.job", { ...wish, retire, sharesDisks }),
       );
       return { next: `${path}/job?job=${id}` };
     },
@@ -93,7 +96,10 @@ function routeJob(app: App, ui: Ui): void {
       const invitation = await services.invite()
         .then((token) => ({ token }), (error) => ({ refusal: refusalText(error) }));
       const hasHttps = services.config.hasLanHttps === true;
-      return { result: { url, hasHttps, invitation, known: knownNodes(services) } };
+      const wish = { network: true, httpsLan: hasHttps };
+      const { setup } = await services.callNode(services.status().id, "network.read", wish);
+      const serviceCommand = setup?.serviceCommand ?? null;
+      return { result: { url, hasHttps, invitation, serviceCommand, known: knownNodes(services) } };
     },
   });
 }

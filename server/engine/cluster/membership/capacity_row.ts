@@ -20,10 +20,13 @@ export function putCapacity(bytes: number, said: number): Statement {
   };
 }
 
-/** The capacity for this start. `said`: bytes by the settings. @throws as Database.read() */
-export function capacityAtStart(database: Database, said: number): number {
+/**
+ * The operator's capacity, if it still applies. `said`: bytes by the settings.
+ * @throws as Database.read()
+ */
+export function givenCapacity(database: Database, said: number): number | undefined {
   const [row] = database.readMemoized<{ bytes: number; said: number }>(
     "SELECT bytes, said FROM capacity_given",
   );
-  return row === undefined || row.said !== said ? said : row.bytes;
+  return row?.said === said ? row.bytes : undefined;
 }

@@ -1,5 +1,6 @@
 // "Open to my network", and its undo: saves the switches on each node and restarts it. The node
-// that runs the job comes last, and resumes it after its restart.
+// that runs the job comes last, and resumes it after its restart. Before that, the job can make a
+// trial a real pool: it gives the nodes their disks' space, and retires those that share a disk.
 //
 // Invariant: each step may run twice, and the pool is whole between any two of them.
 
@@ -7,15 +8,25 @@ import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/er
 import { agreeing } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import type { CallOutput, NetworkSwitches } from "../../../../shared/upkeep/admin/node_calls.ts";
+import type {
+  CallInput,
+  CallOutput,
+  NetworkSwitches,
+} from "../../../../shared/upkeep/admin/node_calls.ts";
+import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
+import { trialSetupOf } from "../../../../shared/upkeep/admin/trial_setup.ts";
+import type { NodeActions } from "./node_actions.ts";
 import type { JobParams, JobRun } from "./jobs.ts";
 import { restartNode, type RestartPorts, startsOf, waitForNodes } from "./restart_job.ts";
+
+const pollMs = 500;
 
 type NetworkPlan = CallOutput<"network.plan">;
 
 /** The dependencies of the plan and the job. */
 export interface NetworkPorts extends RestartPorts {
   readonly self: string;
+  readonly actions: Pick<NodeActions, "leave" | "job">;
   readonly nodes: () => readonly NodeSnapshot[];
   /** Whether a member is connected from another machine. */
   readonly isElsewhere: (id: string) => boolean;
@@ -62,7 +73,7 @@ async function planNode(
 /** The job's title, parameters and nodes. @throws {SkyringError} conflict */
 export async function prepareNetworkJob(
   ports: NetworkPorts,
-  wish: NetworkSwitches,
+  { retire = [], sharesDisks = false, ...wish }: CallInput<"network.job">,
 ): Promise<{ readonly what: string; readonly ids: string[]; readonly params: JobParams }> {
   const { nodes, refusal } = await planNetwork(ports, wish);
   const ids = nodes.filter(({ takesPart }) => takesPart).map(({ id }) => id);
@@ -70,16 +81,33 @@ export async function prepareNetworkJob(
   const reason = refusal ??
     (ids.length === 0 ? `${nodes[0]?.name} must be changed by hand: ${nodes[0]?.obstacle}` : null);
   if (reason !== null) throw new SkyringError("conflict", `Cannot ${what}: ${reason}`);
-  return { what, ids, params: { ...wish } };
+  const { spare, disks } = trialSetupOf(wish.network ? nodes : [], ports.self);
+  if (retire.some((id) => !spare.some((node) => node.id === id))) {
+    const text = `Cannot ${what}: the nodes have changed, so choose again which of them to retire`;
+    throw new SkyringError("conflict", text);
+  }
+  const stays = (id: string): boolean => !retire.includes(id);
+  const share = sharesDisks ? disks.flatMap((disk) => disk.nodes.map(({ id }) => id)) : [];
+  const params = { ...wish, retire: retire.join(), share: share.filter(stays).join() };
+  return { what, ids: ids.filter(stays), params };
 }
 
-/** Runs the job. Its parameters are the switches, and `starts` as in a rolling restart. */
+/**
+ * Runs the job. Its parameters are the switches, the IDs in `share` and `retire`, and `starts` as
+ * in a rolling restart.
+ */
 export async function runNetworkJob(ports: NetworkPorts, run: JobRun): Promise<void> {
   const { call } = ports;
   const wish = {
     network: run.params["network"] === true,
     httpsLan: run.params["httpsLan"] === true,
   };
+  const idsIn = (name: string): string[] => String(run.params[name] ?? "").match(/[^,]+/g) ?? [];
+  // The nodes that stay may need their new space for the others' blocks.
+  for (const id of idsIn("share")) {
+    await persistently(ports, run, () => call(id, "capacity.share", {}).then(() => true));
+  }
+  for (const id of idsIn("retire")) await retireNode(ports, run, id);
   const starts = startsOf(run);
   for (const [index, { id, bootId: firstBootId }] of starts.entries()) {
     await waitForNodes(ports, run);
@@ -105,6 +133,25 @@ export async function runNetworkJob(ports: NetworkPorts, run: JobRun): Promise<v
     throw new SkyringError("conflict", text);
   }
   run.report({ note: wish.network ? "the pool is open" : "the pool is closed" });
+}
+
+/** Has a node leave, with every check of its copies, and waits until it has. */
+async function retireNode(ports: NetworkPorts, run: JobRun, id: string): Promise<void> {
+  const { actions, clock } = ports;
+  const nameOf = (): string | undefined => ports.nodes().find((node) => node.id === id)?.name;
+  const name = nameOf();
+  if (name === undefined) return;
+  await waitForNodes(ports, run);
+  run.report({ note: `retiring ${name}` });
+  const ordered = await actions.leave(id, { dryRun: false, force: false });
+  for (; ordered.kind === "job"; await clock.sleep(pollMs, run.signal)) {
+    run.signal.throwIfAborted();
+    const job = await undefinedIf(isRefusal, actions.job(ordered.job.id));
+    if (job === undefined ? nameOf() === undefined : job.state === "done") return;
+    if (job === undefined || !jobEnded(job)) continue;
+    const why = job.error?.detail ?? "its job was cancelled";
+    throw new SkyringError("conflict", `Cannot retire ${name}: ${why}`);
+  }
 }
 
 /** Repeats a call until its node answers, since a node may crash or reconnect at any time. */

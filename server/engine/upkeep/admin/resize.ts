@@ -193,7 +193,7 @@ export interface GrowthPorts extends Pick<ResizePorts, "possible"> {
     resize(capacityBytes: number): void;
   };
   readonly consensus: Pick<ResizePorts["consensus"], "propose">;
-  /** The capacity by the settings, or by an operator's later order. */
+  /** The capacity by an operator's order, the settings, or the node's share of its disk. */
   readonly asked: () => number;
 }
 
@@ -206,16 +206,17 @@ const growthMin = 1.1;
  * example if it is full of other files. When there is space again, the node offers more, up to
  * what was asked for.
  * A disk that fills later leaves the capacity as it is, because a smaller one would move blocks.
- * `report` is what the node reports of such a disk.
+ * `report` is what the node reports of such a disk. `review` may change what is asked for.
  */
-export function createGrowth(ports: GrowthPorts): {
+export function createGrowth(ports: GrowthPorts & { readonly review: () => Promise<void> }): {
   readonly worker: WorkerOptions;
   readonly report: () => Pick<NodeReport, "diskCapacity">;
 } {
   let possibleBytes = Infinity;
-  const step = () => {
+  const step = async () => {
+    await ports.review();
     possibleBytes = ports.possible();
-    return Promise.resolve(grow({ ...ports, possible: () => possibleBytes }));
+    return grow({ ...ports, possible: () => possibleBytes });
   };
   return {
     worker: { name: "capacity", needs: [], everyMs, step },
@@ -225,14 +226,17 @@ export function createGrowth(ports: GrowthPorts): {
   };
 }
 
-/** Offers what the disk has room for, if that is much more than before. @throws as statfs */
+/**
+ * Offers what the disk has room for, if that is much more than before, and never more than is asked
+ * for. @throws as statfs
+ */
 export function grow({ store, possible, consensus, asked }: GrowthPorts): StepReport {
   const before = store.use().capacityBytes;
-  const capacity = before < asked() ? Math.min(asked(), possible()) : before;
-  const grows = capacity >= before * growthMin;
-  if (grows) {
+  const capacity = before < asked() ? Math.min(asked(), possible()) : asked();
+  const changes = capacity >= before * growthMin || asked() < before;
+  if (changes) {
     store.resize(capacity);
     consensus.propose({ kind: "resize", capacity });
   }
-  return { more: false, progress: `capacity is ${formatSize(grows ? capacity : before)}` };
+  return { more: false, progress: `capacity is ${formatSize(changes ? capacity : before)}` };
 }

@@ -6,12 +6,15 @@ import type { BucketView } from "../../../../shared/api/bucket_answers.ts";
 import { publicWords } from "../../../../shared/files/buckets/public_access.ts";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import type { CallOutput, NetworkSwitches } from "../../../../shared/upkeep/admin/node_calls.ts";
+import type { TrialSetup } from "../../../../shared/upkeep/admin/trial_setup.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 import { capital } from "../../../../shared/base/words.ts";
 import { Crumbs, Head, Live, Page, type PageProps } from "../../base/frame.tsx";
 import { Command, CopyField, Refusal, TextNotice, withCode } from "../../base/picture.tsx";
 import { agreeing, listed } from "../../base/words.ts";
 import { AwaitArrivals } from "../nodes/add_machine.tsx";
-import { buttonForm, Form, FormNotice } from "../../base/form.tsx";
+import { Checkbox } from "../../base/fields.tsx";
+import { bindForm, type BoundForm, buttonForm, Form, FormNotice } from "../../base/form.tsx";
 import { type FormSpec, resultType } from "../../base/form_spec.ts";
 
 export type NetworkPlan = CallOutput<"network.plan">;
@@ -19,6 +22,7 @@ export type NetworkPlan = CallOutput<"network.plan">;
 interface ChangeView {
   readonly wish: NetworkSwitches;
   readonly plan: NetworkPlan;
+  readonly setup: TrialSetup;
   readonly publicBuckets: readonly Pick<BucketView, "name" | "public">[];
   /** The dashboard's new address, if the change closes the one in use. */
   readonly nextUrl: string | undefined;
@@ -29,6 +33,8 @@ export interface OpenedView {
   readonly url: string;
   readonly hasHttps: boolean;
   readonly invitation: { readonly token: string } | { readonly refusal: string };
+  /** Null unless the node runs in a terminal. */
+  readonly serviceCommand: string | null;
   /** The shortened IDs of the pool's nodes. */
   readonly known: string;
 }
@@ -37,7 +43,12 @@ export interface OpenedView {
 export const networkForm = {
   action: "/ui/forms/network/change",
   subject: [],
-  fields: { network: v.boolean(), httpsLan: v.boolean() },
+  fields: {
+    network: v.boolean(),
+    httpsLan: v.boolean(),
+    retire: v.array(v.string()),
+    sharesDisks: v.boolean(),
+  },
 } as const satisfies FormSpec;
 
 /** Creates the invitation that ends the job's page. */
@@ -59,6 +70,7 @@ export function switchFields({ network, httpsLan }: NetworkSwitches): Record<str
 export function NetworkChangePage({ view, frame }: PageProps<ChangeView>) {
   const { wish, plan } = view;
   const opened = plan.nodes.filter(({ takesPart, state }) => takesPart && !state?.isOpen);
+  const form = bindForm(frame, networkForm, { shown: { ...wish, retire: [], sharesDisks: true } });
   const [title, label] = !wish.network
     ? ["Close this pool to your network?", "Close it"]
     : opened.length > 0
@@ -68,14 +80,15 @@ export function NetworkChangePage({ view, frame }: PageProps<ChangeView>) {
     : ["Turn off HTTPS for your network?", "Turn it off"];
   return (
     <Page view={frame} title="Network access" page="network" look="narrow">
-      <Head above={crumbs} title={title} says="You can undo this under Network access." />
+      <Head above={crumbs} title={title} says="You can change this under Network access." />
       <FormNotice frame={frame} />
       {!frame.forms.refused && <Refusal text={plan.refusal && `${capital(plan.refusal)}.`} />}
-      <Form {...buttonForm(networkForm, wish)} look="stack">
+      <Form {...form.props} hidden={{ ...wish }} look="stack">
         <ul class="effects">
           {wish.network ? <Opening {...view} opened={namesOf(opened)} /> : <Closing />}
           <Restarts {...view} />
         </ul>
+        <SetupChoices {...view.setup} form={form} />
         <div class="acts">
           <a class="btn" href="/ui/network">Cancel</a>
           <button type="submit" class="btn btn-main" disabled={plan.refusal !== null}>
@@ -131,6 +144,37 @@ function Opening(
             </>
           )}
       </li>
+    </>
+  );
+}
+
+function SetupChoices(
+  { disks, spare, form }: TrialSetup & { readonly form: BoundForm<typeof networkForm> },
+) {
+  const sizes = disks.map(({ budgetBytes, nodes }) =>
+    `${formatSize(budgetBytes)} ${nodes.length > 1 ? "shared by" : "for"} ${
+      listed(namesOf([...nodes]))
+    }`
+  );
+  return (
+    <>
+      {disks.length > 0 && (
+        <Checkbox {...form.box("sharesDisks")}>
+          Use most of the free disk space: {sizes.join("; ")}
+        </Checkbox>
+      )}
+      {spare.length > 0 && (
+        <p>
+          <b>Keep one node on each disk,</b>{" "}
+          because copies on one disk are lost together. A retired node hands over its data and
+          leaves the pool permanently. Files then have fewer copies until you add machines.
+        </p>
+      )}
+      {spare.map(({ id, name, beside }) => (
+        <Checkbox {...form.box("retire", id)}>
+          Retire {name}, which shares a disk with {beside}
+        </Checkbox>
+      ))}
     </>
   );
 }
@@ -261,7 +305,7 @@ export function NetworkProgress(
 
 /** The address for other devices, and the command that adds a second machine. */
 export function NetworkOpenedPage({ view, frame }: PageProps<OpenedView>) {
-  const { url, hasHttps, invitation, known } = view;
+  const { url, hasHttps, invitation, serviceCommand, known } = view;
   const flags = `--host 0.0.0.0 ${hasHttps ? "--https-lan " : ""}`;
   return (
     <Page view={frame} title="Network access" page="network" look="narrow">
@@ -274,6 +318,17 @@ export function NetworkOpenedPage({ view, frame }: PageProps<OpenedView>) {
               <b>This machine has no network address,</b>{" "}
               so nothing here works from another one. Connect it, and then reload this page.
             </TextNotice>
+          )}
+          <p>
+            If they cannot connect, check this machine's firewall. In WSL, use mirrored networking.
+          </p>
+          {serviceCommand !== null && (
+            <>
+              <p>
+                <b>To keep this node running without a terminal,</b> stop it with Ctrl+C, and run:
+              </p>
+              <Command text={serviceCommand} />
+            </>
           )}
           <p>
             Invite those who should log in under <a href="/ui/people">People</a>. {hasHttps && (

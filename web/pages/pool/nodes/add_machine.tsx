@@ -92,7 +92,7 @@ export function AddMachinePage({ view, frame }: PageProps<{ readonly isSecond: b
               <TextField
                 label="Space to use"
                 {...form.text("capacity")}
-                placeholder="10GiB"
+                placeholder="80% of the free space"
               />
             </div>
             <SelectField

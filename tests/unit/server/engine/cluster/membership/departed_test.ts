@@ -4,8 +4,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import {
-  capacityAtStart,
   capacityMigrations,
+  givenCapacity,
   putCapacity,
 } from "../../../../../../server/engine/cluster/membership/capacity_row.ts";
 import { openDatabase } from "../../../../../../server/platform/disk/database.ts";
@@ -89,17 +89,17 @@ Deno.test("emptyOutdatedFolder() keeps a mounted blocks/, and its owner's files"
     assert.deepEqual(await namesIn(folder), ["blocks"]);
   }));
 
-Deno.test("capacityAtStart() keeps a given capacity until the settings say otherwise", () =>
+Deno.test("givenCapacity() keeps a given capacity until the settings say otherwise", () =>
   inFolder(async (folder) => {
     const path = join(folder, "db");
     const database = await openDatabase({ path, migrations: [capacityMigrations] });
     try {
-      assert.equal(capacityAtStart(database, 100), 100);
+      assert.equal(givenCapacity(database, 100), undefined);
       await database.write([putCapacity(60, 100)]);
-      assert.equal(capacityAtStart(database, 100), 60, "the same command run again");
-      assert.equal(capacityAtStart(database, 80), 80, "another word of the settings");
+      assert.equal(givenCapacity(database, 100), 60, "the same command run again");
+      assert.equal(givenCapacity(database, 80), undefined, "another word of the settings");
       await database.write([putCapacity(200, 100)]);
-      assert.equal(capacityAtStart(database, 100), 200);
+      assert.equal(givenCapacity(database, 100), 200);
     } finally {
       await database.stop();
     }

@@ -29,3 +29,7 @@ Deno.test("grow() follows the room on the disk up to what was asked for, but nev
   assert.deepEqual(offersOf(1_000, [50, 105, 400, 300, 5_000]), [100, 100, 400, 400, 1_000]);
   assert.deepEqual(offersOf(100, [5_000]), [100]);
 });
+
+Deno.test("grow() follows a share of the disk that has become smaller", () => {
+  assert.deepEqual(offersOf(60, [5_000, 5_000]), [60, 60]);
+});
