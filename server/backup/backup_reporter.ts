@@ -1,7 +1,7 @@
 // Tells the pool how a run goes, for its health and its page. A report that does not arrive never
 // stops a run. It has the target's name, and none of its keys.
 
-import { hostname } from "node:os";
+import { lastingHostName } from "../sync/computer/lasting_name.ts";
 import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import {
   type BackupNews,
@@ -91,5 +91,5 @@ export class Reporter implements Disposable {
 /** The name of a target in the pool's reports: its URL, or HOST:PATH. */
 export function reportedName({ name, inBucket, reportedAs }: Place): string {
   return reportedAs ??
-    (inBucket === undefined ? `${hostname()}:${name}` : name).slice(0, reportTextMax);
+    (inBucket === undefined ? `${lastingHostName()}:${name}` : name).slice(0, reportTextMax);
 }

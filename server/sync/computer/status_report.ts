@@ -15,6 +15,7 @@ import { failureOf } from "../../command/cli_failure.ts";
 import { failureLine } from "../../command/command.ts";
 import type { SyncProgress, SyncQuestion, SyncStatus } from "../sync_host.ts";
 import type { SyncOptions } from "../sync_context.ts";
+import { lastingHostName } from "./lasting_name.ts";
 
 /** The part of a report that does not come from the sync engines. */
 export interface Overview {
@@ -51,7 +52,7 @@ const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
  * must never change, or the computer would be listed twice after an upgrade.
  */
 export function syncIdOf(root: string): string {
-  return toHex(sha256Text(`${hostname()}:${root}`)).slice(0, 16);
+  return toHex(sha256Text(`${lastingHostName()}:${root}`)).slice(0, 16);
 }
 
 /** A question ID that includes the folder, so that an answer never applies to another folder. */
