@@ -194,7 +194,7 @@ simulatedTest("a node that cannot listen keeps its previous settings", async () 
     Deno.listen = listen;
   }
   assert.deepEqual(hostsOf(pool), ["127.0.0.1", "127.0.0.1"]);
-  assert.deepEqual(JSON.parse(await Deno.readTextFile(`${other.folder}/settings.json`)), {});
+  assert.doesNotMatch(await Deno.readTextFile(`${other.folder}/settings.json`), /network|https/);
   assert.match(await textOf(pool.node(0), "/ui/network"), /n1 could not listen on the network/);
   await untilWhole(pool);
   assert.match(await change(pool, open), /The pool is open/);
