@@ -48,7 +48,7 @@ export async function shareDisk(parts: CapacityParts, budgetBytes: number): Prom
   await parts.settings.saveDiskShare({ budgetBytes, bytes });
 }
 
-/** Adjusts the share after a node has joined or left the disk. @throws {SkyringError} disk_failed */
+/** Adjusts the share when a node joins or leaves the disk. @throws {SkyringError} disk_failed */
 export async function reviewShare(parts: CapacityParts, usedBytes: number): Promise<void> {
   const share = parts.settings.diskShare();
   if (share === undefined) return;

@@ -1,4 +1,4 @@
-// Decides whether a port is free. Only on Linux does a successful bind prove that. macOS and Windows
+// Decides whether a port is free. A successful bind proves that only on Linux. macOS and Windows
 // let one program listen on 127.0.0.1 and another on 0.0.0.0, and the first then gets all local
 // requests, including those with the admin token.
 

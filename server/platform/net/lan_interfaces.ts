@@ -60,7 +60,7 @@ export function rankHosts(hosts: readonly string[], all = networkInterfaces()): 
   const rankOf = (host: string): number => {
     if (isLoopback(host)) return 5;
     const onLan = lan.find(({ ip }) => ip === host);
-    // Interfaces without a carrier are listed too, but get no link-local address until they have one.
+    // Interfaces without a carrier are listed too, but usually have no link-local address.
     if (onLan !== undefined) return onLan.ipv6Zone === undefined ? 1 : 0;
     const adapter = adapters.find(({ addresses }) => addresses.some((one) => one.address === host));
     if (adapter?.kind === "internal" || /^(169\.254\.|fe80:)/.test(host)) return 4;

@@ -1,4 +1,4 @@
-// What "Open to my network" proposes for the nodes of a trial: which of them to retire, because they
+// What "Open to my network" proposes for the nodes of a trial: which to retire, because they
 // share a disk, and how much of each disk to use.
 
 import { capacityDefaultBytes } from "../../base/disk_limits.ts";

@@ -103,6 +103,8 @@ export async function runNetworkJob(ports: NetworkPorts, run: JobRun): Promise<v
     httpsLan: run.params["httpsLan"] === true,
   };
   const idsIn = (name: string): string[] => String(run.params[name] ?? "").match(/[^,]+/g) ?? [];
+  // The job resumes while its node is still starting.
+  await waitForNodes(ports, run);
   // The nodes that stay may need their new space for the others' blocks.
   for (const id of idsIn("share")) {
     await persistently(ports, run, () => call(id, "capacity.share", {}).then(() => true));
@@ -147,8 +149,9 @@ async function retireNode(ports: NetworkPorts, run: JobRun, id: string): Promise
   for (; ordered.kind === "job"; await clock.sleep(pollMs, run.signal)) {
     run.signal.throwIfAborted();
     const job = await undefinedIf(isRefusal, actions.job(ordered.job.id));
-    if (job === undefined ? nameOf() === undefined : job.state === "done") return;
-    if (job === undefined || !jobEnded(job)) continue;
+    const isDone = job === undefined || job.state === "done";
+    if (isDone && nameOf() === undefined) return;
+    if (isDone || !jobEnded(job)) continue;
     const why = job.error?.detail ?? "its job was cancelled";
     throw new SkyringError("conflict", `Cannot retire ${name}: ${why}`);
   }
