@@ -324,8 +324,8 @@ export const settingTable = {
   },
   capacity: setting<number>("capacity", "SIZE", {
     allowed: `${sizeExamples}, at least ${MiB}`,
-    help:
-      "space for blocks in use; the data folder can grow larger (default 80% of the free space; 10GiB on loopback)",
+    help: "space for blocks in use; the data folder can grow larger " +
+      "(default 80% of the free space; 10GiB on loopback)",
     read: (text) => within(parseSize(text), MiB),
     doubt: sizeDoubt,
     fallback: capacityDefaultBytes,

@@ -9,6 +9,7 @@ import { parseArguments } from "../launch/deno_program.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { flushContents } from "../../platform/disk/flush.ts";
 import { type BuildName, builtPathOf } from "../../platform/program/built_node.ts";
+import { whenReleased } from "../../platform/work/system.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
 import { checkout } from "./bundled_folder.ts";
 import { withLazyBuiltins } from "./lazy_builtins.ts";
@@ -60,7 +61,8 @@ export async function buildIfMissing(name: BuildName, stopped?: AbortSignal): Pr
   const target = name === "cli" ? dirname(path) : path;
   const folder = await Deno.makeTempDir({ dir: builtFolder, prefix: "new-" });
   try {
-    await Deno.rename(await builders[name](folder, signal), target);
+    const built = await builders[name](folder, signal);
+    await whenReleased(() => Deno.rename(built, target));
   } finally {
     await removeIfThere(folder, { recursive: true });
   }
