@@ -218,7 +218,8 @@ for (const index of [0, 1]) {
         const follow = (node: LocalNode) =>
           node.running.exited.then((exit) => exit === "again" && wishes.add(node));
         pool.nodes.forEach(follow);
-        await begin(pool.node(0), open).catch(() => assert.ok(crash.hasHappened));
+        // A node that loses power during this request never responds.
+        begin(pool.node(0), open).catch(() => assert.ok(crash.hasHappened));
         await until("an open pool", async () => {
           for (const node of pool.nodes) {
             if (wishes.delete(node)) await node.stop();
