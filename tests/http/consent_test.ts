@@ -1,7 +1,10 @@
 // A command does the same whoever runs it, and whatever the clock of their computer says.
 
 import assert from "node:assert/strict";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { until } from "../e2e/until.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
+import { fieldsOfForm, postForm, sendForm } from "./html_forms.ts";
 import { withCommandLine, withOffice } from "./office.ts";
 
 const hourMs = 3_600_000;
@@ -63,6 +66,51 @@ Deno.test("a purge keeps the files that were deleted after `until`", () =>
     const [{ deletedAt }] = (await order("GET /api/trash")).items;
     assert.equal((await order(`DELETE /api/trash?until=${deletedAt - 1}`)).files, 0);
     assert.equal((await order(`DELETE /api/trash?until=${deletedAt}`)).files, 1);
+  }));
+
+Deno.test("an old page purges nothing that was deleted or replaced after it was shown", () =>
+  withOffice(async ({ admin, order, services }) => {
+    const [space, action] = ["/ui/space?folder=team/", "/ui/forms/space/purge"];
+    const trash = async () =>
+      (await order("GET /api/trash")).items.map(({ name }: { name: string }) => name);
+    const change = async (name: string) => {
+      await order(`PUT /api/files/team/${name}`, name);
+      await order(`DELETE /api/files/team/${name}`);
+      await order("PUT /api/files/team/offers/a.txt", name);
+    };
+    await change("d/early");
+    const [old, oldTrash] = [
+      await admin(`GET ${space}`),
+      await admin("GET /ui/trash?prefix=team/"),
+    ];
+    const shownAt = Number(fieldsOfForm(old.text, action).get("until"));
+    await until("a later time", () => Date.now() > shownAt + 5, { everyMs: 1 });
+    const versions = async () => (await services.pool.versions("team/offers/a.txt")).items.length;
+    await change("d/late");
+
+    const picked = fieldsOfForm(oldTrash.text, "/ui/forms/trash/restore");
+    picked.set("pick", "team/d/");
+    await postForm(admin, "/ui/forms/trash/delete", picked);
+    assert.deepEqual([await trash(), await versions()], [["team/d/late"], 2]);
+    await sendForm(admin, { page: old.text, action });
+    assert.deepEqual([await trash(), await versions()], [["team/d/late"], 1]);
+    await sendForm(admin, { page: space, action });
+    assert.deepEqual([await trash(), await versions()], [[], 0]);
+  }));
+
+Deno.test("“Do it anyway” accepts the risk of a kill that the page did not show", () =>
+  withOffice(async ({ admin, services: { nodeActions } }) => {
+    let kills = 0;
+    nodeActions.kill = (_node, { force }) => {
+      const data = { needs: "confirmation" };
+      if (!force) throw new SkyringError("conflict", "Cannot kill it safely", { data });
+      return Promise.resolve({ kind: "done", kills: ++kills });
+    };
+    const action = "/ui/forms/nodes/kill";
+    const asked = await postForm(admin, action, { node: "n" });
+    assert.deepEqual([asked.status, kills], [409, 0]);
+    await sendForm(admin, { page: asked.text, action });
+    assert.equal(kills, 1);
   }));
 
 for (const aheadMs of [3 * hourMs, -3 * hourMs]) {

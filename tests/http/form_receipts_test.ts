@@ -85,6 +85,14 @@ Deno.test("a refused form shows no page that its sender may not open", () =>
     }
   }));
 
+Deno.test("no link of a refused form leaves the origin", () =>
+  withOffice(async ({ admin }) => {
+    const fields = { _page: "/.//elsewhere.test/ui/links", name: "anna", id: "k" };
+    const { status, text } = await postForm(admin, "/ui/forms/user-keys/revoke", fields);
+    assert.equal(status, 409);
+    assert.doesNotMatch(text, /elsewhere\.test/);
+  }));
+
 Deno.test("a form's secret reaches only its session, and is in no record or backup", () =>
   withOffice(async (office) => {
     const [browser, other] = [await logIn(office), await logIn(office)];

@@ -178,6 +178,9 @@ Deno.test("a loss of access, a wide grant and an unknown folder each need consen
       [admin, person, "user-keys/revoke", {}, /revoke the key/],
       [admin, person, "permissions/grant", { folder: "/" }, /all files of the pool/],
       [admin, person, "permissions/revoke", { folder: "anna/" }, /home folder of anna/],
+      [admin, person, "users/change", { seeds: true }, /let anna seed/],
+      [admin, person, "users/change", { role: "admin" }, /make anna an admin/],
+      [admin, "/ui/people", "users/create", { name: "eve", role: "admin" }, /make eve an admin/],
       [boss, own, "users/change", { role: "member" }, /give up your admin role/],
     ] as const;
     const state = () =>

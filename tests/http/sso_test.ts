@@ -7,6 +7,7 @@ import { accountNameFor, isAccountName } from "../../shared/access/people/accoun
 import { namesFor, verdictOf } from "../../shared/access/people/sso.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { withProvider } from "./fake_provider.ts";
+import { sendForm } from "./html_forms.ts";
 import { statusFor, withOffice } from "./office.ts";
 import { asking } from "./team.ts";
 import { testToken } from "./token_fetch.ts";
@@ -44,6 +45,17 @@ Deno.test("the first login makes a user, and each login sets their groups and ro
     const { json: made } = await second.ask("POST /api/access", { body: {} });
     assert.equal((await logIn({ person: dora })).me.role, "member");
     assert.doesNotMatch((await admin("GET /api/access")).text, new RegExp(made.id));
+  }));
+
+Deno.test("a refused setting asks for its new secret again, so that the retry cannot omit it", () =>
+  withSso(async ({ admin }) => {
+    for (const secret of ["", "a-new-secret"]) {
+      const form = { page: "/ui/people", action: "/ui/forms/sso/change" };
+      const { status, text } = await sendForm(admin, { ...form, edits: { secret, keyDays: "x" } });
+      const [field = ""] = /<input[^>]* name="secret"[^>]*>/.exec(text) ?? [];
+      assert.deepEqual([status, field.includes(" required")], [422, secret !== ""]);
+      assert.doesNotMatch(text, /a-new-secret/);
+    }
   }));
 
 Deno.test("no name or mail address leads to an existing user or folder", () =>

@@ -31,6 +31,20 @@ export function permissionWarning(
     "all files of the pool, including other users' home folders.";
 }
 
+/** The warning for a role or a right that reaches all files; undefined if neither is given. */
+export function privilegeWarning(
+  name: string,
+  { role, maySeed }: { readonly role?: string | undefined; readonly maySeed?: boolean | undefined },
+): string | undefined {
+  if (role === "admin") {
+    return `You are about to make ${name} an admin. Admins can read, change and delete all files ` +
+      "of the pool, and manage its users and nodes.";
+  }
+  if (!maySeed) return undefined;
+  return `You are about to let ${name} seed from a browser tab. Such a tab can read all files of ` +
+    "the pool, including other users' home folders.";
+}
+
 /** The warning for an admin who demotes or removes their own account. */
 export function ownAccountLoss(change: "demote" | "remove"): string {
   return change === "demote"

@@ -117,6 +117,7 @@ function SsoForm(
       autocapitalize="none"
     />
   );
+  const mayStayEmpty = !isNew && !form.refused?.omitted.includes("secret");
   const check = (name: "everybody" | "passwords", text: string) => (
     <Checkbox {...form.box(name)}>{text}</Checkbox>
   );
@@ -124,10 +125,13 @@ function SsoForm(
     <Form {...form.props} look="form form-s block-s">
       {field("issuer")}
       {field("client")}
-      <label class="field">
-        <span>Client secret{!isNew && "; leave empty to keep the current one"}</span>
-        <input class="input" type="password" name="secret" autocomplete="off" required={isNew} />
-      </label>
+      <InputField
+        label={`Client secret${mayStayEmpty ? "; leave empty to keep the current one" : ""}`}
+        type="password"
+        autocomplete="off"
+        required={isNew}
+        {...form.text("secret")}
+      />
       {(["url", "allowGroups", "adminGroups"] as const).map(field)}
       {check("everybody", "Allow everyone who has an account at the provider")}
       {check("passwords", "People can also log in with a password")}

@@ -33,6 +33,7 @@ interface FieldAttributes {
   readonly "aria-invalid"?: "true";
   readonly "aria-describedby"?: string;
   readonly autofocus?: true;
+  readonly required?: true;
   /** The components of fields.tsx show it below the field. */
   readonly "data-refusal"?: string;
 }
@@ -82,6 +83,8 @@ export function bindForm<Spec extends FormSpec>(
   const compared = spec.isOneValue ? { ...shown, ...refused?.shown } : base;
   const attributesOf = (name: string): FieldAttributes => ({
     name,
+    // Without it, the retry would save the other fields and silently keep the old secret.
+    ...refused?.omitted.includes(name) && { required: true },
     ...refused?.field === name && refused.consent === undefined &&
       refusalAttributes(refused.message),
   });

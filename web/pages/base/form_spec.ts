@@ -23,7 +23,7 @@ export interface FormSpec {
   readonly uploads?: readonly string[];
   /** Set if its last field chooses files of any size, which its handler reads as they arrive. */
   readonly takesFiles?: true;
-  /** Fields that a refusal leaves empty, such as a login's password. Make them `required`. */
+  /** Fields that a refusal leaves empty, such as a login's password. It makes them `required`. */
   readonly neverShown?: readonly string[];
   /** The fields of other actions that share its `<form>`. Any other unknown field is refused. */
   readonly ignores?: readonly string[];
@@ -61,6 +61,8 @@ export interface RefusedForm {
   readonly action: string;
   readonly subject: Readonly<Record<string, string>>;
   readonly typed: TypedValues;
+  /** The fields of `neverShown` that were filled in. */
+  readonly omitted: readonly string[];
   /** The stored values against which the user edited, if the form edits. */
   readonly shown: TypedValues | undefined;
   /** The address of its page, to which "Cancel" leads. */

@@ -6,6 +6,8 @@ import type { FormSpec } from "../base/form_spec.ts";
 import { actionResult, picksBytesMax } from "./list_forms.ts";
 
 const trash = { subject: ["prefix"], bytesMax: picksBytesMax, result: actionResult } as const;
+/** A purge keeps what was deleted or replaced after this time, since its page did not show that. */
+const until = wholeNumber({ min: 0, max: Number.MAX_SAFE_INTEGER, empty: undefined });
 const restoreChoices = { at: v.string(), "trash-newer": v.boolean(), confirm: v.boolean() };
 
 /** "Restore all". */
@@ -15,14 +17,11 @@ export const restoreAllForm = {
   fields: {},
 } as const satisfies FormSpec;
 
-/** "Empty…". It keeps the files that were deleted after `until`, which the page did not show. */
+/** "Empty…". */
 export const emptyTrashForm = {
   ...trash,
   action: "/ui/forms/trash/empty",
-  fields: {
-    until: wholeNumber({ min: 0, max: Number.MAX_SAFE_INTEGER, empty: undefined }),
-    held: v.boolean(),
-  },
+  fields: { until, held: v.boolean() },
 } as const satisfies FormSpec;
 
 /** Restores rows of the trash. */
@@ -30,27 +29,28 @@ export const restorePickedForm = {
   ...trash,
   action: "/ui/forms/trash/restore",
   fields: { pick: ticked },
-  ignores: ["held"],
+  ignores: ["until", "held"],
 } as const satisfies FormSpec;
 
 /** Purges rows of the trash. */
 export const purgePickedForm = {
   ...trash,
   action: "/ui/forms/trash/delete",
-  fields: { pick: ticked, held: v.boolean() },
+  fields: { pick: ticked, until, held: v.boolean() },
 } as const satisfies FormSpec;
 
 /** Purges versions and trash. `folder` is a field, because "" is the pool and no default. */
 export const purgeSpaceForm = {
   action: "/ui/forms/space/purge",
   subject: [],
-  fields: { folder: v.optional(v.string()) },
+  fields: { folder: v.optional(v.string()), until },
 } as const satisfies FormSpec;
 
 /** Discards unfinished uploads. */
 export const discardUploadsForm = {
-  ...purgeSpaceForm,
   action: "/ui/forms/space/uploads",
+  subject: [],
+  fields: { folder: purgeSpaceForm.fields.folder },
 } as const satisfies FormSpec;
 
 /** Restores a folder as it was. With `by`, only that author's changes are undone. */

@@ -154,7 +154,7 @@ function LargestFiles({ view: { largestFiles, folder } }: Props) {
   );
 }
 
-function ReclaimSheets({ view: { folder, home, bytes, isWhole } }: Props) {
+function ReclaimSheets({ view: { folder, home, bytes, isWhole, until } }: Props) {
   const place = folder === ""
     ? "all users and folders"
     : `“${folder === home ? "My files" : folder.slice(0, -1)}”`;
@@ -163,7 +163,7 @@ function ReclaimSheets({ view: { folder, home, bytes, isWhole } }: Props) {
     <>
       <FormSheet
         id="purge"
-        form={buttonForm(purgeSpaceForm, { folder })}
+        form={buttonForm(purgeSpaceForm, { folder, until: String(until) })}
         title={`Purge the earlier versions and the trash of ${place}?`}
         says={`This deletes${amount} permanently, and links to those versions stop working. ` +
           "Current files, and versions on hold, are kept."}

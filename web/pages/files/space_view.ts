@@ -21,6 +21,8 @@ export interface DiskUsage {
 
 export interface SpaceView extends FolderSpace {
   readonly now: number;
+  /** The pool's clock when the space was measured. A purge keeps later changes. */
+  readonly until: number;
   readonly folder: string;
   /** A member's home folder; undefined for an admin. */
   readonly home: string | undefined;

@@ -47,7 +47,7 @@ export interface TrashView
   readonly foreign: TrashView["total"];
   readonly held: number;
   readonly mayPurgeHeld: boolean;
-  /** "Empty" keeps the files that are deleted after this time, since the page did not show them. */
+  /** A purge keeps the files that are deleted after this time, since the page did not show them. */
   readonly lastDeletedAt: number;
   /** Whether a hold protects any file of a row. */
   readonly isHeld: (row: TrashRow<DeletedRow>) => boolean;
@@ -183,7 +183,7 @@ function Contents({ view, frame }: PageProps<TrashView>) {
 
 /** The boxes of the rows belong to this form, as in the list of files. */
 function Selection(
-  { view: { prefix, rows, isHeld, mayPurgeHeld }, frame }: PageProps<TrashView>,
+  { view: { prefix, rows, isHeld, mayPurgeHeld, lastDeletedAt }, frame }: PageProps<TrashView>,
 ) {
   return (
     <>
@@ -194,6 +194,7 @@ function Selection(
         </label>
       </div>
       <Form {...buttonForm(restorePickedForm, { prefix })} id={pickForm} look="tools picked">
+        <input type="hidden" name="until" value={lastDeletedAt} />
         <span class="soft" data-picked aria-live="polite">What is selected:</span>
         <button type="submit" class="btn btn-main">Restore</button>
         <Confirm label="Delete permanently…" warning="Nobody can restore them afterwards.">

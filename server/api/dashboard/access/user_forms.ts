@@ -1,6 +1,9 @@
 // The forms with which admins create, change, invite and remove users.
 
-import { ownAccountLoss } from "../../../../shared/access/people/access_losses.ts";
+import {
+  ownAccountLoss,
+  privilegeWarning,
+} from "../../../../shared/access/people/access_losses.ts";
 import type { PasswordReset } from "../../../../shared/api/login_answers.ts";
 import { isRefusal } from "../../../../shared/base/errors.ts";
 import {
@@ -58,9 +61,11 @@ export function serveUserForms(app: App, ui: Ui): void {
 
 async function createUser(
   services: Services,
-  { values, force, request }: FormInput<typeof newUserForm>,
+  { values, force, confirm, request }: FormInput<typeof newUserForm>,
 ): Promise<FormDone<typeof newUserForm>> {
   const { name, displayName, takes, formerAccess, ...others } = values;
+  const warning = privilegeWarning(name, values);
+  if (warning !== undefined) confirm(warning);
   const wish = {
     ...others,
     name,
@@ -88,6 +93,8 @@ async function saveUser(
   const { in: groups = { add: [], remove: [] }, seeds: maySeed, ...others } = values;
   const isOwnDemotion = name === services.caller.name && values.role === "member";
   if (isOwnDemotion) confirm(ownAccountLoss("demote"));
+  const warning = privilegeWarning(name, { role: values.role, maySeed });
+  if (warning !== undefined) confirm(warning);
   // A change would create a group that someone has deleted meanwhile.
   const known = (await listGroups(services)).map((group) => group.name);
   const gone = groups.add.find((group) => !known.includes(group));

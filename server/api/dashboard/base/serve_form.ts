@@ -310,6 +310,7 @@ function refusalOf(
   return {
     ...submission,
     typed: Object.fromEntries(typed),
+    omitted: spec.neverShown?.filter((name) => submission.typed[name]) ?? [],
     shown: submission.shown && { ...submission.shown, ...seen },
     message: textOf(error),
     field,
@@ -336,7 +337,8 @@ function acceptedIn(fields: URLSearchParams): string[] {
 /** An address on this node. One that leads elsewhere becomes the first page. */
 function ownUrl(address: string, base: URL): URL {
   const url = /^[/#?]/.test(address) ? URL.parse(address, base) : null;
-  return url?.origin === base.origin ? url : new URL("/", base);
+  // "/.//host" has this origin, but its path is used as an address again.
+  return url?.origin === base.origin && !url.pathname.startsWith("//") ? url : new URL("/", base);
 }
 
 function digest(text: string): string {

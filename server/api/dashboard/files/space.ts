@@ -35,13 +35,13 @@ export function routeSpacePage(app: App, ui: Ui): void {
     spec: purgeSpaceForm,
     access: "member",
     async run({ values }) {
-      const folder = folderToChange(services, values.folder);
+      const [folder, { until }] = [folderToChange(services, values.folder), values];
       const answer = ({ stayed, held }: Outcome) => {
         assertNoFailure(stayed);
         const end = held > 0 ? ", except those on hold" : " permanently";
         return { told: `The earlier versions and the trash were deleted${end}.` };
       };
-      const purge = { kind: "purge", prefix: folder, includesVersions: true } as const;
+      const purge = { kind: "purge", prefix: folder, includesVersions: true, until } as const;
       return await runOrShowJob(ui, purge, { folder, answer });
     },
   });
@@ -89,6 +89,7 @@ function folderToChange(services: Services, name: string | undefined): string {
 
 async function spaceView(services: Services, folder: string): Promise<SpaceView> {
   const { pool, caller, buckets, poolSettings } = services;
+  const until = services.own.clock.cutoff();
   const space = await pool.space(folder);
   const top = topFolderOf(folder);
   // A quota's usage would wait for the index to be complete.
@@ -96,6 +97,7 @@ async function spaceView(services: Services, folder: string): Promise<SpaceView>
   return {
     ...space,
     now: services.now(),
+    until,
     folder,
     home: homeOf(caller),
     inherited: caller.inherited ?? [],

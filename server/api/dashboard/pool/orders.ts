@@ -230,8 +230,8 @@ async function carryOut(
 ): Promise<string> {
   const { nodeActions: actions } = ui.services;
   const { size, planned, erase, downtime } = values;
-  // The user has accepted the risk of the planned size only.
-  const force = values.force && size === planned;
+  // The user has accepted the risk of the planned size only. A kill's one warning is its risk.
+  const force = values.force && size === planned || kind === "kill" && yes;
   const given = { dryRun: false, force, yes, erase, ...downtime && { downtimeMs: downtime } };
   if (kind === "forget") {
     return await within(actions.forget(id, given), forgetWaitMs.order) ? "/ui/nodes" : "/ui/jobs";

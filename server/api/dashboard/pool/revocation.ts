@@ -35,10 +35,11 @@ export function routeRevocationPages(app: App, ui: Ui): void {
   serveForm(app, {
     ui,
     spec: revokeForm,
-    async run({ values, request }) {
+    async run({ values, force: isAccepted, request }) {
       const cookies = sessionAfterChange(services, { token: values.token, request });
       // The plan has listed the machine's other nodes, so no further ones may be added.
-      const exact = { ...values, diskOnly: values.nodes.length > 0, dryRun: false };
+      const force = values.force || isAccepted;
+      const exact = { ...values, force, diskOnly: values.nodes.length > 0, dryRun: false };
       const { unconfirmed } = await revokeMachines(services, exact);
       const late = unconfirmed?.length ? ` ${describeUnconfirmed(unconfirmed)}` : "";
       const told = `The pool has a new secret and admin token.${late}`;

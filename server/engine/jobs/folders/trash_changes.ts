@@ -159,7 +159,7 @@ async function listSelected(
   return withheld.addTo(others);
 }
 
-/** Purges the versions of current files that were replaced before the job began. */
+/** Purges the versions of current files that were replaced before the job began, and by `until`. */
 function purgeVersions(work: FolderWork, plan: TrashPlan): Pass {
   const folder = plan.prefix;
   return {
@@ -169,6 +169,7 @@ function purgeVersions(work: FolderWork, plan: TrashPlan): Pass {
         const { expiring } = entryOf(work.names, name);
         const size = expiring.reduce((sum, version) => sum + version.size, 0);
         const times = expiring.map(({ replacedAt }) => replacedAt)
+          .filter((time) => time <= (plan.until ?? Infinity))
           .filter((time) => !isAfterStart(time, { ports: work.ports, plan }));
         return times.length === 0 ? [] : [{ name, size, until: Math.max(...times) }];
       });
