@@ -93,3 +93,22 @@ simulatedTest("generated names avoid those of the roster, and a chosen name stay
   await pool.settled();
   assert.deepEqual([chosen, first].flatMap((node) => logged(node, "name_taken")), []);
 });
+
+simulatedTest("new nodes on the network share their disk, and keep that at a restart", async () => {
+  await using pool = await emptyPool();
+  const [first, second] = [pool.define(), pool.define()].map((node) => underData(pool, node));
+  const capacities = () => first.look().nodes.map(({ capacity }) => capacity);
+  for (const node of pool.nodes) node.omitted = ["--host"];
+  await first.start(["--host=0.0.0.0"]);
+  await pool.settled();
+  const [whole] = capacities();
+  assert.ok(whole > 20 * 2 ** 30, `${whole} bytes`);
+  await second.start(["--host=0.0.0.0"]);
+  const isShared = () => capacities().filter((bytes) => bytes <= whole / 2).length === 2;
+  await until("two shares", isShared);
+  const shares = capacities();
+  await first.stop();
+  await first.start(["--host=0.0.0.0"]);
+  await waitFor(15_000);
+  assert.deepEqual(capacities(), shares);
+});

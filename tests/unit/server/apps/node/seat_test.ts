@@ -41,8 +41,9 @@ Deno.test("takeSeat() gives a second node the next folder and the first one's ad
     assert.equal(first.lock.folder, join(checkout, "data/node-1"));
     const reached = "/ip4/127.0.0.1/tcp/10090/p2p/12D3KooWfirst";
     const waiting = takeSeat(configOf(checkout), () => 2);
-    await first.lock.publish({ ...first.info, p2p: [reached] });
+    await first.lock.publish({ ...first.info, p2p: [reached], zone: "earlier name" });
     const second = await waiting;
+    assert.equal(second.zone, "earlier name");
     assert.deepEqual([second.name, second.join], [`${machine}-2`, [reached]]);
     assert.notEqual(second.p2pPort, second.port);
     const stranger = await takeSeat(configOf(checkout, ["--group", "other"]), () => 3);
