@@ -1,5 +1,5 @@
-// Advice on how a pool's machines and disks are set up. It causes no alert, since the owner may have
-// chosen it.
+// Advice on how a pool's machines and disks are set up. It causes no alert, since the owner may
+// have chosen it.
 
 import { colocationOf, zoneCopiesMax } from "../../cluster/ring/colocation.ts";
 import { colocationWarning } from "../admin/colocation_warning.ts";
@@ -53,6 +53,6 @@ export function serviceAdvice({ present }: Survey): Advice[] {
       ])
     } offline after a reboot.`,
     action:
-      "On each such machine, stop the node, and run `skyring service install` with the node's flags.",
+      "On each such machine, stop the node, and run `skyring service install` with its flags.",
   }];
 }

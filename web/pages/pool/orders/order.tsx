@@ -205,11 +205,7 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
           Without it they cannot reach each other, and saving may fail.
         </TextNotice>
       )}
-      {view.endsBackups && form.props.refused === undefined && (
-        <TextNotice sign="suspect" tone="risk">
-          {capital(endedBackupsWarning(view.endsBackups))}.
-        </TextNotice>
-      )}
+      {form.props.refused === undefined && <EndedBackups targets={view.endsBackups} />}
       {kind === "kill" && node.id === frame.node.id && (
         <TextNotice sign="suspect" tone="wanted">
           <b>{node.name} serves this page.</b> Watch the repair through another node or a gateway.
@@ -438,6 +434,11 @@ export function NowAndThen({ now, after }: { readonly now: Side; readonly after:
       {shown("After", after)}
     </div>
   );
+}
+
+function EndedBackups({ targets }: { readonly targets: OrderView["endsBackups"] }) {
+  if (targets === undefined) return null;
+  return <TextNotice sign="suspect" tone="risk">{capital(endedBackupsWarning(targets))}.</TextNotice>;
 }
 
 function Losses({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }) {

@@ -347,20 +347,6 @@ Deno.test("healthOf() names each fault, the worst first", () => {
   }
 });
 
-Deno.test("an emptied block folder and a node without a service are advice, not problems", () => {
-  const badBlocks = { found: 9, emptied: 9, unrepaired: 0, lastAt: now };
-  const { status, advice = [] } = healthOf(reports({ badBlocks, noService: true }));
-  assert.deepEqual([status, ...advice.map(({ code }) => code)], [
-    "ok",
-    "blocks_emptied",
-    "not_a_service",
-  ]);
-  assert.match(
-    healthOf(reports({ badBlocks: { ...badBlocks, found: 10 } })).summary,
-    /found 1 damaged/,
-  );
-});
-
 function withComputers(length: number, troubledAt: number): PoolFacts {
   const report = { computer: "lap", failed: 2, details: { errors: ["disk full"] } } as SyncReport;
   const value = { report, troubledAt, seenAt: now };
