@@ -23,10 +23,7 @@ export function computerProblems(computers: readonly ComputerFacts[]): Problem[]
     problem("sync_stopped", {
       id,
       message: describe(report),
-      action: report.isWaiting
-        ? "Ask its user to answer the question on the dashboard's Computers page."
-        : "Fix the cause on that computer. If it is retired, remove it on the dashboard's " +
-          "Computers page.",
+      action: adviceOn(report),
       link: ["Show the computer", `/ui/computer?${new URLSearchParams({ name: id })}`],
     })
   );
@@ -47,6 +44,12 @@ function describe({ computer, failed, isWaiting, details }: SyncReport): string 
   const state = failed > 0 && !details?.failedFolders
     ? `cannot sync ${counted(failed, "file")}`
     : "has stopped syncing";
+  return `The computer ${computer} ${state}.`;
+}
+
+function adviceOn({ isWaiting, details }: SyncReport): string {
+  if (isWaiting) return "Ask its user to answer it on the dashboard's Computers page.";
   const [error] = details?.errors ?? [];
-  return `The computer ${computer} ${state}${error ? `: ${error.replace(/\.$/, "")}` : ""}.`;
+  const fix = error ? `It reports: ${error.replace(/\.$/, "")}.` : "Check its log.";
+  return `${fix} If the computer is retired, remove it on the dashboard's Computers page.`;
 }

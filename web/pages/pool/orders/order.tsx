@@ -438,7 +438,9 @@ export function NowAndThen({ now, after }: { readonly now: Side; readonly after:
 
 function EndedBackups({ targets }: { readonly targets: OrderView["endsBackups"] }) {
   if (targets === undefined) return null;
-  return <TextNotice sign="suspect" tone="risk">{capital(endedBackupsWarning(targets))}.</TextNotice>;
+  return (
+    <TextNotice sign="suspect" tone="risk">{capital(endedBackupsWarning(targets))}.</TextNotice>
+  );
 }
 
 function Losses({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }) {

@@ -18,4 +18,3 @@ Deno.test("an emptied block folder and a node without a service are advice, not 
     /found 1 damaged/,
   );
 });
-

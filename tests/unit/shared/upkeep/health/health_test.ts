@@ -311,7 +311,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     withComputers(1, now - 60_000),
     "sync_stopped",
-    "The computer lap cannot sync 2 files: disk full.",
+    "The computer lap cannot sync 2 files.",
   ],
   [withComputers(1, now - 1_000), "", "Every block"],
   [withComputers(40, 0), Array(7).fill("sync_stopped").join(" "), "The computer lap"],
