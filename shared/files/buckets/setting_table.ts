@@ -23,7 +23,12 @@ import {
   readSwitch,
 } from "./setting_inputs.ts";
 import { tagsShape } from "./tags.ts";
-import { type DefaultRetention, lengthOf, versioningFields } from "./versioning.ts";
+import {
+  type DefaultRetention,
+  defaultRetentionShape,
+  lengthOf,
+  versioningFields,
+} from "./versioning.ts";
 import { spellDuration } from "../../base/duration_words.ts";
 
 /** No bucket can keep deleted files for longer, because their records expire. */
@@ -105,7 +110,12 @@ export const settingTable = [
   declareSetting({
     stored: { versioning, lock },
     shown: { versioning: v.nullable(versioning.wrapped), lock: v.nullable(lock.wrapped) },
-    accepted: { versioning, lock },
+    accepted: {
+      versioning,
+      lock: v.optional(
+        v.strictObject({ retention: v.optional(v.strictObject(defaultRetentionShape.entries)) }),
+      ),
+    },
   }, {
     rename: {
       versioning: { id: "versioning", describe: (state) => `versioning is ${stateText(state)}` },
@@ -324,7 +334,7 @@ export const settingTable = [
   declareSetting({
     stored: { website: v.optional(v.object({ index: v.string(), error: v.optional(v.string()) })) },
     shown: { website: v.nullable(website) },
-    accepted: { website: v.nullish(website) },
+    accepted: { website: v.nullish(v.strictObject(website.entries)) },
   }, {
     rename: {
       website: { id: "website", describe: ({ index }) => `website with index page ${index}` },

@@ -1,7 +1,6 @@
 // `records`: lists the internal records that a node cannot read, and resets them.
 
 import { backupApi } from "../../../../shared/api/endpoints/backup_endpoints.ts";
-import { printable } from "../../../../shared/base/visible.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -24,17 +23,18 @@ async function records(command: Command): Promise<void> {
     throw misuse(`Cannot run records: usage is ${recordsVerb.usage}`);
   }
   const row = await callApi(client, backupApi.resetUnreadableRecord, { params: { id } });
-  terminal.report(`reset the record of ${printable(row.subject)}\n${row.effect}`, row);
+  terminal.report(`reset the record of ${row.subject}. ${row.effect}`, row);
 }
 
 async function list({ client, terminal }: Command): Promise<void> {
   const { items } = await callApi(client, backupApi.listUnreadableRecords);
-  const texts = items.map(({ id, subject, fields, effect, obstacle }) =>
-    [
-      printable(`${subject}: cannot read ${fields.join(", ") || "any field"}`),
-      obstacle === null ? `  skyring records reset ${id}` : `  Cannot reset it: ${obstacle}.`,
-      `  ${effect}`,
-    ].join("\n")
-  );
-  terminal.report(texts.join("\n\n") || "all internal records are readable", { items });
+  if (items.length === 0) return terminal.report("all internal records are readable", { items });
+  const lines = items.flatMap(({ id, subject, fields, effect, obstacle }, index) => [
+    ...index === 0 ? [] : [""],
+    `${subject}: cannot read ${fields.join(", ") || "any field"}`,
+    obstacle === null ? `  skyring records reset ${id}` : `  Cannot reset it: ${obstacle}.`,
+    `  ${effect}`,
+  ]);
+  for (const line of lines) terminal.say(line);
+  terminal.give({ items });
 }

@@ -82,7 +82,7 @@ export async function changeBucket(
   const dropsHold = change.trashDays === 0 && change.hold !== false;
   if (dropsHold && ports.undoFor(ports.caller).heldSince().has(`${bucket}/`)) {
     const text = `Cannot turn off the trash of ${bucket}/ during a hold: the held files would be ` +
-      "purged. Release the hold first";
+      "purged. Release the hold first; see skyring holds";
     throw new SkyringError("conflict", text);
   }
   const retentionMs = ports.poolSettings.get("keep-versions");

@@ -167,8 +167,8 @@ async function assertMayLower(
   const [held] = flag === "keep-versions" ? await ports.heldFolders() : [];
   if (held !== undefined) {
     const cannot = lowered ? `Cannot lower ${flag}` : `${doubt}. Cannot change it`;
-    const text =
-      `${cannot} during a hold: versions in ${held} would expire. Release the hold first`;
+    const text = `${cannot} during a hold: versions in ${held} would expire. ` +
+      "Release the hold first; see skyring holds";
     throw new SkyringError("conflict", text);
   }
   if (force || lossOf[flag] === undefined) return;
