@@ -23,7 +23,7 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
       _page: "/ui/space",
       ...fields,
     });
-    return status === 200 ? /role="status".*?<p>(.*?)</s.exec(text)?.[1] : status;
+    return status === 200 ? /data-form-notice.*?<p>(.*?)</s.exec(text)?.[1] : status;
   };
   const files = [["anna/a", 1_000], ["anna/a", 2_000], ["anna/old/b", 4_000], [
     "team/secret",
