@@ -68,8 +68,8 @@ ${helpList(commonFlags)}
 
 - A command that asks at a terminal needs \`--force\` or \`--yes\` in a script.
   Only \`upload\` and \`rm\` go ahead, because they keep the old files.
-- A pipe gets the same words as a terminal, except that \`nodes\` prints \`alive\` for \`online\`, and
-  a link has the node's address instead of the pool's \`.local\` name.
+- A pipe gets the same words as a terminal, except that \`nodes\` prints \`alive\` for \`online\`,
+  and a link has the node's address instead of the pool's \`.local\` name.
 - A size below 100,000 bytes needs a unit, such as \`50B\`.
 - A duration, such as \`--for 1h\` or \`@10min\`, counts from the pool's clock.
 

@@ -72,13 +72,15 @@ export const movingOn: Readonly<Record<string, RegExp>> = {
   "it opens the picker or the editor": /\/files\/(pick-target|text)$/,
   "it ends a dialogue":
     /\/(policies|voters)\/set$|\/backup\/(create|edit|restore)$|\/revocation\/revoke$/,
-  "the next page shows its progress":
-    /\/maintenance\/|\/undo\/(restore|recover)$|\/network\/change$|\/nodes\/(restart|resize|leave|stop|kill|forget)$/,
+  "the next page shows its progress": new RegExp(
+    "/maintenance/|/undo/(restore|recover)$|/network/change$|" +
+      "/nodes/(restart|resize|leave|stop|kill|forget)$",
+  ),
 };
 
 /** The forms that end their own session, so that a later copy is a stranger's. */
 export const endingSession =
-  /\/(token\/use|revocation\/revoke|account\/password|logins\/end|second-factor\/disable|undo\/revoke)/;
+  /\/(token\/use|(revocation|undo)\/revoke|account\/password|logins\/end|second-factor\/disable)/;
 
 /** The forms that are only refused here, by the reason, with the test that sends them. */
 export const neverAccepted: Readonly<Record<string, RegExp>> = {
