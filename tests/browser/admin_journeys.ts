@@ -215,16 +215,16 @@ export async function useFileList(page: Page, url: string): Promise<void> {
   const { cid } =
     (await (await fetchWithToken(`${url}/api/files?prefix=${folder}r`)).json()).items[0];
   const forms: Record<string, Record<string, string>> = {
-    "files/folder": { name: "1/2" },
-    "files/text": { name: "1/2" },
-    "files/move": { pick: "Documents/", into: "", rename: "1", as: "1/2" },
-    "files/copy?create=1": { pick: "Documents/", newFolder: "1/2" },
+    "files/folder": { folder: "", name: "1/2" },
+    "files/text": { folder: "", name: "1/2" },
+    "files/rename": { folder: "", pick: "Documents/", as: "1/2" },
+    "file/copy": { name: `${folder}renewal.txt`, cid, as: "1/2" },
     "file/rename": { name: `${folder}renewal.txt`, cid, as: "1/2" },
   };
   for (const [path, fields] of Object.entries(forms)) {
-    const answer = await fetchWithToken(`${url}/ui/${path}`, {
+    const answer = await fetchWithToken(`${url}/ui/forms/${path}`, {
       method: "POST",
-      body: new URLSearchParams(fields),
+      body: stamped(fields),
     });
     assert.match(await answer.text(), /cannot contain a slash/, path);
   }

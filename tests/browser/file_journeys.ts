@@ -224,6 +224,7 @@ export async function selection(browser: Browser, base: string): Promise<void> {
     await page.keyboard.type("nine\n");
     await seen(page, "the new name", ".table-files", /nine\.txt/);
     await moveByMenu(page);
+    await moveByDragging(page, base);
     await page.getByText("New…").click();
     await page.getByRole("link", { name: "Folder", exact: true }).click();
     await page.getByLabel("Name of the folder").fill("still empty");
@@ -267,6 +268,14 @@ async function moveByMenu(page: Page): Promise<void> {
   assert.equal(await page.locator(":focus").innerText(), "nine.txt");
   const reloaded = await page.reload();
   assert.equal(reloaded?.request().method(), "GET", "a reload does not repeat the undo");
+}
+
+async function moveByDragging(page: Page, base: string): Promise<void> {
+  const link = (name: string) => page.getByRole("link", { name, exact: true });
+  await link("1.txt").dragTo(link("in"));
+  await seen(page, "the dragged file elsewhere", "main", /1 file was moved\./);
+  assert.equal((await (await fetch(`${base}/api/files/many/in/1.txt`)).bytes()).length, 1);
+  assert.equal(await link("1.txt").count(), 0);
 }
 
 /** A folder of pictures shows them, small and then large. */
