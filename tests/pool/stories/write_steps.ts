@@ -1,6 +1,14 @@
 // Steps that store new content: one file, many at once, and in parts.
 
-import { type Content, type Credential, isLive, may, type Model, topOf } from "./model.ts";
+import {
+  type Content,
+  type Credential,
+  isLive,
+  may,
+  type Model,
+  parentOf,
+  topOf,
+} from "./model.ts";
 import { filesBelow, putFile, usage } from "./model_files.ts";
 import { linkSituations } from "./model_links.ts";
 import { saveThroughProxy } from "./address_steps.ts";
@@ -18,6 +26,7 @@ import {
   pickActor,
   pickFolder,
   pickTarget,
+  queryOf,
   reachesByS3,
   type Step,
   Violation,
@@ -72,8 +81,7 @@ const write: Step = {
       if (way === "cli") return await visitor.cli("upload", "--force", visitor.file(content), name);
       if (way === "api") return await visitor.api("PUT", filePath(name), { body: content });
       if (way === "s3") return await visitor.s3("PUT", name, { body: content, ...tagged(content) });
-      const cid = await cidOf(visitor, name);
-      return await visitor.form("/ui/forms/file/save", { name, cid, text: content });
+      return await saveInEditor(visitor, { name, content });
     };
     const says = `writes ${content.id} to ${name}`;
     const saved = model.backup?.files.get(name)?.present;
@@ -256,6 +264,16 @@ function tagged(content: Content) {
 }
 
 /** With `locks`, as davfs2 creates a file: a lock on the free name comes first. */
+/** The dashboard follows a renamed folder to its new name, unless somebody recreates it first. */
+async function saveInEditor(visitor: Visitor, { name, content }: Upload): Promise<Answer> {
+  const [cid, prefix] = [await cidOf(visitor, name), parentOf(name)];
+  if (cid === "" && (await visitor.api("GET", `/ui/files${queryOf({ prefix })}`)).status === 303) {
+    const made = await visitor.api("PUT", filePath(prefix, { mode: "40755" }), { body: "" });
+    if (!made.ok) return made;
+  }
+  return await visitor.form("/ui/forms/file/save", { name, cid, text: content });
+}
+
 async function putOnDrive(
   visitor: Visitor,
   { name, content, locks }: Upload & { readonly locks: boolean },
