@@ -120,6 +120,10 @@ async function send(office: Office, { writer, call, isOrdinary }: Case): Promise
     const body = new URLSearchParams([...call.body, ["_consent", consent]]);
     ({ status, text } = await office.send(writer.role, { ...call, body }));
   }
+  if (status === 409 && text.includes('"needs":"confirmation"')) {
+    const target = `${call.target}${call.target.includes("?") ? "&" : "?"}force=1`;
+    ({ status, text } = await office.send(writer.role, { ...call, target }));
+  }
   const reply = `${status} ${/Cannot[^<"]{0,200}/.exec(text) ?? ""}`;
   // S3 refuses with 501 what it does not implement, and 507 means that a quota is exhausted.
   assert.ok(status < 500 || status === 501 || status === 507, reply);
