@@ -64,7 +64,7 @@ export function sharedLinkIn(
   if (reach !== "anyone") {
     terminal.remark(
       `this link works on this ${reach} only; an admin can change that in the dashboard, under ` +
-        "Nodes > Network access",
+        "Settings > Network access",
     );
   }
   return link;

@@ -50,7 +50,10 @@ Deno.test("the picker offers only folders that the user may write, and creates o
       );
     }
     assert.equal(await step("open=team/offers/"), "All files / offers sub");
-    assert.match(foldersIn((await create("new")).text), /in \/ new No folders/);
+    const created = (await create("new")).text;
+    assert.match(foldersIn(created), /in \/ new No folders/);
+    assert.doesNotMatch(created, /already existed/);
+    assert.match((await create("new")).text, /This folder already existed/);
     assert.equal(await step("open=anna/in/"), "All files / My files / in new");
     assert.match((await create("..")).text, /id="picker".*value="\.\.".*Cannot /s);
   }));

@@ -62,7 +62,7 @@ export interface ConfigSources extends PathPlaces {
   readonly readFile: (path: string) => string | undefined;
 }
 
-/** A setting's text with its origin, for messages. */
+/** A setting's text with its origin, for messages. A request has the empty origin. */
 interface Given {
   readonly text: string;
   readonly origin: string;
@@ -335,7 +335,7 @@ function badValue(
   const shown = isSecret ? "(not shown)" : `"${escaped(withoutSecrets(text))}"`;
   return new SkyringError(
     "bad_setting",
-    `Cannot use ${flag} ${shown} from ${origin}: ${doubt ?? `expected ${allowed}`}`,
+    `Cannot use ${flag} ${shown}${origin && ` from ${origin}`}: ${doubt ?? `expected ${allowed}`}`,
     { data: { setting: flag, value: shown, origin, allowed } },
   );
 }

@@ -50,7 +50,7 @@ export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolS
     nodes: view.nodes,
     lineage: () => network.consensus.roster()?.lineage,
     parse: (flag, text) =>
-      readValue(configKeys[flag], { text, origin: "this request" }, pathPlaces()) ?? automatic,
+      readValue(configKeys[flag], { text, origin: "" }, pathPlaces()) ?? automatic,
     async assertAllowed(flag, value) {
       network.features.assertKnown(poolSettingsFeature);
       const graceMs = parts.live.get("grace");

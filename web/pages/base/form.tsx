@@ -161,6 +161,7 @@ export function FormRefusal({ refused }: Pick<FormProps, "refused">) {
         <>
           <Warning text={refused.message} />
           <Checkbox name="_consent" value={refused.consent}>Do it anyway</Checkbox>
+          <p class="quiet">Nothing has changed yet. To go ahead, tick the box and submit again.</p>
         </>
       )}
     </div>

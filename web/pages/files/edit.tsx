@@ -45,6 +45,12 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
         <textarea class="input editor" name="text" aria-label="Text" spellcheck={false}>
           {`\n${form.text("text").value}`}
         </textarea>
+        {theirs !== undefined && (
+          <label class="field">
+            <span>The current file</span>
+            <textarea class="input editor" readonly spellcheck={false}>{`\n${theirs}`}</textarea>
+          </label>
+        )}
         <div class="acts">
           <button type="submit" class="btn btn-main">
             {theirs === undefined ? "Save" : "Replace it with my text"}
@@ -57,12 +63,6 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
           </a>
         </div>
       </Form>
-      {theirs !== undefined && (
-        <label class="field">
-          <span>The current file</span>
-          <textarea class="input editor" readonly spellcheck={false}>{`\n${theirs}`}</textarea>
-        </label>
-      )}
     </Page>
   );
 }

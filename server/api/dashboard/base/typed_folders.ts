@@ -46,7 +46,7 @@ export async function typedFolder(
   const folder = await atField(field, Promise.try(checkedFolder, name));
   // The engine explains a missing permission, and a pool that cannot list must not block the form.
   if (!sees(services.caller, folder)) return folder;
-  if (await unlessRefused(exists(services, folder)) ?? true) return folder;
+  if (await unlessRefused(folderExists(services, folder)) ?? true) return folder;
   if (confirm === undefined) throw fieldError(field, `Cannot find folder ${folder}`, "not_found");
   confirm(`The folder ${folder} does not exist yet. Check its spelling, or use this name anyway.`);
   return folder;
@@ -66,7 +66,7 @@ export async function folderSuggestions({ caller, pool }: FolderServices): Promi
 }
 
 /** A home folder or a bucket exists even while it is empty. */
-async function exists(services: FolderServices, folder: string): Promise<boolean> {
+export async function folderExists(services: FolderServices, folder: string): Promise<boolean> {
   const name = folder.slice(0, -1);
   return (await services.accounts.directory()).users.has(name) ||
     await hasTopFolder(services, { bucket: name }) || await hasFolder(services.pool, folder);

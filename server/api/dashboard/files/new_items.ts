@@ -12,9 +12,10 @@ import { openIfThere } from "../../../engine/files/pool_reads.ts";
 import { requireNoSlash } from "../../app/form_fields.ts";
 import type { App } from "../../app/routes.ts";
 import { atField } from "../base/form_values.ts";
-import type { Ui } from "../base/page_routes.ts";
+import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
 import { currentFolder } from "./file_pages.ts";
+import { folderExists } from "../base/typed_folders.ts";
 
 /** Adds the forms. */
 export function routeNewItems(app: App, ui: Ui): void {
@@ -27,10 +28,14 @@ export function routeNewItems(app: App, ui: Ui): void {
     access: "member",
     async run({ subject: { folder }, values, page }) {
       const name = await atField("name", nameIn(folder, values.name.replace(/^\/|\/$/g, "")));
+      const existed = await unlessRefused(folderExists(ui.services, `${name}/`));
       await atField("name", keepFolder(name, pool));
       // Both pages open the new folder. The list keeps its order and its view.
       const opened = page.pathname === pickerPath ? "open" : "prefix";
-      return { query: { [opened]: `${name}/`, from: null, q: null, cursor: null } };
+      const told = existed
+        ? "This folder already existed, and keeps its files and sharing."
+        : undefined;
+      return { told, query: { [opened]: `${name}/`, from: null, q: null, cursor: null } };
     },
   });
   serveForm(app, {

@@ -41,6 +41,7 @@ import { type Services } from "../../app/services.ts";
 import { type SettingChange } from "../../../engine/upkeep/admin/setting_changes.ts";
 import { atField } from "../base/form_values.ts";
 import { serveForm } from "../base/serve_form.ts";
+import { settingLabels } from "../../../../shared/words/setting_words.ts";
 
 /** Adds the page. */
 export function routeSettingsPage(app: App, ui: Ui): void {
@@ -147,9 +148,10 @@ function routeValues(app: App, ui: Ui): void {
   const { services } = ui;
   const change = async (wanted: SettingChange): Promise<{ told: string }> => {
     await atField("value", changeSetting(services, wanted));
+    const setting = `The setting "${settingLabels[wanted.flag] ?? wanted.flag}"`;
     return wanted.value === null
-      ? { told: "The setting was reset, so each node uses its own value." }
-      : { told: "The setting was saved for all nodes." };
+      ? { told: `${setting} was reset, so each node uses its own value.` }
+      : { told: `${setting} was saved for all nodes.` };
   };
   serveForm(app, {
     ui,
