@@ -5,6 +5,7 @@ import { counted } from "../../base/words.ts";
 import { hasLastingTrouble, type TroubleTimes } from "../../team/computers/sync_trouble.ts";
 import type { SyncReport } from "../../team/computers/sync_report.ts";
 import { type Problem, problem } from "./problem.ts";
+import { urlComponent } from "../../base/well_formed.ts";
 
 /** Any member can add computers, which must not crowd out the pool's own notifications. */
 const problemsMax = 6;
@@ -24,7 +25,7 @@ export function computerProblems(computers: readonly ComputerFacts[]): Problem[]
       id,
       message: describe(report),
       action: adviceOn(report),
-      link: ["Show the computer", `/ui/computer?${new URLSearchParams({ name: id })}`],
+      link: ["Show the computer", `/ui/computer?name=${urlComponent(id)}`],
     })
   );
   const more = troubled.length - problems.length;

@@ -15,6 +15,7 @@ import {
 import { type Problem, problem } from "./problem.ts";
 import { isoTime } from "../../base/times.ts";
 import { byButton, type Link } from "./remedy.ts";
+import { urlComponent } from "../../base/well_formed.ts";
 
 /** One problem for each change. */
 export function holdProblems(holds: readonly Hold[]): Problem[] {
@@ -35,8 +36,8 @@ export function holdProblems(holds: readonly Hold[]): Problem[] {
 }
 
 function linkTo(hold: Hold): Link {
-  const change = hold.grade !== undefined && { change: hold.id };
-  const query = new URLSearchParams({ folder: hold.folder, ...change });
+  const change = hold.grade === undefined ? "" : `&change=${urlComponent(hold.id ?? "")}`;
+  const query = `folder=${urlComponent(hold.folder)}${change}`;
   return [isUrgent(hold) ? "Recover…" : "Review…", `/ui/undo?${query}`];
 }
 
