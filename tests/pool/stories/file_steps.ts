@@ -33,21 +33,26 @@ import { readableContents } from "./model_sight.ts";
 import { folderOf } from "../../../shared/base/name.ts";
 import { baseOf } from "../../../web/pages/base/words.ts";
 
+/** A file's page keeps to its folder. Only the list reaches another one, and it starts a job. */
+export const fromList = "from the list";
+
 const copy: Step = {
   name: "copy",
   weight: 6,
   plan(model, dice) {
     const [from, content] = pickFile(model, dice) ?? [];
     if (from === undefined || content === undefined) return;
-    const to = pickTarget(model, dice, { not: from });
+    const wanted = pickTarget(model, dice, { not: from });
     const isAllowed = (who: Credential) =>
-      may(model, who, "read", from) && may(model, who, "write", to);
+      may(model, who, "read", from) && may(model, who, "write", wanted);
     const ways = allWays.filter((way) =>
-      way !== "s3" || reachesByS3(model, from) && reachesByS3(model, to)
+      way !== "s3" || reachesByS3(model, from) && reachesByS3(model, wanted)
     );
     const actor = pickActor(model, dice, { ways, isAllowed });
     if (actor === undefined) return;
     const { who, way } = actor;
+    const isFromList = way === "dashboard" && folderOf(from) !== folderOf(wanted);
+    const to = isFromList ? freeName(model, wanted) : wanted;
     const replace = way === "s3" || way !== "dashboard" && dice.chance("replace", 0.8);
     const variant = way === "api" && dice.chance("lie", 0.3) ? "called a rename" : undefined;
     const moves = variant && may(model, who, "write", from) ? { from, to } : undefined;
@@ -73,8 +78,12 @@ const copy: Step = {
       if (way === "s3") {
         return await visitor.s3("PUT", to, { headers: { "x-amz-copy-source": `/${from}` } });
       }
+      if (isFromList) {
+        const fields = { pick: from, into: folderOf(wanted), as: baseOf(wanted) };
+        return await visitor.form("/ui/forms/files/copy", fields, /1 file was copied\./);
+      }
       const cid = await cidOf(visitor, from);
-      if (way === "dashboard" && folderOf(from) === folderOf(to)) {
+      if (way === "dashboard") {
         return await visitor.form("/ui/forms/file/copy", { name: from, cid, as: baseOf(to) });
       }
       const path = filePath(to, { from: cid, [variant ? "formerly" : "like"]: from });
@@ -84,6 +93,15 @@ const copy: Step = {
     return { ...actor, says, names: [from, to], moves, variant, outcome, perform, apply };
   },
 };
+
+/** The name that the list gives a copy: `a.txt`, or else `a copy.txt`, then `a copy 2.txt`. */
+function freeName({ files }: Model, wanted: string): string {
+  let name = wanted;
+  for (let number = 1; files.get(name)?.present; number++) {
+    name = wanted.replace(/(\.\w+)?$/, ` copy${number === 1 ? "" : ` ${number}`}$&`);
+  }
+  return name;
+}
 
 export const move: Step = {
   name: "move",
@@ -111,6 +129,7 @@ export const move: Step = {
     // Clients of earlier releases give the new name, and then delete the old one.
     const isSplit = way === "api" && outcome === "done" && dice.chance("split", 0.4);
     const isPut = way === "api" && !isSplit && dice.chance("put", 0.5);
+    const isFromList = way === "dashboard" && folderOf(from) !== folderOf(to);
     // Predict whether the quota may count this file twice. Some clients rename by creating the new
     // name and then deleting the old one, and the pool normally counts the file once. But if an
     // earlier rename of the same content skipped the deletion, the pool may count both names.
@@ -129,15 +148,23 @@ export const move: Step = {
         const path = filePath(to, { from: cid, formerly: from, move: "1" });
         return await visitor.api("PUT", path, { headers: replace ? {} : { "if-none-match": "*" } });
       }
-      if (!isSplit && folderOf(from) === folderOf(to)) {
+      if (isFromList) {
+        const fields = { pick: from, into: folderOf(to), as: baseOf(to) };
+        return await visitor.form("/ui/forms/files/move", fields, /1 file was moved\./);
+      }
+      if (way === "dashboard") {
         return await visitor.form("/ui/forms/file/rename", { name: from, cid, as: baseOf(to) });
       }
-      // A file's page renames only within a folder.
-      if (!isSplit) return await visitor.json("POST", "/api/moves", { from, to });
       const named = await visitor.api("PUT", filePath(to, { from: cid, formerly: from }));
       return named.ok ? await visitor.api("DELETE", filePath(from, { moved: "1", to })) : named;
     };
-    const variant = isSplit ? "in two requests" : isPut ? "in one PUT" : undefined;
+    const variant = isSplit
+      ? "in two requests"
+      : isPut
+      ? "in one PUT"
+      : isFromList
+      ? fromList
+      : undefined;
     const act = { ...actor, says: `moves ${from} to ${to}`, names: [from, to], variant };
     const situations = {
       ...linkSituations(model, { name: from, verb: "moved" }),
@@ -145,6 +172,7 @@ export const move: Step = {
         (way === "cli" || way === "sync"),
       "a file is renamed in one PUT": isPut,
       "a file is renamed in two requests": isSplit,
+      "a file is moved from the list": isFromList,
       "sync renames a file": way === "sync",
       "a locked file is renamed": (model.files.get(from)?.present?.lockedUntil ?? 0) > model.now,
     };

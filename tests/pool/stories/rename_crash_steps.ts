@@ -1,12 +1,14 @@
 // Steps in which a node crashes while it renames one file. No job resumes such a rename: the next
-// request or the sweep settles it. It must then have happened completely, or not at all.
+// request or the sweep settles it. It must then have happened completely, or not at all. Only the
+// dashboard's list moves a file in a job, which must finish once the node has restarted.
 // Source: docs/internals/history.md
 
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { until } from "../../e2e/until.ts";
 import { Crash } from "./crash.ts";
+import { playCrash } from "./crash_steps.ts";
 import type { Dice } from "./dice.ts";
-import { beginRename, move } from "./file_steps.ts";
+import { beginRename, fromList, move } from "./file_steps.ts";
 import { checkMovedId, checkUniqueIds, fileAt } from "./identity_checks.ts";
 import { type Content, type Model, type Pair, token, topOf } from "./model.ts";
 import { putFile } from "./model_files.ts";
@@ -26,6 +28,8 @@ const sweeps = 8;
 const sweepMs = 300;
 /** Many acts are unfit for a crash, such as those that the pool may refuse. */
 const attempts = 4;
+/** The form's receipt and the job's record. */
+const writesBeforeJob = 2;
 
 interface Plot extends Pair {
   readonly act: Act;
@@ -42,6 +46,7 @@ export const renameCrashSteps: Step[] = [move, beginRename].map((step) => ({
       .map((attempt) => plotOf(model, { step, dice: dice.fork(`${attempt}`) })).find(Boolean);
     if (plot === undefined) return;
     const { act, writes, settler, write } = plot;
+    if (act.variant === fromList) return withCrashInJob(act, writes + writesBeforeJob);
     // A rehearsal assumes that the second write is the commit.
     let hasMoved = writes > 1;
     const situation = model.nodes > 1
@@ -67,6 +72,23 @@ export const renameCrashSteps: Step[] = [move, beginRename].map((step) => ({
     };
   },
 }));
+
+function withCrashInJob(act: Act, writes: number): Act {
+  return {
+    ...act,
+    says: `${act.says}; the node crashes after ${writes} write(s), and restarts`,
+    situations: { "a crash interrupts a move from the list": true },
+    async perform(visitor) {
+      const { isMissed } = await playCrash(visitor, {
+        act,
+        writes,
+        isJob: true,
+        ending: "restart",
+      });
+      return { ok: true, isMissed };
+    },
+  };
+}
 
 function plotOf(model: Model, { step, dice }: { step: Step; dice: Dice }): Plot | undefined {
   if (model.stoppedNode !== undefined || model.nodes > 1 && model.needsAllNodes) return;
