@@ -36,7 +36,7 @@ export function holdProblems(holds: readonly Hold[]): Problem[] {
 }
 
 function linkTo(hold: Hold): Link {
-  const change = hold.grade === undefined ? "" : `&change=${urlComponent(hold.id ?? "")}`;
+  const change = hold.grade === undefined ? "" : `&change=${urlComponent(hold.id)}`;
   const query = `folder=${urlComponent(hold.folder)}${change}`;
   return [isUrgent(hold) ? "Recover…" : "Review…", `/ui/undo?${query}`];
 }
