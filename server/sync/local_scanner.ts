@@ -18,6 +18,7 @@ import {
   parentFolder,
   topOf,
 } from "../../shared/sync/sides.ts";
+import { isOwnerFile } from "../../shared/sync/owner_files.ts";
 import { readStart } from "../platform/disk/text_file.ts";
 import { sha256, toHex } from "../../shared/base/hash.ts";
 import { ignoreBytesMax } from "../transfer/local/ignore_file.ts";
@@ -107,6 +108,8 @@ export class LocalScanner {
   readonly stopped = new Map<string, string>();
   /** The paths of the ignored folders that were found in or since the last full scan. */
   readonly ignoredFolders = new Set<string>();
+  /** The owner files that scans have found, each with its path as spelled on disk. */
+  readonly ownerFiles = new Map<string, string>();
   /** When the last full scan ended, on the steady clock, and how long it took. */
   lastFullScan = { at: 0, ms: 0 };
   /** Increases whenever a scan finds a change. */
@@ -387,6 +390,9 @@ export class LocalScanner {
     if (place.isDirectory) scan.database.local.deleteWhere(...within(`${place.inner}/`));
     if (kind === "ignored") this.#noteIgnored(scan, place.inner + (place.isDirectory ? "/" : ""));
     if (kind === "ignored" && place.isDirectory) this.ignoredFolders.add(place.path);
+    if (kind === "ignored" && isOwnerFile(place.inner)) {
+      this.ownerFiles.set(place.inner, relative(this.#root, place.path));
+    }
     const reason = kind === "unread" ? reasonOf(error) : undefined;
     return this.#store(scan, { ...place, ...noStamp, skipped: kind, error: reason });
   }

@@ -19,6 +19,7 @@ import type { Pass } from "./sync_pass.ts";
 import {
   carryOut,
   hasSameFolders,
+  isInUse,
   isMeanwhile,
   type Round,
   transferTurn,
@@ -108,7 +109,8 @@ export async function runSteps(
       }
       // A transfer that a pause interrupts has not failed, and must resume without a retry delay.
       context.signal.throwIfAborted();
-      if (!isMeanwhile(cause) && hasSameFolders(round, step.name)) {
+      if (isInUse(cause) && step.deed === "push") return void pass.inUse.add(step.name);
+      if ((isInUse(cause) || !isMeanwhile(cause)) && hasSameFolders(round, step.name)) {
         throw recordFailure(round, { step, cause });
       }
       if (cause instanceof SkyringError && attempt === attemptsBeforeListing) {

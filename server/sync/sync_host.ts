@@ -61,6 +61,8 @@ export interface HomeBinding {
 /** Optional services that the calling program provides to the engine. */
 export interface SyncHost {
   readonly controls?: SyncControls;
+  /** The ID by which this computer takes locks. Without it, sync ignores all locks. */
+  readonly lockHolder?: string;
   /** Returns the pending choices that this engine must apply. */
   choices?(): readonly FolderChoice[];
   /** Receives the deselected subfolders, and those of them that the pool does not have. */

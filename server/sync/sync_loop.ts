@@ -6,6 +6,7 @@ import { type ExitCode, exitCodes, retryMessageOf } from "../command/cli_failure
 import { failureLine, isFailureOfPool, reportFailures } from "../command/command.ts";
 import type { LocalEntry } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
+import { DocumentLocks } from "./document_locks.ts";
 import { PoolUnconfirmed } from "./state_binding.ts";
 import { retryWhatFits } from "./step_runner.ts";
 import type { SyncHost, SyncStatus } from "./sync_host.ts";
@@ -104,7 +105,7 @@ function requireAvailable(session: SyncSession): void {
 
 async function keepInStep(context: SyncContext, given: SyncSession): Promise<ExitCode> {
   const { signal, emit } = context;
-  const { endRun, ...rest } = restWatch(context.now);
+  const { endRun, isPostponed, ...rest } = restWatch(context.now);
   const awaitRemovals = () => watch.awaitRemovals();
   const scheduleScan = (): void => {
     if (watch.hasLostEvents || context.now() >= nextScanAt(given, watch)) {
@@ -125,11 +126,7 @@ async function keepInStep(context: SyncContext, given: SyncSession): Promise<Exi
   while (!signal.aborted && !hasRoot(session, tell)) await waitFor(retryMs, signal);
   if (signal.aborted) return exitCodes.interrupted;
   const watch = new SyncWatch(context, session);
-  const linesOf = (result: RunResult | undefined) => [
-    ...result?.failed.map(failureLine) ?? [],
-    ...result?.refusal === undefined ? [] : [result.refusal.message],
-    ...result?.remarks ?? [],
-  ];
+  await using locks = new DocumentLocks(context, session);
   try {
     await watch.start();
     while (!signal.aborted) {
@@ -138,6 +135,7 @@ async function keepInStep(context: SyncContext, given: SyncSession): Promise<Exi
       let waitMsMax = retryMs;
       try {
         last = await runPass(context, session);
+        locks.update(isPostponed);
         const isNews = linesOf(last).some((line) => !told.has(line));
         if (isNews || !session.tally.isEmpty) {
           emit({ kind: "summary", summary: session.tally.take(session.folder, last) });
@@ -159,6 +157,14 @@ async function keepInStep(context: SyncContext, given: SyncSession): Promise<Exi
     if (names.length > 0) emit({ kind: "warning", text: `not synced: ${names.join(", ")}` });
   }
   return exitCodes.interrupted;
+}
+
+function linesOf(result: RunResult | undefined): string[] {
+  return [
+    ...result?.failed.map(failureLine) ?? [],
+    ...result?.refusal === undefined ? [] : [result.refusal.message],
+    ...result?.remarks ?? [],
+  ];
 }
 
 /** Waits while sync is paused, or another command is using the folder. */
@@ -242,6 +248,7 @@ function restWatch(now: () => number) {
       since.set(inner, first);
       return true;
     },
+    isPostponed: (name: string): boolean => since.has(name) || before.has(name),
     countRestless: (): number => since.size,
     /** @returns whether the run has left files for later */
     endRun: (): boolean => {

@@ -73,6 +73,8 @@ export interface Pass extends Readonly<SyncSession> {
   readonly startedAt: number;
   /** Why the pool did not rename a folder, by its old name. "" lets its files move one by one. */
   readonly refused: Map<string, string>;
+  /** The files whose upload a lock has refused. They are kept as conflict copies. */
+  readonly inUse: Set<string>;
   /** Notes for the user that are not failures. */
   readonly remarks: Set<string>;
   /** Makes the state durable. @throws {CliFailure} if the local folder has been replaced */

@@ -279,7 +279,7 @@ async function runRound(
   const isOutdated = checked.replaced.length > 0 && !isLast;
   const survey = { ...checked, ...holdUnsent(checked) };
   const wanted = planRound(survey, { isPaused: rounds.restores.isHolding || state.isUnapproved });
-  const permitted = withoutForbidden(rounds, wanted);
+  const permitted = withoutForbidden(rounds, keepingInUse(rounds, { plan: wanted, survey }));
   // After an undo, sync pauses uploads until the plan has no local changes. Removing them from the
   // plan here would end that pause, and let the files of ransomware through.
   const plan = rounds.restores.isHolding
@@ -420,6 +420,19 @@ function markClean(
     if (isClean && !mayBeRenamed) database.run("DELETE FROM dirty WHERE name = ?", name);
     else database.markDirty(name);
   }
+}
+
+/** Turns the uploads that a lock has refused into conflict copies. */
+function keepingInUse(
+  { inUse }: Pass,
+  { plan, survey }: { readonly plan: SyncPlan; readonly survey: Survey },
+): SyncPlan {
+  const steps = plan.steps.map((step): Step =>
+    step.deed === "push" && inUse.has(step.name) && survey.there.has(step.name)
+      ? { ...step, deed: "keep both" }
+      : step
+  );
+  return { ...plan, steps };
 }
 
 /** Removes the steps that would change a read-only pool folder, and reports them as errors. */

@@ -87,6 +87,11 @@ export function isMeanwhile(error: unknown): boolean {
     hasCode(error, "conflict", "exists", "precondition_failed", "not_found");
 }
 
+/** Whether the pool refused a step because another computer has locked the file. */
+export function isInUse(error: unknown): boolean {
+  return hasCode(error, "precondition_failed") && error.data["locked"] === true;
+}
+
 /** Notes a name that needs no step. */
 export function noteSettled(
   name: string,
@@ -209,12 +214,17 @@ function stored({ remote }: Round, file: KnownFile): KnownFile {
   return file;
 }
 
+/** The preconditions of every change of a file in the pool. */
+function conditionOf({ remote, host }: Pick<Round, "remote" | "host">) {
+  return { ...remote.condition, unlessLocked: host.lockHolder };
+}
+
 async function deleteInPool(
   { context, remote, host }: Round,
   { name, cid, moved = false }: Pick<KnownFile, "name" | "cid"> & { moved?: boolean | string },
 ): Promise<void> {
   const operation = moved ? undefined : host.tagDeletion?.();
-  const options = { cid, moved, ...operation && { operation }, ...remote.condition };
+  const options = { cid, moved, ...operation && { operation }, ...conditionOf({ remote, host }) };
   await context.client.files.delete(name, { ...options, mayBeSave: !moved });
   remote.record({ name, file: null });
 }
@@ -246,7 +256,7 @@ async function renameInPool(
   const { context: { client }, remote, folder, survey: { here } } = round;
   const innerOf = (name: string) => name.slice(folder.length + 1).normalize("NFC");
   requireSendable(round, { name: innerOf(to), from: innerOf(formerly), here });
-  const move = { ...options, ...remote.condition, formerly, move: true };
+  const move = { ...options, ...conditionOf(round), formerly, move: true };
   const file = stored(round, await client.files.link(to, cid, move));
   remote.record({ name: formerly, file: null });
   return file;
@@ -289,7 +299,7 @@ async function push(round: Round, name: string): Promise<Transfer> {
     partBytes: context.options.partBytes,
     operation: round.operation,
   };
-  const file = await send(context, { ...upload, ...counting, ...round.remote.condition }).catch(
+  const file = await send(context, { ...upload, ...counting, ...conditionOf(round) }).catch(
     (error) => {
       throw infoAt(found.path) === undefined ? changedMeanwhile(found.path) : error;
     },
@@ -575,7 +585,7 @@ async function setModeThere(round: Round, { deed, name }: Step): Promise<string>
   } else {
     const [whole, { mtime, mode }] = [await composedName(round, name), local];
     // With its own name as the old one, the file keeps the headers that S3 clients gave.
-    const same = { formerly: whole, onlyIf: { cid }, ...round.remote.condition };
+    const same = { formerly: whole, onlyIf: { cid }, ...conditionOf(round) };
     const file = await client.files.link(whole, cid, { ...same, mtime, mode });
     note(round, { name, local, file: stored(round, file) });
   }

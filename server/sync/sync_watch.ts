@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { basename, join, relative, sep } from "node:path";
 import { changeWaitSecondsMax } from "../../shared/api/change_answers.ts";
 import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
+import { isOwnerFile } from "../../shared/sync/owner_files.ts";
 import { parentFolder } from "../../shared/sync/sides.ts";
 import { type WatchListener, WatchThread } from "../platform/disk/watch_thread.ts";
 import { untilAborted } from "../platform/work/until_aborted.ts";
@@ -175,6 +176,7 @@ export class SyncWatch implements WatchListener {
     if (isIgnored(parentFolder(name))) return;
     if (kind === "modify") this.#synced.scanner?.report([name]);
     else this.#synced.scanner?.reportMoved(name);
+    if (isOwnerFile(name)) return this.#note();
     // Do not start a pass for an ignored file, such as a log that is written constantly.
     if (isIgnored(name) && isIgnored(`${name}/`)) return;
     if (kind === "remove") {

@@ -52,7 +52,8 @@ interface UploadGuard {
 }
 
 /** How one file is pushed. */
-export interface PushOptions extends Pick<WriteOptions, "unlessRenamed" | "operation"> {
+export interface PushOptions
+  extends Pick<WriteOptions, "unlessRenamed" | "unlessLocked" | "operation"> {
   readonly task: Task;
   readonly encrypt: EncryptFor | undefined;
   readonly progress: Progress;
@@ -114,6 +115,7 @@ export async function pushFile(
     ...form,
     onlyIf,
     unlessRenamed: given.unlessRenamed,
+    unlessLocked: given.unlessLocked,
     operation: given.operation,
     onWait: ({ message }: Error) => progress.wait(printable(`${name} is waiting: ${message}`)),
   };

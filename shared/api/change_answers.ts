@@ -13,6 +13,12 @@ export const changeWaitSecondsMax = 50;
  */
 export const unlessRenamedHeader = "skyring-unless-renamed";
 
+/**
+ * A request header with the ID of a lock holder. It makes a write fail if the file has a WebDAV
+ * lock whose owner does not contain that ID.
+ */
+export const unlessLockedHeader = "skyring-unless-locked";
+
 const folder = v.nullable(v.pipe(text, v.description("Null if it is outside the caller's view")));
 
 const renames = v.array(v.object({

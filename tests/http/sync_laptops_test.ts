@@ -3,8 +3,15 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { until } from "../e2e/until.ts";
 import { change, failureOf, withDeno } from "../unit/server/sync/synced_folders.ts";
-import { computersOf, filesIn, textOn, withComputer } from "./computer_bench.ts";
+import {
+  type ComputerBench,
+  computersOf,
+  filesIn,
+  textOn,
+  withComputer,
+} from "./computer_bench.ts";
 
 Deno.test("the terminal and the dashboard name a colleague's pattern that stops synced files", () =>
   withComputer(async ({ once, run, root, shared, browser, office }) => {
@@ -70,4 +77,84 @@ Deno.test("a clone that keeps its machine ID is recognized by its name and adapt
     assert.equal(await countAfterSync("sync-7d4b9c6f5-x2kqz", "aa:04"), 1);
     assert.equal(await countAfterSync("laptop", "aa:02"), 2);
     assert.equal(await countAfterSync("laptop", "aa:03"), 2);
+  }));
+
+const lockRequest = '<lockinfo xmlns="DAV:"><lockscope><exclusive/></lockscope>' +
+  "<locktype><write/></locktype><owner>Anna</owner></lockinfo>";
+
+/** Sends a WebDAV request as Dora, for a file in her home folder. */
+async function dav({ url }: ComputerBench, line: string, init: RequestInit = {}) {
+  const [method, name] = line.split(" ") as [string, string];
+  const response = await fetch(`${url}/dav/dora/${name}`, { method, ...init });
+  const { status, headers } = response;
+  return { status, text: await response.text(), token: headers.get("lock-token") ?? "" };
+}
+
+Deno.test("sync neither replaces, renames nor deletes a file that a drive has locked", () =>
+  withComputer(async (bench) => {
+    const { root, once } = bench;
+    const names = ["small.xlsx", "large.xlsx", "deleted.xlsx", "renamed.xlsx"];
+    await once();
+    for (const name of names) change(root, name, name);
+    await once();
+    const tokens = new Map<string, string>();
+    for (const name of names) {
+      tokens.set(name, (await dav(bench, `LOCK ${name}`, { body: lockRequest })).token);
+    }
+    const large = "x".repeat(2 ** 20 + 1);
+    change(root, "small.xlsx", "edited");
+    change(root, "large.xlsx", large);
+    change(root, "deleted.xlsx", undefined);
+    Deno.renameSync(join(root, "renamed.xlsx"), join(root, "other.xlsx"));
+    const told = await failureOf(bench, "sync", "--all", "--once", "--part-size=1MiB", root);
+    for (const name of ["deleted", "renamed"]) {
+      assert.match(told, new RegExp(`dora/${name}.xlsx: it is in use on another computer`));
+    }
+    const local = filesIn(root);
+    for (const [stem, text] of [["small", "edited"], ["large", large]]) {
+      const copy = Object.keys(local).find((name) => name.startsWith(`${stem} (conflict`)) ?? "";
+      assert.ok(local[copy] === text && (await dav(bench, `GET ${encodeURI(copy)}`)).text === text);
+      assert.equal(local[`${stem}.xlsx`], `${stem}.xlsx`);
+    }
+    for (const [name, token] of tokens) {
+      assert.equal((await dav(bench, `GET ${name}`)).text, name);
+      const saving = { body: name, headers: { if: `(${token})` } };
+      assert.equal((await dav(bench, `PUT ${name}`, saving)).status, 204);
+      await dav(bench, `UNLOCK ${name}`, { headers: { "lock-token": token } });
+    }
+    await once();
+    const left = await bench.office.names();
+    const kept = ["deleted", "renamed", "other"].filter((one) => left.includes(`dora/${one}.xlsx`));
+    assert.deepEqual(kept, ["other"]);
+  }));
+
+Deno.test("a running sync locks a document while its owner file exists", () =>
+  withComputer(async (bench) => {
+    const { root, run, warnings } = bench;
+    const isLocked = async (name: string) =>
+      (await dav(bench, `PROPFIND ${name}`, { headers: { depth: "0" } })).text.includes("Skyring");
+    for (const name of ["minutes.docx", "plan.ods", "old.ods", "taken.ods"]) {
+      change(root, name, "1");
+    }
+    await run("sync", "--once", root, "dora");
+    await dav(bench, "LOCK taken.ods", { body: lockRequest });
+    for (const name of ["old", "plan", "taken"]) change(root, `.~lock.${name}.ods#`, "Dora");
+    Deno.utimeSync(join(root, ".~lock.old.ods#"), 1, 1);
+    const running = run("sync", root);
+    try {
+      await until("the lock at startup", () => isLocked("plan.ods"));
+      await until("the warning", () => /taken.ods is in use/.test(warnings.join()));
+      change(root, "~$inutes.docx", "Dora");
+      await until("the lock", () => isLocked("minutes.docx"));
+      change(root, "minutes.docx", "2");
+      await until("the save", async () => (await dav(bench, "GET minutes.docx")).text === "2");
+      assert.equal((await dav(bench, "PUT minutes.docx", { body: "3" })).status, 423);
+      change(root, "~$inutes.docx", undefined);
+      await until("the unlock", async () => !await isLocked("minutes.docx"));
+      assert.equal(await isLocked("old.ods"), false);
+    } finally {
+      bench.interrupt();
+      await running;
+    }
+    assert.equal(await isLocked("plan.ods"), false);
   }));

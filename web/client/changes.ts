@@ -4,6 +4,7 @@
 import {
   changesAnswer,
   changeWaitSecondsMax,
+  unlessLockedHeader,
   unlessRenamedHeader,
 } from "../../shared/api/change_answers.ts";
 import { changeApi } from "../../shared/api/endpoints/change_endpoints.ts";
@@ -38,6 +39,14 @@ export interface RenameCondition {
   readonly unlessRenamed?: string | undefined;
 }
 
+export interface LockCondition {
+  /**
+   * The ID of a lock holder. A change of a given version fails with `precondition_failed` and
+   * `locked` if the file has a WebDAV lock whose owner does not contain this ID.
+   */
+  readonly unlessLocked?: string | undefined;
+}
+
 /** One page of changes. */
 export interface ChangePage extends Omit<Shaped<typeof changesAnswer>, "items"> {
   /** The current state of each changed name. `file` is null if the name has no file now. */
@@ -52,6 +61,11 @@ const responseMs = 30_000;
 /** The request headers for the option `unlessRenamed`. */
 export function renameHeaders(cursor: string | undefined): Record<string, string> {
   return cursor === undefined ? {} : { [unlessRenamedHeader]: cursor };
+}
+
+/** The request headers for the option `unlessLocked`. */
+export function lockHeaders(holder: string | undefined): Record<string, string> {
+  return holder === undefined ? {} : { [unlessLockedHeader]: holder };
 }
 
 /** Fetches one page of changes. @throws {SkyringError} cursor_expired, or any request error */

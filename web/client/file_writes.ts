@@ -10,10 +10,10 @@ import type { EncryptFor } from "./encryption.ts";
 import { type LargeUpload, PartUploads } from "./part_uploads.ts";
 import type { Progress } from "./sent_body.ts";
 import { UploadBatches } from "./upload_batches.ts";
-import { type RenameCondition, renameHeaders } from "./changes.ts";
+import { type LockCondition, lockHeaders, type RenameCondition, renameHeaders } from "./changes.ts";
 
 /** How a name gets its content. */
-export interface WriteOptions extends CallOptions, FileAttributes, RenameCondition {
+export interface WriteOptions extends CallOptions, FileAttributes, RenameCondition, LockCondition {
   /** Copies of each block, 1 to 9. Default: the pool's own number, normally 3. */
   readonly replicas?: number | undefined;
   /** The k of a code k+m, with `replicas` as m+1; 1 for whole copies. Default: the policy's. */
@@ -86,13 +86,13 @@ export class FileWrites {
   /** @returns the node's description of the file */
   async write(
     name: string,
-    { replicas, need, onlyIf, unlessRenamed, signal, patienceMs, onWait, mtime, mode, operation }:
+    { replicas, need, onlyIf, signal, patienceMs, onWait, mtime, mode, operation, ...unless }:
       WriteOptions,
     { sent, batched, beforeCommit, ...write }: Write,
   ): Promise<unknown> {
     const attributes = { mtime: mtime?.toString(), mode: mode?.toString(8) };
     const query = { ...write.query, ...attributes, replicas, need, operation };
-    const headers = renameHeaders(unlessRenamed);
+    const headers = { ...renameHeaders(unless.unlessRenamed), ...lockHeaders(unless.unlessLocked) };
     if (onlyIf === "absent") headers["if-none-match"] = "*";
     else if (onlyIf !== undefined) headers["if-match"] = `"${onlyIf.cid}"`;
     const [call, params] = [{ signal, patienceMs, onWait }, { name }];

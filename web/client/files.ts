@@ -37,6 +37,8 @@ import {
   type ChangeOptions,
   type ChangePage,
   fetchChanges,
+  type LockCondition,
+  lockHeaders,
   type RenameCondition,
   renameHeaders,
 } from "./changes.ts";
@@ -111,15 +113,15 @@ export class Files {
 
   /** Gives a name to content that the pool has. This also restores deleted files for a while. */
   async link(name: string, cid: string, options: LinkOptions = {}): Promise<FileInfo> {
-    const { formerly, move, signal, patienceMs, onWait, unlessRenamed } = options;
+    const { formerly, move, signal, patienceMs, onWait, unlessRenamed, unlessLocked } = options;
     const old = formerly && await this.#hidden(formerly, checkOldName);
     const like = options.like && await this.#hidden(options.like, checkOldName);
     const query = { from: cid, formerly: old, like, move };
     const answer = await this.#write(name, options, { query });
     const file = await this.#infoOf(answer);
     if (move && formerly && formerly !== file.name && !(answer as { moved?: boolean }).moved) {
-      const removal = { signal, patienceMs, onWait, unlessRenamed, cid, moved: file.name };
-      await this.delete(formerly, removal);
+      const removal = { signal, patienceMs, onWait, unlessRenamed, unlessLocked };
+      await this.delete(formerly, { ...removal, cid, moved: file.name });
     }
     return file;
   }
@@ -259,7 +261,7 @@ export class Files {
    */
   async delete(
     name: string,
-    options: CallOptions & RenameCondition & {
+    options: CallOptions & RenameCondition & LockCondition & {
       readonly cid?: string;
       readonly moved?: boolean | string;
       /** An ID by which `trash.restore()` can undo exactly this deletion. */
@@ -268,8 +270,8 @@ export class Files {
       readonly mayBeSave?: boolean;
     } = {},
   ): Promise<void> {
-    const { cid, moved, operation, mayBeSave, unlessRenamed, ...call } = options;
-    const headers = renameHeaders(unlessRenamed);
+    const { cid, moved, operation, mayBeSave, unlessRenamed, unlessLocked, ...call } = options;
+    const headers = { ...renameHeaders(unlessRenamed), ...lockHeaders(unlessLocked) };
     if (cid !== undefined) headers["if-match"] = `"${cid}"`;
     const to = typeof moved === "string" ? await this.#hidden(moved, checkOldName) : undefined;
     const query = { moved: Boolean(moved), to, operation: operation || undefined, save: mayBeSave };

@@ -2,12 +2,13 @@
 // nodes: whoever changes a file decides by the same register. A folder's locks are in its mark, and
 // every change below reads the marks of the folders above.
 //
-// Locks bind the clients of WebDAV alone. If another program replaces a locked file, the lock is
-// gone. Its owner then learns that the file has changed, instead of overwriting it.
+// Locks bind WebDAV clients and `sync` (lock_condition.ts). If another program replaces a locked
+// file, the lock is gone. Its owner then learns that the file has changed, and cannot overwrite it.
 // Source: RFC 4918, 6 and 7
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { filePages, openIfThere } from "../../engine/files/pool_reads.ts";
+import { type Lock, locksIn } from "../../../shared/files/drive_locks.ts";
 import { locksHeader } from "../../../shared/files/file_labels.ts";
 import type { KnownFile } from "../../engine/files/pool.ts";
 import { element, repairedXml, text } from "../http/xml.ts";
@@ -17,30 +18,6 @@ import { type DavPorts, hrefOf, parentOf } from "./dav_request.ts";
 const locksBytesMax = 8_192;
 
 type Headers = Readonly<Record<string, string>>;
-
-export interface Lock {
-  readonly token: string;
-  readonly scope: "exclusive" | "shared";
-  /** Whether it also locks all below a folder. */
-  readonly isDeep: boolean;
-  /** What the client says of its user, as XML. */
-  readonly owner: string;
-  /** In milliseconds since the epoch. */
-  readonly until: number;
-  /** The record that it was made for: one that is renamed by other programs takes none along. */
-  readonly record: string;
-}
-
-/** The locks in a record that have not expired. @throws never */
-export function locksIn(
-  { name, headers }: { readonly name: string; readonly headers?: Headers | undefined },
-  now: number,
-): readonly Lock[] {
-  const stored = headers?.[locksHeader];
-  if (stored === undefined) return [];
-  const locks: readonly Lock[] = JSON.parse(stored);
-  return locks.filter(({ until, record }) => until > now && record === name);
-}
 
 /** Headers with other locks. @throws {SkyringError} full: there are too many */
 export function withLocks(headers: Headers, locks: readonly Lock[]): Headers {

@@ -11,7 +11,8 @@ import { childrenOf, type Element, element, text, type XmlName, xmlOf } from "..
 import { isDateProperty, parseClientDate } from "./client_dates.ts";
 import { DavError, multistatusOf } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, documentIn, hrefOf } from "./dav_request.ts";
-import { type Lock, locksIn, locksOver, lockXml } from "./locks.ts";
+import { type Lock, locksIn } from "../../../shared/files/drive_locks.ts";
+import { locksOver, lockXml } from "./locks.ts";
 import { assertMatches, evaluateIf, requireAccess } from "./preconditions.ts";
 import { prefetch } from "./prefetch.ts";
 import {

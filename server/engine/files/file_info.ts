@@ -34,7 +34,8 @@ export function conditionHolds(
   if (condition === undefined) return true;
   if (condition.kind === "judged") return condition.allows(current, entry);
   if (condition.kind !== "matches") return current === undefined;
-  return current !== undefined && condition.cids.includes(current.cid);
+  return current !== undefined && condition.cids.includes(current.cid) &&
+    (condition.isFree?.(current) ?? true);
 }
 
 /** Counts usable owners of the root, as an estimate of the file's copies. @throws never */

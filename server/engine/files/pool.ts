@@ -181,8 +181,12 @@ export type WriteCondition =
     readonly kind: "judged";
     readonly allows: (current: KnownFile | undefined, entry?: FileEntry) => boolean;
   }
-  /** The current CID must be one of these (If-Match). */
-  | { readonly kind: "matches"; readonly cids: readonly Cid[] };
+  /** The current CID must be one of these (If-Match), and the file must pass `isFree`. */
+  | {
+    readonly kind: "matches";
+    readonly cids: readonly Cid[];
+    readonly isFree?: ((current: KnownFile) => boolean) | undefined;
+  };
 
 /** How content that the pool has gets a name. Labels and attributes replace those of the source. */
 export type NameOptions = Omit<PushOptions, "contentLength" | "digests">;

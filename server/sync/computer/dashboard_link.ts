@@ -165,6 +165,7 @@ export class DashboardLink implements AsyncDisposable {
     const { controls } = this.#options;
     const choosing: SyncHost = {
       controls,
+      lockHolder: this.#overview.id,
       choices: () => controls.choices,
       onSelection: (deselected, localOnly) => {
         this.#recordSelection(linked, deselected);

@@ -10,23 +10,34 @@ import { openIfThere } from "../../../engine/files/pool_reads.ts";
 import { type FileAttributes, kindOf } from "../../../../shared/files/file_attributes.ts";
 import type { FileInfo, NameOptions, Pool, PushResult } from "../../../engine/files/pool.ts";
 import type { Asked } from "../../app/serve.ts";
-import { etagOf, writeCondition } from "../../http/conditions.ts";
+import { etagOf } from "../../http/conditions.ts";
 import { requestDigests } from "../../http/digests.ts";
 import { callerOf, checkedName, contentLength, parseCid } from "../../http/requests.ts";
 import { chunksOf } from "../../http/plain_request.ts";
 import { type JsonResponse, jsonResponse } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
+import { type LockGuard, unlessLocked } from "./lock_condition.ts";
 import { renameCondition } from "./rename_condition.ts";
 import { notFound } from "../../../../shared/files/entry_changes.ts";
 
 type Upload = Omit<Asked<typeof fileApi.uploadFile>, "body" | "connection">;
 
 /** Stores or links, and answers 201 or 200. @throws {SkyringError} of the request or the pool */
-export async function pushFile(asked: Upload, services: Services): Promise<JsonResponse<FileInfo>> {
+export function pushFile(asked: Upload, services: Services): Promise<JsonResponse<FileInfo>> {
+  const { request } = asked;
+  return unlessLocked({ request, now: services.now }, (guard) => store(asked, services, guard));
+}
+
+async function store(
+  asked: Upload,
+  services: Services,
+  { isFree, ...guard }: LockGuard,
+): Promise<JsonResponse<FileInfo>> {
   const { pool } = services;
   const { request, query } = asked;
   const options = {
     ...pushOptions(asked),
+    ...guard,
     finalCheck: renameCondition(request, services),
   };
   const { from } = query;
@@ -38,7 +49,8 @@ export async function pushFile(asked: Upload, services: Services): Promise<JsonR
         "Cannot use a request body together with the 'from' parameter",
       );
     }
-    const { moved, ...result } = await nameContent(pool, { cid: parseCid(from), query, options });
+    const cid = parseCid(from);
+    const { moved, ...result } = await nameContent(pool, { cid, query, options, isFree });
     return pushAnswer({ ...result, info: { ...result.info, ...moved && { moved } } });
   }
   if (request.headers.has("content-range")) {
@@ -58,7 +70,7 @@ export async function pushFile(asked: Upload, services: Services): Promise<JsonR
 /** It is a rename or a copy only if the file that the client names has this content. */
 async function nameContent(
   pool: Pool,
-  { cid, query, options }: {
+  { cid, query, options, isFree }: Pick<LockGuard, "isFree"> & {
     readonly cid: Cid;
     readonly query: Upload["query"];
     readonly options: NameOptions;
@@ -80,7 +92,7 @@ async function nameContent(
   // A folder marker needs the checks of a deletion, so its client sends one.
   const moved = isMove && name !== options.name && !name.endsWith("/");
   if (moved) await options.finalCheck?.(name);
-  const condition = { kind: "matches", cids: [cid] } as const;
+  const condition = { kind: "matches", cids: [cid], isFree } as const;
   return { ...await pool.rename({ name, condition }, { ...options, keepsCopy: !moved }), moved };
 }
 
@@ -92,7 +104,6 @@ function pushOptions({ params, query, request }: Upload): NameOptions {
     name: checkedName(params.name, isMark ? checkMark : checkName),
     ...callerOf(request),
     ...form,
-    condition: writeCondition(request.headers),
     operation: query.operation,
     ...attributes,
   };

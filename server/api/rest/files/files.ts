@@ -8,7 +8,7 @@ import { allowed, checkOldName } from "../../../../shared/base/name.ts";
 import { keepEmptiedFolders } from "../../../engine/access/links/shared_folders.ts";
 import type { App } from "../../app/routes.ts";
 import { serve } from "../../app/serve.ts";
-import { etagOf, writeCondition } from "../../http/conditions.ts";
+import { etagOf } from "../../http/conditions.ts";
 import { poolAsked } from "./asked_pool.ts";
 import { pullFile } from "./file_pull.ts";
 import { pushFile } from "./file_push.ts";
@@ -17,6 +17,7 @@ import { listFiles, listPast, viewFile } from "./file_views.ts";
 import { callerOf, checkedName } from "../../http/requests.ts";
 import { jsonResponse, staleHeader } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
+import { unlessLocked } from "./lock_condition.ts";
 import { renameCondition } from "./rename_condition.ts";
 import { isThumbnailView, thumbnailResponse } from "./thumbnail.ts";
 import { requireCurrent } from "../../../engine/files/pool_reads.ts";
@@ -59,12 +60,13 @@ export function routeFiles(app: App, services: Services): void {
   });
   serve(app, fileApi.deleteFile, async ({ params, query, request }) => {
     const name = checkedName(params.name, checkOldName);
-    const condition = writeCondition(request.headers);
     const { moved, to, operation, save } = query;
     const movedTo = to && allowed(checkOldName(to));
     const reason = moved ? { renamed: { to: movedTo }, isMarker: true } : { mayBeSave: save };
-    await renameCondition(request, services)?.(name);
-    await pool.remove(name, { ...callerOf(request), operation, condition, ...reason });
+    await unlessLocked({ request, now: services.now }, async ({ condition }) => {
+      await renameCondition(request, services)?.(name);
+      await pool.remove(name, { ...callerOf(request), operation, condition, ...reason });
+    });
     await keepEmptiedFolders(services, name);
   });
   serve(app, fileApi.setFileCopies, async ({ params, body, request }) => {

@@ -13,12 +13,12 @@ import {
 import type { App } from "../../app/routes.ts";
 import { serve } from "../../app/serve.ts";
 import type { Services } from "../../app/services.ts";
-import { writeCondition } from "../../http/conditions.ts";
 import { requestDigests } from "../../http/digests.ts";
 import { chunksOf } from "../../http/plain_request.ts";
 import { callerOf, checkedName, contentLength } from "../../http/requests.ts";
 import { jsonResponse } from "../../http/responses.ts";
 import { attributesOf, formOf, pushAnswer } from "./file_push.ts";
+import { unlessLocked } from "./lock_condition.ts";
 import { renameCondition } from "./rename_condition.ts";
 
 /** Adds the routes. */
@@ -28,28 +28,32 @@ export function routeParts(app: App, services: Services): void {
   serve(app, partApi.startUpload, async ({ query, body, request }) => {
     const { name, ...wish } = body;
     const form = formOf(query);
-    const asked = { condition: writeCondition(request.headers), signal: request.signal };
+    const asked = { name: checkedName(name), ...wish, ...form, signal: request.signal };
     return jsonResponse(
-      await uploads.begin({ name: checkedName(name), ...wish, ...form, ...asked }),
+      await unlessLocked(
+        { request, now: services.now },
+        ({ condition }) => uploads.begin({ ...asked, condition }),
+      ),
     );
   });
   serve(app, partApi.getUpload, async ({ params }) => jsonResponse(await uploads.list(params.id)));
   routePartContent(app, uploads);
   serve(app, partApi.completeUpload, async ({ params, query, body, request }) => {
     const attributes = attributesOf(query);
-    const asked = {
-      ...callerOf(request),
-      ...attributes,
-      condition: writeCondition(request.headers),
-    };
+    const asked = { ...callerOf(request), ...attributes };
     const { operation } = query;
     const finalCheck = renameCondition(request, services);
     return pushAnswer(
-      await uploads.complete(params.id, {
-        cids: body.parts,
-        signal: request.signal,
-        name: (parts, file) => pool.join(parts, { ...file, ...asked, operation, finalCheck }),
-      }),
+      await unlessLocked(
+        { request, now: services.now },
+        ({ isFree: _, ...guard }) =>
+          uploads.complete(params.id, {
+            cids: body.parts,
+            signal: request.signal,
+            name: (parts, file) =>
+              pool.join(parts, { ...file, ...asked, ...guard, operation, finalCheck }),
+          }),
+      ),
     );
   });
   serve(app, partApi.cancelUpload, ({ params }) => uploads.abort(params.id));

@@ -1,0 +1,156 @@
+// Holds a WebDAV lock on each document that is open on this computer. Drives then show it as in
+// use, and other computers save their edits as conflict copies.
+//
+// Locks only prevent conflicts, so a failure here never affects the sync. A lock expires by itself
+// if the computer sleeps or loses its connection.
+
+import { dirname, join } from "node:path";
+import { hasCode, isSkyringError } from "../../shared/base/errors.ts";
+import { encodeName, lastSegment } from "../../shared/base/name.ts";
+import { documentsOf } from "../../shared/sync/owner_files.ts";
+import { parentFolder } from "../../shared/sync/sides.ts";
+import type { Ask } from "../../web/client/connection.ts";
+import { bodyOf } from "../../web/client/sent_body.ts";
+import { namesIn } from "../platform/disk/durable_file.ts";
+import { infoAt } from "../transfer/local/local_entry.ts";
+import type { SyncContext } from "./sync_context.ts";
+import type { SyncSession } from "./sync_pass.ts";
+
+const lockSeconds = 600;
+const renewMs = 180_000;
+/** An older owner file was probably left by a crash, and must not lock its document forever. */
+const ownerFileMsMax = 24 * 3_600_000;
+/** Limits the requests for a folder that was copied with many owner files. */
+const locksMax = 100;
+/** The timeout of a request, and of one that must not delay the exit after Ctrl-C. */
+const [requestMsMax, exitMsMax] = [10_000, 400];
+const lockedStatus = 423;
+
+type Session = Pick<SyncSession, "root" | "folder" | "scanner" | "host">;
+
+interface Claim {
+  /** Undefined if the pool has not granted the lock. */
+  readonly token: string | undefined;
+  readonly at: number;
+  readonly isTaken?: boolean;
+}
+
+/** The locks of one synced folder. Disposal releases them. */
+export class DocumentLocks implements AsyncDisposable {
+  readonly #context: SyncContext;
+  readonly #session: Session;
+  /** By the document's full name in the pool. */
+  readonly #claims = new Map<string, Claim>();
+  #working = Promise.resolve();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #isClosed = false;
+
+  constructor(context: SyncContext, session: Session) {
+    [this.#context, this.#session] = [context, session];
+  }
+
+  /**
+   * Locks the open documents in the background, and unlocks the others. A closed document stays
+   * locked while `isUnsent` is true for its path in the folder, so that its last save cannot lose.
+   */
+  update(isUnsent: (name: string) => boolean = () => false): void {
+    const { scanner, host } = this.#session;
+    // WebDAV knows only the encrypted names.
+    if (host.lockHolder === undefined || this.#context.options.hidesNames) return;
+    if (this.#isClosed || scanner.ownerFiles.size + this.#claims.size === 0) return;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.update(), renewMs / 3);
+    this.#working = this.#working.then(() => this.#reconcile(isUnsent)).catch(() => undefined);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    await this.#working;
+    await Promise.all([...this.#claims.keys()].map((name) => this.#release(name)));
+  }
+
+  async #reconcile(isUnsent: (name: string) => boolean): Promise<void> {
+    const prefix = `${this.#session.folder}/`;
+    const open = findOpenDocuments(this.#session).slice(0, locksMax).map((name) => prefix + name);
+    for (const name of [...this.#claims.keys()]) {
+      if (!open.includes(name) && !isUnsent(name.slice(prefix.length))) await this.#release(name);
+    }
+    for (const name of open) {
+      const [old, at] = [this.#claims.get(name), this.#context.now()];
+      if (this.#isClosed) return;
+      // A new document can be locked as soon as it is uploaded, so a refusal is not remembered.
+      if (old?.token !== undefined && at - old.at < renewMs) continue;
+      const claim = { at, ...await this.#claim(name, old?.token) };
+      this.#claims.set(name, claim);
+      if (!claim.isTaken || old?.isTaken) continue;
+      const text = `${name} is in use on another computer; your changes become a conflict copy`;
+      this.#context.emit({ kind: "warning", text });
+    }
+  }
+
+  /** Renews a lock, or takes a new one. @throws never */
+  async #claim(name: string, token: string | undefined): Promise<Omit<Claim, "at">> {
+    const holder = this.#session.host.lockHolder ?? "";
+    // Without If-Match, locking a missing file would create it.
+    const headers = { "timeout": `Second-${lockSeconds}`, "depth": "0", "if-match": "*" };
+    const ask = token === undefined
+      ? { headers, body: bodyOf(lockRequestOf(holder)) }
+      : { headers: { ...headers, if: `(<${token}>)` } };
+    try {
+      return { token: tokenIn(await this.#send("LOCK", { name, ...ask }), holder) };
+    } catch (error) {
+      if (token !== undefined) {
+        return hasCode(error, "precondition_failed") ? this.#claim(name, undefined) : { token };
+      }
+      if (!isSkyringError(error) || error.data["status"] !== lockedStatus) return { token };
+      // After a crash, the lock is this computer's own.
+      const found = await this.#send("PROPFIND", { name, headers: { depth: "0" } }).catch(() => "");
+      const own = tokenIn(found, holder);
+      return own === undefined ? { token, isTaken: found !== "" } : { token: own };
+    }
+  }
+
+  async #release(name: string): Promise<void> {
+    const token = this.#claims.get(name)?.token;
+    this.#claims.delete(name);
+    if (token === undefined) return;
+    const exiting = this.#context.signal.aborted && { isCleanup: true, quietMs: exitMsMax };
+    const headers = { "lock-token": `<${token}>` };
+    await this.#send("UNLOCK", { name, headers, ...exiting }).catch(() => undefined);
+  }
+
+  async #send(method: string, { name, ...ask }: Ask & { readonly name: string }): Promise<string> {
+    const options = { patienceMs: 0, quietMs: requestMsMax, ...ask };
+    return await (await this.#context.client.request(method, `/dav/${encodeName(name)}`, options))
+      .text();
+  }
+}
+
+/** Lists the documents that have an owner file, and forgets the owner files that are gone. */
+function findOpenDocuments({ root, scanner: { ownerFiles } }: Session): string[] {
+  return [...ownerFiles].flatMap(([name, spelling]) => {
+    const path = join(root, spelling);
+    try {
+      if (Date.now() - (infoAt(path)?.mtime?.getTime() ?? 0) < ownerFileMsMax) {
+        const siblings = namesIn(dirname(path)).map((one) => one.normalize("NFC"));
+        return documentsOf(lastSegment(name), siblings).map((one) => parentFolder(name) + one);
+      }
+    } catch {
+      // The sync pass reports an unreadable folder.
+    }
+    ownerFiles.delete(name);
+    return [];
+  });
+}
+
+function lockRequestOf(holder: string): string {
+  return '<D:lockinfo xmlns:D="DAV:"><D:lockscope><D:exclusive/></D:lockscope>' +
+    `<D:locktype><D:write/></D:locktype><D:owner>Skyring sync ${holder}</D:owner></D:lockinfo>`;
+}
+
+/** The token of the holder's lock in a `lockdiscovery` element. */
+function tokenIn(xml: string, holder: string): string | undefined {
+  const lock = xml.split("<D:activelock>").slice(1).find((one) => one.includes(holder));
+  return /<D:locktoken><D:href>([^<]+)/.exec(lock ?? "")?.[1];
+}

@@ -1,0 +1,22 @@
+// Owner files: Microsoft Office and LibreOffice create one beside each document that is open.
+
+import { lastSegment } from "../base/name.ts";
+
+/** Word replaces the first characters of a longer name with `~$`. */
+const wordStemMax = 6;
+
+/** Whether a path has the name of an owner file. */
+export function isOwnerFile(name: string): boolean {
+  return /^(?:~\$.+|\.~lock\..+#)$/s.test(lastSegment(name));
+}
+
+/** Returns those of a folder's files that the owner file `owner` can belong to. */
+export function documentsOf(owner: string, siblings: readonly string[]): string[] {
+  const exact = siblings.filter((name) => owner === `~$${name}` || owner === `.~lock.${name}#`);
+  if (exact.length > 0) return exact;
+  return siblings.filter((name) => {
+    const [, stem = ""] = /^(.*)\.(?:do[ct][xm]?|rtf|odt)$/is.exec(name) ?? [];
+    const replaced = Math.min(2, stem.length - wordStemMax);
+    return replaced > 0 && name !== owner && owner === `~$${name.slice(replaced)}`;
+  });
+}
