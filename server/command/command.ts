@@ -26,6 +26,8 @@ export interface Command<Values = unknown> {
   readonly userFolder: string;
   /** The folder in which the command may keep caches. */
   readonly cacheRoot?: string;
+  /** The folder in which `sync` saves its state for `status`. Without it, nothing is saved. */
+  readonly statusRoot?: string;
   readonly signal: AbortSignal;
   /** Milliseconds of a steady clock. */
   readonly now: () => number;

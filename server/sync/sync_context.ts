@@ -4,6 +4,7 @@
 import type { FolderChoice } from "../../shared/team/computers/sync_settings.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import type { TransferContext } from "../transfer/transfer_context.ts";
+import type { StatusFile } from "./status_files.ts";
 import type { SyncSummary, Transfer } from "./sync_summary.ts";
 
 /** How to sync. */
@@ -66,6 +67,8 @@ export interface SyncContext extends TransferContext {
   readonly confirm: (question: string, signal: AbortSignal) => Promise<boolean | undefined>;
   /** Creates a client for the latest saved login. */
   readonly reconnect?: (() => Promise<SkyringClient>) | undefined;
+  /** Where the state is saved for `skyring status`. */
+  readonly statusFile?: StatusFile | undefined;
   /** A monotonic clock, in ms. */
   readonly now: () => number;
 }

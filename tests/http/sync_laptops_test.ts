@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { readSyncs } from "../../server/sync/status_files.ts";
+import { localStateOf } from "../../shared/sync/local_status.ts";
 import { until } from "../e2e/until.ts";
 import { change, failureOf, withDeno } from "../unit/server/sync/synced_folders.ts";
 import {
@@ -157,4 +159,47 @@ Deno.test("a running sync locks a document while its owner file exists", () =>
       await running;
     }
     assert.equal(await isLocked("plan.ods"), false);
+  }));
+
+Deno.test("status shows a member each folder's state, conflicts and questions", () =>
+  withComputer(async (bench) => {
+    const { root, run, once, given, extras, office, url } = bench;
+    extras.statusRoot = join(bench.folder, "home");
+    extras.addresses = { urls: [url], tokens: { [url]: bench.dora.key.secret } };
+    const status = async (isInSync: boolean) => {
+      const { said } = await run("status");
+      assert.equal(Reflect.get(given.at(-1) ?? {}, "isInSync"), isInSync, said);
+      return said;
+    };
+    assert.match(await status(false), /as dora\nno folder is synced here/);
+    const names = Array.from({ length: 22 }, (_, index) => `many/${index}.txt`);
+    await once();
+    for (const name of [...names, "a.txt"]) change(root, name, name);
+    await office.order("PUT /api/files/dora/a.txt", "other");
+    await once();
+    const said = await status(true);
+    assert.match(said, /dora\/: in sync after its last run\n {4}conflict: a \(conflict/);
+    assert.match(said, /team\/offers\/: in sync/);
+    for (const name of names) change(root, name, undefined);
+    await failureOf(bench, "sync", "--all", "--once", root);
+    assert.match(await status(false), /dora\/: waiting for your answer.*\n {4}question: .*22/);
+    await run("sync", "--all", "--once", "--force", root);
+    const running = run("sync", root);
+    try {
+      const shows = async (text: RegExp) => text.test((await run("status")).said);
+      await until("the running sync", () => shows(/dora\/: in sync$/m));
+      const cutOff = () => Promise.reject(new Error("no route"));
+      const { fetch } = globalThis;
+      globalThis.fetch = cutOff;
+      const offline = await status(false).finally(() => globalThis.fetch = fetch);
+      assert.match(offline, /^Cannot reach .*dora\/: offline.*conflict: a /s);
+    } finally {
+      bench.interrupt();
+      await running;
+    }
+    const [saved] = readSyncs(extras.statusRoot);
+    assert.equal(
+      saved && localStateOf({ ...saved, isOffline: false }, saved.folders[0]),
+      "stopped",
+    );
   }));

@@ -72,6 +72,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
       terminal,
       userFolder: userFolder(),
       cacheRoot: homeFolder(),
+      statusRoot: homeFolder(),
       signal,
       now: () => performance.now(),
     });

@@ -159,7 +159,7 @@ export class CurrentLogin implements AsyncDisposable {
  * is ready. @throws the signal's reason; with --once, the step's first error
  */
 export async function retryAtStartup<Result>(
-  { signal, emit, options }: SyncContext,
+  { signal, emit, options, statusFile }: SyncContext,
   step: () => Promise<Result>,
 ): Promise<Result> {
   for (let warned = "";; await waitFor(startRetryMs, signal)) {
@@ -171,6 +171,7 @@ export async function retryAtStartup<Result>(
       const message = retryMessageOf(error);
       if (message !== warned) emit({ kind: "warning", text: message });
       warned = message;
+      if (statusFile) statusFile.startError = message;
     }
   }
 }

@@ -6,10 +6,12 @@ import { backoffMs } from "../../../shared/base/backoff.ts";
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 import { callApi } from "../../../web/client/api_call.ts";
 import { retryMessageOf } from "../../command/cli_failure.ts";
+import { isFailureOfPool } from "../../command/command.ts";
+import type { LiveStatus } from "../status_files.ts";
 import type { SyncHost, SyncStatus } from "../sync_host.ts";
 import type { CurrentLogin } from "./current_login.ts";
 import { type Instructions, PoolUpdates } from "./pool_updates.ts";
-import { type Overview, questionIdOf, reportOf } from "./status_report.ts";
+import { folderStateOf, type Overview, questionIdOf, reportOf } from "./status_report.ts";
 import { SyncReporter } from "./sync_reporter.ts";
 import { Wakeup } from "./wakeup.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
@@ -56,6 +58,8 @@ export class DashboardLink implements AsyncDisposable {
   readonly #stop = new AbortController();
   #poll = new AbortController();
   #polling: Promise<void> | undefined;
+  /** Why the pool is unusable, which a folder without changes does not notice. */
+  #pollError: string | undefined;
 
   constructor(context: SyncContext, options: LinkOptions) {
     const { login, overview, controls } = options;
@@ -83,6 +87,7 @@ export class DashboardLink implements AsyncDisposable {
           isRepeatable: true,
         }),
     });
+    if (context.statusFile) context.statusFile.read = () => this.#liveStatus();
     login.onSwitch = () => this.restartPoll();
     login.onCheck = () => controls.reload();
     controls.onChange = ({ isInterrupt }) => {
@@ -221,6 +226,14 @@ export class DashboardLink implements AsyncDisposable {
     linked.deselected = deselected;
   }
 
+  #liveStatus(): LiveStatus {
+    return {
+      isPaused: this.#options.controls.report.isPaused,
+      errors: [...this.#pollError ? [this.#pollError] : [], ...this.#overview.errors ?? []],
+      folders: [...this.#folders].map(({ status }) => folderStateOf(status)),
+    };
+  }
+
   #report(): SyncReport {
     const { options } = this.#context;
     const overview = this.#overview;
@@ -265,6 +278,7 @@ export class DashboardLink implements AsyncDisposable {
       const signal = AbortSignal.any([stop, this.#poll.signal]);
       try {
         await this.#receive(signal);
+        this.#pollError = undefined;
         if (failures > 0) {
           this.#reporter.resend();
           this.retryStuck();
@@ -272,6 +286,7 @@ export class DashboardLink implements AsyncDisposable {
         failures = 0;
       } catch (error) {
         if (!signal.aborted) this.#options.login.recheck();
+        if (!signal.aborted && isFailureOfPool(error)) this.#pollError = retryMessageOf(error);
         // Warn only with --all. A single-folder sync reports connection failures itself.
         if (!signal.aborted && failures === 0 && options.isWholeView) {
           emit({ kind: "warning", text: retryMessageOf(error) });

@@ -4,6 +4,7 @@
 import { hostname } from "node:os";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { printable } from "../../../shared/base/visible.ts";
+import type { FolderState } from "../../../shared/sync/local_status.ts";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import {
   type ReportedQuestion,
@@ -114,6 +115,25 @@ export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): S
       settings,
       shares,
     },
+  };
+}
+
+/** Describes a folder for `skyring status`. It stays on this computer, so it has all names. */
+export function folderStateOf(status: SyncStatus): FolderState {
+  const { folder, phase, progress, failed, error, postponed = 0 } = status;
+  const broken = error ? [failureOf(error).message] : [];
+  return {
+    folder,
+    isBusy: phase === "scanning" || phase === "transferring" || postponed > 0,
+    progress: phase === "transferring" && progress
+      ? { files: progress.files, filesTotal: progress.filesTotal }
+      : undefined,
+    errors: [...broken, ...failed.slice(0, reportLimits.lines).map(failureLine)],
+    errorCount: broken.length + failed.length,
+    conflicts: [...status.conflicts],
+    questions: status.questions.map(({ text }) => text),
+    notes: status.remarks.slice(0, reportLimits.lines),
+    hasStoppedFiles: status.hasStoppedFiles === true,
   };
 }
 

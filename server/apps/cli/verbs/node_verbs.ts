@@ -19,19 +19,25 @@ import { readSecret } from "../../../platform/disk/secret_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, linkIn, type Verb } from "../../../command/command.ts";
 import { healthRows, readHealth } from "./health_verb.ts";
+import { showSyncStatus } from "./sync_status.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
+const statusFlags = { "--sync": "shows this computer's synced folders, even for an admin" };
+
 /** The verb `status`. */
-export const statusVerb: Verb = {
+export const statusVerb: Verb<typeof statusFlags> = {
   group: "Pool",
-  usage: "status",
+  usage: "status [--sync]",
   help: "shows node status and pool health",
+  details: "For a member, it shows whether this computer is in sync, even without the pool.",
   examples: ["status", "status --json"],
+  flags: statusFlags,
   run: status,
 };
 
-async function status(command: Command): Promise<void> {
-  const { client, terminal } = command;
+async function status(command: Command<FlagsOf<typeof statusFlags>>): Promise<void> {
+  const { client, terminal, args: { flags } } = command;
+  if (await showSyncStatus(command, { isAsked: flags.has("sync") })) return;
   const node = await callApi(client, nodeApi.getStatus);
   const health = await readHealth(command);
   const { features } = node.roster;

@@ -12,6 +12,7 @@ import { syncIdOf } from "../../../sync/computer/status_report.ts";
 import { syncWholeView } from "../../../sync/computer/whole_view.ts";
 import { folderActions } from "../../../../shared/team/computers/sync_settings.ts";
 import { listFolders, poolNameOf } from "../../../sync/computer/folder_list.ts";
+import { StatusFile } from "../../../sync/status_files.ts";
 import { hasState } from "../../../sync/state_file.ts";
 import { borrowFolder, saveSettings, SyncControls } from "../../../sync/sync_controls.ts";
 import { infoAt } from "../../../transfer/local/local_entry.ts";
@@ -83,7 +84,10 @@ async function sync(command: Command<SyncFlags>): Promise<ExitCode | void> {
   const chooses = flags.among(["folders", ...folderActions]).length > 0;
   using _turn = chooses ? borrowFolder(root) : undefined;
   const given = syncOptionsOf(command);
-  const saved = await retryAtStartup(syncContextOf(command, given), async () => {
+  using statusFile = command.statusRoot === undefined || flags.has("folders")
+    ? undefined
+    : new StatusFile(command.statusRoot, { root, isOnce: given.isOnce });
+  const saved = await retryAtStartup({ ...syncContextOf(command, given), statusFile }, async () => {
     if (!given.resets && !flags.has("folders")) requireItsDisk(root);
     return await readBinding(root, command.signal);
   });
@@ -102,7 +106,8 @@ async function sync(command: Command<SyncFlags>): Promise<ExitCode | void> {
   const isWholeView = given.isWholeView || args.operands.length === 1 && !given.hidesNames &&
       hasView(root) && saved?.folder === readView(root).user.name;
   const savedExcludes = remainingExcludes(command, { given, saved });
-  const context = syncContextOf(command, { ...given, choices, isWholeView, savedExcludes });
+  const options = { ...given, choices, isWholeView, savedExcludes };
+  const context = { ...syncContextOf(command, options), statusFile };
   const controls = new SyncControls(context, root);
   if (flags.has("limit-rate") && !given.isOnce && hasState(root)) {
     terminal.remark(

@@ -2,6 +2,7 @@
 // pool in memory. A test may replace answers.
 
 import { parseCliArguments } from "../../../../../server/command/cli_arguments.ts";
+import type { Command } from "../../../../../server/command/command.ts";
 import { tableLines } from "../../../../../server/command/terminal.ts";
 import { verbs } from "../../../../../server/apps/cli/verb_table.ts";
 import { SkyringClient } from "../../../../../web/client/skyring_client.ts";
@@ -25,6 +26,8 @@ export interface VerbBench {
   /** The results that were printed only as JSON. */
   readonly given: unknown[];
   readonly output: { isTerminal: boolean; showsProgress: boolean };
+  /** Further fields for the next commands, such as a home folder. */
+  readonly extras: { -readonly [Key in "statusRoot" | "addresses"]?: Command[Key] };
   /** Stores a text under a name without the command line. */
   store(name: string, text: string): Promise<void>;
   /** Runs a verb. @returns its output and its warnings; @throws {CliFailure} as it does */
@@ -57,6 +60,7 @@ export async function withVerbs(
   const warnings: string[] = [];
   const given: unknown[] = [];
   const output = { isTerminal: false, showsProgress: false };
+  const extras: VerbBench["extras"] = {};
   try {
     await use({
       folder,
@@ -66,6 +70,7 @@ export async function withVerbs(
       warnings,
       given,
       output,
+      extras,
       interrupt: () => ending.abort(),
       store: async (name, text) => {
         const body = ReadableStream.from([new TextEncoder().encode(text)]);
@@ -97,7 +102,8 @@ export async function withVerbs(
           },
         };
         const now = () => performance.now();
-        await verbs[args.verb]?.run({ args, client, terminal, userFolder: folder, signal, now });
+        const command = { args, client, terminal, userFolder: folder, signal, now };
+        await verbs[args.verb]?.run({ ...command, ...extras });
         return { said: lines.join("\n"), complaints: complaints.join("") };
       },
     });

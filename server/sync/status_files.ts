@@ -1,0 +1,110 @@
+// Each `sync` keeps its state in a file in Skyring's home, which `skyring status` reads. That works
+// without the pool, and without waiting for the folder's lock.
+//
+// A file is padded and overwritten in place, so that it can still report that the disk is full.
+
+import { join } from "node:path";
+import process from "node:process";
+import { sha256Text, toHex } from "../../shared/base/hash.ts";
+import {
+  type FolderState,
+  type SavedSync,
+  savedSyncShape,
+} from "../../shared/sync/local_status.ts";
+import { namesIn } from "../platform/disk/durable_file.ts";
+import { parseJsonAs } from "../platform/work/json.ts";
+
+const checkMs = 1_000;
+/** An unchanged state is saved this often, to show that the process still works. */
+const heartbeatMs = 30_000;
+const silentMs = 3 * heartbeatMs;
+const paddedBytes = 16 * 1024;
+
+/** The part of the state that the running sync supplies. */
+export type LiveStatus = Pick<SavedSync, "isPaused" | "errors"> & {
+  readonly folders: readonly FolderState[];
+};
+
+/** Saves the state of one `sync` command until its disposal. It never throws. */
+export class StatusFile implements Disposable {
+  /** Set once the folders are known. Until then, those of the previous run are kept. */
+  read: (() => LiveStatus) | undefined;
+  /** Why the command cannot start syncing. */
+  startError: string | undefined;
+  readonly #path: string;
+  readonly #fixed: Pick<SavedSync, "root" | "isOnce" | "pid">;
+  readonly #timer = setInterval(() => this.#save(), checkMs);
+  #saved = { json: "", at: -Infinity };
+
+  constructor(home: string, fixed: Pick<SavedSync, "root" | "isOnce">) {
+    this.#path = join(folderIn(home), `${toHex(sha256Text(fixed.root)).slice(0, 32)}.json`);
+    this.#fixed = { ...fixed, pid: process.pid };
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer);
+    // A command that was refused at once, such as for a mistyped name, leaves no trace.
+    if (this.read !== undefined || this.#saved.json !== "") this.#save({ hasExited: true });
+  }
+
+  #save({ hasExited = false } = {}): void {
+    const [live, at] = [this.read?.(), Date.now()];
+    const json = JSON.stringify([live, this.startError, hasExited]);
+    if (json === this.#saved.json && Math.abs(at - this.#saved.at) < heartbeatMs) return;
+    const old = readFile(this.#path);
+    // A short command, such as --deselect, must not hide the service that syncs the same folder.
+    if (old !== undefined && old.pid !== process.pid && isRunning(old, at)) return;
+    const state = live ?? {
+      isPaused: false,
+      errors: this.startError === undefined ? [] : [this.startError],
+      folders: old?.folders.map((one) => ({ ...one, isBusy: true })) ?? [],
+    };
+    const text = JSON.stringify({ ...this.#fixed, ...state, hasExited, updatedAt: at });
+    try {
+      overwrite(this.#path, text);
+      this.#saved = { json, at };
+    } catch {
+      // `status` then finds an outdated file, and does not report the folder as synced.
+    }
+  }
+}
+
+/** Reads the state of every folder that was synced with this home, sorted by path. */
+export function readSyncs(home: string): (SavedSync & { readonly isRunning: boolean })[] {
+  return namesIn(folderIn(home)).flatMap((name) => {
+    const path = join(folderIn(home), name);
+    // The first read may overlap a write.
+    const saved = readFile(path) ?? readFile(path);
+    return saved === undefined ? [] : [{ ...saved, isRunning: isRunning(saved, Date.now()) }];
+  }).sort((a, b) => a.root < b.root ? -1 : 1);
+}
+
+function folderIn(home: string): string {
+  return join(home, "data", ".sync-status");
+}
+
+function readFile(path: string): SavedSync | undefined {
+  try {
+    return parseJsonAs(savedSyncShape, Deno.readTextFileSync(path));
+  } catch {
+    return undefined; // No sync has saved it yet.
+  }
+}
+
+function overwrite(path: string, text: string): void {
+  Deno.mkdirSync(join(path, ".."), { recursive: true, mode: 0o700 });
+  using file = Deno.openSync(path, { write: true, create: true, mode: 0o600 });
+  const content = new TextEncoder().encode(text);
+  const bytes = new Uint8Array(Math.max(content.length, paddedBytes, file.statSync().size));
+  bytes.fill(" ".charCodeAt(0)).set(content);
+  for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
+}
+
+function isRunning({ hasExited, pid, updatedAt }: SavedSync, now: number): boolean {
+  if (hasExited || Math.abs(now - updatedAt) > silentMs) return false;
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false; // Signal 0 only tests whether the process exists.
+  }
+}
