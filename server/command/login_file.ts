@@ -26,6 +26,11 @@ export function savedCaPath(home: string): string {
   return join(home, "pool-ca.pem");
 }
 
+/** The public key with which `skyring update` verifies a package that it gets over HTTP. */
+export function packageKeyPath(home: string): string {
+  return join(home, "package-key");
+}
+
 /** The stored login, if there is one. @throws {SkyringError} bad_setting */
 export function readLogin(home: string): Login | undefined {
   const path = loginPath(home);
@@ -47,5 +52,6 @@ export async function writeLogin(home: string, login: Login): Promise<void> {
 /** Deletes the stored login, if there is one. */
 export async function removeLogin(home: string): Promise<void> {
   await removeIfThere(savedCaPath(home));
+  await removeIfThere(packageKeyPath(home));
   if (await removeIfThere(loginPath(home))) await flushNames([loginPath(home)]);
 }

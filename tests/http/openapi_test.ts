@@ -103,6 +103,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["POST /api/attachments/resume", "/api/attachments/resume?folder=media/gone/"],
   ["DELETE /api/attachments", "/api/attachments?folder=media/"],
   ["DELETE /api/files/{name}", "/api/files/b"],
+  ["GET /api/package", "/api/package"],
   ["GET /api/changes", "/api/changes"],
   ["GET /api/syncs/{id}", "/api/syncs/a?all=1"],
   ["GET /api/index", "/api/index"],

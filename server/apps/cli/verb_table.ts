@@ -40,6 +40,7 @@ import { pullVerb } from "./verbs/pull_verb.ts";
 import { pushVerb } from "./verbs/push_verb.ts";
 import { setVerb } from "./verbs/set_verb.ts";
 import { syncVerb } from "./verbs/sync_verb.ts";
+import { updateVerb } from "./verbs/update_verb.ts";
 import { tokenVerb } from "./verbs/token_verb.ts";
 import { restoreVerb, trashVerb, versionsVerb } from "./verbs/version_verbs.ts";
 import { holdsVerb } from "./verbs/undo_verbs.ts";
@@ -100,6 +101,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   connectVerb,
   loginVerb,
   logoutVerb,
+  updateVerb,
   tokenVerb,
   revokeVerb,
   dashboardVerb,

@@ -5,13 +5,14 @@
 // old service has stopped, so it restores that service if the new one fails to start.
 
 import { messageOf } from "../../../shared/base/errors.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import { checkPair } from "../../api/http/served_certificate.ts";
 import { holderOf } from "../../platform/disk/folder_lock.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { bindObstacle, lowPortAdvice } from "../../platform/net/bind_check.ts";
 import { tlsOf } from "../launch/process_config.ts";
 import { installedIn, requireOwnFiles, writeFiles } from "./service_files.ts";
-import type { Service, ServiceFile } from "./service_manager.ts";
+import type { Service, ServiceFile, ServiceManager } from "./service_manager.ts";
 import {
   faultOfLogin,
   faultOfStart,
@@ -19,6 +20,9 @@ import {
   type Start,
   type StartFault,
 } from "./service_start.ts";
+
+/** A program that cannot run at all ends within this time. */
+const restartCheckMs = 5_000;
 
 /** A running service, as it was before the change. */
 interface Previous {
@@ -58,6 +62,14 @@ export async function applyService(installation: Installation): Promise<void> {
     ? "The previous service was restored, and is running"
     : `The previous service could not be restored (${failure})`;
   throw new Error(`Cannot replace ${name}: ${fault.reason}. ${outcome}; ${log}`);
+}
+
+/** Restarts an installed service. @throws unless it keeps running */
+export async function restartService(manager: ServiceManager, name: string): Promise<void> {
+  await manager.start(name);
+  await waitFor(restartCheckMs);
+  if (await manager.stateOf(name) === "running") return;
+  throw new Error(`${name} stopped after its restart; see ${manager.logOf(name)}`);
 }
 
 async function isRunning({ service: { name }, manager }: Installation): Promise<boolean> {

@@ -1,5 +1,5 @@
-// `skyring service install | status | remove`. It is a program and no verb of the client, because
-// it takes the flags of a node.
+// `skyring service install | status | restart | remove`. It is a program and no verb of the client,
+// because it takes the flags of a node.
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ import {
   userFolder,
 } from "../../platform/program/program.ts";
 import { variableValue } from "../../platform/program/typed_values.ts";
-import { applyService, checkService } from "./service_change.ts";
+import { applyService, checkService, restartService } from "./service_change.ts";
 import { installedIn, removeFiles } from "./service_files.ts";
 import type { Service, ServiceManager } from "./service_manager.ts";
 import { nodeServiceName, plannedName, planService, serviceNameOf } from "./service_plan.ts";
@@ -47,6 +47,7 @@ const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
        skyring service install sync DIR [FOLDER] [FLAGS OF SYNC]
        skyring service install backup TARGET [FLAGS OF BACKUP]
        skyring service status
+       skyring service restart NAME
        skyring service remove [NAME | sync DIR | backup TARGET]
 
 Runs a node, a sync or a backup at boot or login, using systemd, launchd or
@@ -93,6 +94,7 @@ interface Order {
 const actions: Readonly<Record<string, (order: Order) => Promise<ExitCode | void>>> = {
   install,
   status,
+  restart,
   remove,
 };
 
@@ -106,7 +108,8 @@ export async function runService(args: readonly string[]): Promise<ExitCode> {
   const action = Object.hasOwn(actions, name) ? actions[name] : undefined;
   if (action === undefined) {
     throw misuse(
-      `Cannot run service: expected install, status or remove${hint(name, Object.keys(actions))}`,
+      "Cannot run service: expected install, status, restart or remove" +
+        hint(name, Object.keys(actions)),
     );
   }
   if (flags.has("user") && (flags.has("system") || flags.has("run-as"))) {
@@ -333,6 +336,16 @@ async function status({ flags, words, isSystem, home, terminal }: Order): Promis
   const rows = items.map(({ name, scope, state, log }) => [name, scope, state, log]);
   terminal.table([["NAME", "OF", "STATE", "LOG"], ...rows], { items });
   return items.every(({ state }) => state === "running") ? exitCodes.done : exitCodes.failed;
+}
+
+async function restart(order: Order): Promise<void> {
+  const { words: [name = "", ...more], manager, terminal } = order;
+  if (more.length > 0 || !installedIn(manager).includes(name) || order.flags.has("print")) {
+    throw misuse("Cannot run service restart: expected one name from skyring service status");
+  }
+  requireRights(order);
+  await restartService(manager, name);
+  terminal.report(`restarted ${name}`, { name });
 }
 
 async function remove(order: Order): Promise<ExitCode> {

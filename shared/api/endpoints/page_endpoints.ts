@@ -3,6 +3,7 @@
 import { declareApi } from "../endpoint.ts";
 import { text } from "../fields.ts";
 import { descriptionAnswer, loginAnswer } from "../node_answers.ts";
+import { hexOfBytes, packageAnswer } from "../package_answers.ts";
 import { optional, required } from "../parameters.ts";
 
 /** The operations, by their IDs. */
@@ -63,6 +64,13 @@ export const pageApi = declareApi("Pages", {
     summary: "This OpenAPI description",
     access: "member",
     gives: descriptionAnswer,
+  },
+  describePackage: {
+    at: "GET /api/package",
+    summary: "For update: this node's release, and the signed digest of its program",
+    access: "member",
+    query: { nonce: optional(hexOfBytes(16), "A random value, which the signature covers") },
+    gives: packageAnswer,
   },
   getPackage: {
     at: "GET /api/package/:signature/skyring.tgz",

@@ -30,6 +30,7 @@ import { startDeno } from "../../launch/deno_program.ts";
 import { obtainKey } from "../base/browser_approval.ts";
 import { acceptChains, answeringFirst, originsOf } from "../base/node_choice.ts";
 import { pathIn, resolveOrigin } from "../base/typed_address.ts";
+import { savePackageKey } from "../base/package_trust.ts";
 import { loginVerb } from "./login_verbs.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 import { argumentsOf } from "../../../command/cli_arguments.ts";
@@ -73,6 +74,7 @@ async function connect(command: Command<ConnectFlags>): Promise<ExitCode | void>
   const client = saved ?? await logIn(command, { urls, origin });
   if (ca !== undefined) await writeDurably(savedCaPath(homeFolder()), ca);
   const caller = await fetchCaller(client, signal);
+  if (saved !== undefined) await savePackageKey(homeFolder(), saved);
   const line = `${saved === undefined ? "" : "already "}logged in as ${caller.name}`;
   if (flags.has("no-sync")) return terminal.report(line, { urls, user: caller.name });
   terminal.remark(line);

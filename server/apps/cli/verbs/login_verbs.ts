@@ -20,6 +20,7 @@ import {
 import { removeIfThere } from "../../../platform/disk/durable_file.ts";
 import { loginPath, readLogin, removeLogin, writeLogin } from "../../../command/login_file.ts";
 import { checkedToken, givenToken, originsOf } from "../base/node_choice.ts";
+import { savePackageKey } from "../base/package_trust.ts";
 import { askHidden, readInputText } from "../../../command/secrets.ts";
 import { keyIdIn } from "../../../../shared/access/people/account_forms.ts";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
@@ -90,6 +91,9 @@ async function login(command: Command<LoginFlags>): Promise<void> {
       signal,
     });
   saveLearned(homeFolder(), { login: { urls, tokens }, state: state && { ...state, pinned } });
+  const reached = answers.flatMap((one) => "pool" in one ? one.url : []);
+  const plain = reached.find((url) => url.startsWith("http:"));
+  await savePackageKey(homeFolder(), new SkyringClient(plain ?? reached, { tokens, signal }));
   for (const answer of answers) {
     if ("error" in answer) {
       terminal.warn(`${failureOf(answer.error).message}; the login is saved anyway`);

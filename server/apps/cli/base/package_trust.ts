@@ -1,0 +1,87 @@
+// Downloads the pool's program, and proves that it comes from the pool.
+//
+// Over HTTP, an eavesdropper learns the user's key, so a MAC with that key would prove nothing.
+// Instead, the login saves the pool's public key, and the pool signs the archive's digest.
+
+import { createHash } from "node:crypto";
+import { ed25519 } from "@noble/curves/ed25519.js";
+import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
+import { packageClaim } from "../../../../shared/api/package_answers.ts";
+import { fromString } from "uint8arrays/from-string";
+import { MiB } from "../../../../shared/base/limits.ts";
+import { callApi } from "../../../../web/client/api_call.ts";
+import type { SkyringClient } from "../../../../web/client/skyring_client.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import { packageKeyPath } from "../../../command/login_file.ts";
+import { removeIfThere, writeAll, writeDurably } from "../../../platform/disk/durable_file.ts";
+import { readTextFile } from "../../../platform/disk/text_file.ts";
+import { randomBytes } from "../../../platform/work/random.ts";
+
+const archiveBytesMax = 256 * MiB;
+const keyMsMax = 5_000;
+
+/** A package whose description is known to come from the pool. */
+export type PackageOffer = Readonly<Record<"version" | "path" | "sha256", string>>;
+
+/** Replaces the saved public key with that of the client's pool. HTTPS needs none. */
+export async function savePackageKey(home: string, client: SkyringClient): Promise<void> {
+  await removeIfThere(packageKeyPath(home));
+  if (isHttps(client)) return;
+  // A node of 0.10.0 has no key. `update` explains what to do without one.
+  const answer = await callApi(client, pageApi.describePackage, {
+    patienceMs: 0,
+    quietMs: keyMsMax,
+  })
+    .catch(() => undefined);
+  if (answer !== undefined) await writeDurably(packageKeyPath(home), answer.publicKey);
+}
+
+/** Asks the pool for its package. @throws {CliFailure} if the response could be forged */
+export async function fetchOffer(home: string, client: SkyringClient): Promise<PackageOffer> {
+  const nonce = randomBytes(16).toString("hex");
+  const needs = { release: "0.11.0", action: "update" };
+  const asked = { query: { nonce }, needs, mayBeSlow: true };
+  const { version, archive } = await callApi(client, pageApi.describePackage, asked);
+  if (archive === undefined) throw refusal("the node described no package");
+  if (isHttps(client)) return { version, ...archive };
+  const key = readTextFile(packageKeyPath(home))?.trim() ?? "";
+  const advice =
+    "use an https:// address, or run skyring connect again on a network that you trust";
+  if (!/^[0-9a-f]{64}$/.test(key)) {
+    throw refusal(
+      `${client.url} is not encrypted, and this login has no key to verify it; ${advice}`,
+    );
+  }
+  const claim = packageClaim({ version, sha256: archive.sha256, nonce });
+  if (ed25519.verify(fromString(archive.signature, "hex"), claim, fromString(key, "hex"))) {
+    return { version, ...archive };
+  }
+  throw refusal(`the package's signature is invalid. If the pool's secret has changed, ${advice}`);
+}
+
+/** Saves the offered archive as a tar file. @throws {CliFailure} if it has another digest */
+export async function downloadOffer(
+  client: SkyringClient,
+  { offer, file: path }: { readonly offer: PackageOffer; readonly file: string },
+): Promise<void> {
+  const { body } = await client.request("GET", offer.path);
+  using file = await Deno.open(path, { write: true, createNew: true });
+  const hash = createHash("sha256");
+  let bytes = 0;
+  for await (const piece of body?.pipeThrough(new DecompressionStream("gzip")) ?? []) {
+    if ((bytes += piece.length) > archiveBytesMax) throw refusal("the package is too large");
+    hash.update(piece);
+    await writeAll(file, piece);
+  }
+  if (hash.digest("hex") === offer.sha256) return;
+  throw refusal("the package does not match its digest; try again once all nodes are upgraded");
+}
+
+/** Whether the node that responded last was reached over HTTPS. */
+function isHttps({ url }: SkyringClient): boolean {
+  return url.startsWith("https:");
+}
+
+function refusal(reason: string): CliFailure {
+  return new CliFailure(exitCodes.failed, `Cannot update: ${reason}. Nothing was changed`);
+}
