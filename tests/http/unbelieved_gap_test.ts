@@ -25,6 +25,7 @@ import { createFixture, now as start } from "./app_fixture.ts";
 import { createFixturePool } from "./fixture_pool.ts";
 import { fixtureJobs } from "./fixture_undo.ts";
 import { stamped } from "./html_forms.ts";
+import { createExpiryTask } from "../../server/engine/upkeep/lifecycle/expiry_task.ts";
 
 const day = 86_400_000;
 
@@ -199,7 +200,9 @@ gapTest("conversion judges locks and retention", async ({ pool: { ports }, check
 });
 
 const uploadSteps = {
-  "a new upload": ({ send }: Scene) => send("POST /api/parts", { name: "docs/other" }),
+  "the expiry task": ({ services, pool: { ports: { catalog } } }: Scene) =>
+    createExpiryTask({ ...services, catalog, now: catalog.clock.trusted })
+      .step(new AbortController().signal, false),
   "the Space page": ({ send }: Scene) =>
     send("POST /ui/forms/space/uploads", stamped({ folder: "" })),
 };

@@ -84,10 +84,10 @@ Deno.test("pages through a cluster's gateway have its orders, others have none",
   assert.match(pause, /Pause node-1\?/);
   assert.match(pause, /Copies to recreate if it stays offline/);
   assert.doesNotMatch(pause, /deno task/, "the page has the button");
-  assert.match(pause, /action="\/ui\/cluster\/pause"/);
+  assert.match(pause, /action="\/ui\/forms\/cluster\/pause"/);
   assert.ok(pause.includes("Cannot &lt;b&gt;."));
   const add = await (await look("order=add", { headers })).text();
-  assert.match(add, /action="\/ui\/cluster\/add"/);
+  assert.match(add, /action="\/ui\/forms\/cluster\/add"/);
   assert.equal([...add.matchAll(/class="ring ring-mini/g)].length, 2);
   assert.equal((await look("order=pause&node=none", { headers })).status, 404);
   assert.equal((await look("order=wipe", { headers })).status, 422);
@@ -111,7 +111,7 @@ Deno.test("the page of an order to a process says why its plan is not known, and
   assert.equal(unready.status, 200);
   const page = await unready.text();
   assert.match(page, /The plan is unavailable:<\/b> Cannot plan: it joins\./);
-  assert.match(page, /action="\/ui\/cluster\/pause"/);
+  assert.match(page, /action="\/ui\/forms\/cluster\/pause"/);
   assert.match(
     await (await pause(actions.stop, "dead")).text(),
     /unavailable:<\/b> the node is not responding/,

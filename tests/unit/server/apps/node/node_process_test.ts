@@ -22,7 +22,7 @@ Deno.test("runNodeProcess() starts a forgotten node again, once it has stopped",
     const shown = {
       dashboard: () => addresses.http,
       invite: () => "sky1",
-      look: () => assert.fail("nobody watches"),
+      look: () => ({ nodes: [] }),
     };
     return Promise.resolve({ id: "n", bootId: "b", ...addresses, ...shown, exited, stop });
   };

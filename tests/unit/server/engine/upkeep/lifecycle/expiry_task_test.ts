@@ -29,7 +29,7 @@ Deno.test("expiry resumes inside a bucket after a restart, and does not repeat a
     assert.match(first, /^abc?$/);
     assert.equal(first.slice(0, -1) + await run(9), "abcdef");
     assert.equal(await run(9), "");
-    await api("PUT /api/buckets/media", { expireDays: 20 });
+    await api("PUT /api/buckets/media?force=1", { expireDays: 20 });
     assert.equal(await run(9), "abcdef");
   }));
 
