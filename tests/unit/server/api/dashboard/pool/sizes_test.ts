@@ -46,6 +46,7 @@ Deno.test("the preview of a resize refuses what the node would refuse", async ()
   assert.match(small, disabled);
   for (const size of ["60 GB", "lots"]) assert.match(await page(size), disabled);
   const fitting = await page("4.00 GB");
-  assert.match(fitting, /node-1 uses 3\.00 GB of 4\.00 GB.*name="size" value="4\.00 GB"/s);
+  assert.match(fitting, /node-1 uses 3\.00 GB of 4\.00 GB/);
+  assert.match(fitting, /name="size" value="4\.00 GB"/);
   assert.doesNotMatch(fitting, disabled);
 });
