@@ -6,7 +6,7 @@ import { type Office, rename, setPolicy, statusFor, withOffice } from "./office.
 import { moment } from "./past_steps.ts";
 import { codeOf } from "./s3_server.ts";
 import type { Ask } from "./team.ts";
-import { postForm } from "./html_forms.ts";
+import { formsIn, postForm } from "./html_forms.ts";
 
 const offers = { from: "team/offers/", to: "team/2026/" };
 const ways: Readonly<Record<string, (ask: Ask, pair: typeof offers) => ReturnType<Ask>>> = {
@@ -337,9 +337,10 @@ Deno.test("the dashboard asks before it merges two selected folders, and goes on
     ]]);
     const asked = await postForm(admin, "/ui/forms/files/move", body);
     assert.equal(asked.status, 409);
+    const question = formsIn(asked.text).find(({ fields }) => fields.has("_consent"));
     assert.match(
-      asked.text,
-      /Nothing has been moved yet[^]*group office may write[^]*name="_consent"/i,
+      question?.html ?? "",
+      /Nothing has been moved yet[^]*group office may write[^]*Do it anyway/,
     );
     assert.match(
       (await postForm(admin, "/ui/forms/files/move", body, { accepts: true })).text,
