@@ -6,7 +6,7 @@ import type { HttpConfig } from "../../../../../server/api/http/auth.ts";
 import type { S3Handler } from "../../../../../server/api/http/raw_request.ts";
 import type { Services } from "../../../../../server/api/app/services.ts";
 import { freePort } from "../../../../e2e/free_port.ts";
-import { createFixture } from "../../../../http/app_fixture.ts";
+import { createFixture, now } from "../../../../http/app_fixture.ts";
 import { createFixturePool, type FixturePool } from "../../../../http/fixture_pool.ts";
 import { unreadLog } from "../../../../http/test_logs.ts";
 
@@ -35,7 +35,8 @@ export interface FakeOptions {
 /** Starts one. */
 export async function startFake(options: FakeOptions = {}): Promise<FakeNode> {
   const port = freePort();
-  const pool = createFixturePool();
+  // On another clock than the app's, the receipt of a form would seem too old to show.
+  const pool = createFixturePool(() => now);
   const { app } = createFixture({ port, ...options.config }, {
     nodes: () => [],
     ...options.services,
