@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
 import { postForm, submit } from "../http/html_forms.ts";
 import { moment, names, put, share, textOf } from "../http/past_steps.ts";
-import { teamAt } from "../http/team.ts";
+import { type Ask, teamAt } from "../http/team.ts";
 import { repetitions } from "../repetitions.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { Crash } from "./stories/crash.ts";
@@ -15,14 +15,15 @@ import { orAborted } from "../../shared/peer/wait.ts";
 const stride = repetitions({ gate: 3, exhaustive: 1 });
 
 /**
- * Starts a job, crashes the node after `writes` writes, restarts it, and waits for the job.
+ * Submits a form, crashes the node after `writes` writes, restarts it, and waits for its job.
  * @returns false if the job finished before the crash point
  */
 async function crashInside(
   node: LocalNode,
   writes: number,
-  start: () => Promise<unknown>,
+  { ask, page, action }: { readonly ask: Ask; readonly page: string; readonly action: string },
 ): Promise<boolean> {
+  const start = () => submit(ask, page, action);
   using crash = Crash.after(node, writes);
   // After a power failure, the request gets neither an answer nor a reset.
   await orAborted(start(), crash.signal).catch((error) => assert.ok(crash.signal.aborted, error));
@@ -34,7 +35,12 @@ async function crashInside(
     "the node",
     async () => (await teamAt(node.url).admin("PUT /api/files/ready", { body: "x" })).status < 300,
   );
-  if (!isRecorded) await start();
+  const repeat = isRecorded ? undefined : await start();
+  if (repeat !== undefined && repeat.status !== 303) {
+    // The crash has left a claimed receipt. The page says so, and can send the form again.
+    assert.match(repeat.text, /result is unknown\. Check whether it took effect/);
+    assert.equal((await submit(ask, repeat.text, action)).status, 303);
+  }
   await until("the resumed job", () => crash.openJobs.size === 0);
   return true;
 }
@@ -59,7 +65,7 @@ simulatedTest("the Undo of a folder move survives a crash", async () => {
     hasCrashed = await crashInside(
       pool.node(0),
       writes,
-      () => submit(anna, text, "/ui/forms/files/undo"),
+      { ask: anna, page: text, action: "/ui/forms/files/undo" },
     );
     assert.deepEqual([writes, await state()], [writes, before]);
     assert.equal((await anna(`GET /api/folders?name=${folder}`)).json.unfinishedRename, undefined);
@@ -79,7 +85,7 @@ simulatedTest("a recovery of two folders survives a crash", async () => {
     hasCrashed = await crashInside(
       pool.node(0),
       writes,
-      () => submit(admin, text, "/ui/forms/undo/recover"),
+      { ask: admin, page: text, action: "/ui/forms/undo/recover" },
     );
     const texts = await Promise.all((await names(anna, "files")).map((name) => textOf(anna, name)));
     assert.deepEqual(texts, ["a", "b"], `after ${writes} writes`);

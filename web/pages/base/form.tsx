@@ -175,7 +175,7 @@ export function FormNotice({ frame: { forms } }: { readonly frame: WithForms }) 
   if (refused?.isAtTop) {
     return (
       <div id={refusalId} class="outcome" role="alert" tabindex={-1} autofocus {...mark}>
-        {refused.consent === undefined
+        {refused.consent === undefined && !refused.maySendAgain
           ? <Refusal text={refused.message} />
           : <Confirmation refused={refused} />}
       </div>
@@ -211,19 +211,22 @@ function Warning({ text }: { readonly text: string }) {
   );
 }
 
+/** Carries the submission itself, because the page may lack its form, such as an "Undo". */
 function Confirmation({ refused }: { readonly refused: RefusedForm }) {
-  const { action, subject, typed, shown, consent = "" } = refused;
+  const { action, subject, typed, shown, consent } = refused;
   const hidden = {
     ...subject,
     ...typed,
     ...shown && { _shown: JSON.stringify(shown) },
-    _consent: consent,
+    ...consent !== undefined && { _consent: consent },
   };
   return (
     <Form spec={{ action: action as FormSpec["action"] }} hidden={hidden} look="stack">
       <Warning text={refused.message} />
       <div class="acts">
-        <button type="submit" class="btn btn-risk">Do it anyway</button>
+        <button type="submit" class="btn btn-risk">
+          {consent === undefined ? "Send again" : "Do it anyway"}
+        </button>
         <a class="btn" href={refused.page}>Cancel</a>
       </div>
     </Form>

@@ -71,6 +71,8 @@ export interface RefusedForm {
   readonly field: string | undefined;
   /** Set if `message` is a warning that the user may accept. Its further lines are a list. */
   readonly consent: string | undefined;
+  /** Whether its outcome is unknown, and `typed` has all that it takes to send it again. */
+  readonly maySendAgain: boolean;
   /** The `data` of the error, for a page that offers a way out. */
   readonly data: Readonly<Record<string, unknown>>;
   /** Whether it is shown at the top of the page, because no form there can show it. */

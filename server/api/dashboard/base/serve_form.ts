@@ -307,10 +307,12 @@ function refusalOf(
   const typed = Object.entries(submission.typed)
     .filter(([name]) => !spec.neverShown?.includes(name));
   const seen = typeof data["seen"] === "string" && JSON.parse(data["seen"]);
+  const omitted = spec.neverShown?.filter((name) => submission.typed[name]) ?? [];
   return {
     ...submission,
     typed: Object.fromEntries(typed),
-    omitted: spec.neverShown?.filter((name) => submission.typed[name]) ?? [],
+    omitted,
+    maySendAgain: error.code === "outcome_unknown" && omitted.length === 0 && !spec.takesFiles,
     shown: submission.shown && { ...submission.shown, ...seen },
     message: textOf(error),
     field,
