@@ -19,9 +19,10 @@ Deno.test("over HTTP, update accepts only a package that the login's pool has si
   let forge: Forge = () => undefined;
   return withVerbs(async ({ url, folder }) => {
     const client = new SkyringClient(url, { token: testToken });
-    await assert.rejects(fetchOffer(folder, client), /not encrypted, and this login has no key/);
+    const command = { client, addresses: { urls: [url], tokens: {} } };
+    await assert.rejects(fetchOffer(folder, command), /not encrypted, and this login has no key/);
     await savePackageKey(folder, client);
-    const offer = await fetchOffer(folder, client);
+    const offer = await fetchOffer(folder, command);
     assert.equal(offer.version, version);
     await downloadOffer(client, { offer, file: join(folder, "good.tar") });
 
@@ -32,7 +33,16 @@ Deno.test("over HTTP, update accepts only a package that the login's pool has si
 
     const recorded = { version, publicKey: "0".repeat(64), archive: offer };
     forge = ({ url }) => url.includes("/api/package") ? Response.json(recorded) : undefined;
-    await assert.rejects(fetchOffer(folder, client), /signature is invalid/);
+    await assert.rejects(fetchOffer(folder, command), /signature is invalid/);
+
+    // A forged list of addresses has led the client to a stranger, whose certificate is valid.
+    const stranger = "https://stranger.invalid";
+    Object.defineProperty(client, "url", { value: stranger });
+    await assert.rejects(fetchOffer(folder, command), /signature is invalid/);
+    command.addresses.urls = [stranger, url];
+    await assert.rejects(fetchOffer(folder, command), /signature is invalid/);
+    command.addresses.urls = [stranger];
+    assert.equal((await fetchOffer(folder, command)).sha256, offer.sha256);
   }, (request) => forge(request));
 });
 

@@ -12,6 +12,7 @@ import { MiB } from "../../../../shared/base/limits.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
 import type { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
 import { packageKeyPath } from "../../../command/login_file.ts";
 import { removeIfThere, writeAll, writeDurably } from "../../../platform/disk/durable_file.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
@@ -23,10 +24,9 @@ const keyMsMax = 5_000;
 /** A package whose description is known to come from the pool. */
 export type PackageOffer = Readonly<Record<"version" | "path" | "sha256", string>>;
 
-/** Replaces the saved public key with that of the client's pool. HTTPS needs none. */
+/** Replaces the saved public key with that of the client's pool. */
 export async function savePackageKey(home: string, client: SkyringClient): Promise<void> {
   await removeIfThere(packageKeyPath(home));
-  if (isHttps(client)) return;
   // A node of 0.10.0 has no key. `update` explains what to do without one.
   const answer = await callApi(client, pageApi.describePackage, {
     patienceMs: 0,
@@ -37,19 +37,23 @@ export async function savePackageKey(home: string, client: SkyringClient): Promi
 }
 
 /** Asks the pool for its package. @throws {CliFailure} if the response could be forged */
-export async function fetchOffer(home: string, client: SkyringClient): Promise<PackageOffer> {
+export async function fetchOffer(
+  home: string,
+  { client, addresses }: Pick<Command, "client" | "addresses">,
+): Promise<PackageOffer> {
   const nonce = randomBytes(16).toString("hex");
   const needs = { release: "0.11.0", action: "update" };
   const asked = { query: { nonce }, needs, mayBeSlow: true };
   const { version, archive } = await callApi(client, pageApi.describePackage, asked);
   if (archive === undefined) throw refusal("the node described no package");
-  if (isHttps(client)) return { version, ...archive };
+  // One forged response over HTTP can make the client learn the HTTPS address of a stranger.
+  if (addresses?.urls.every((url) => url.startsWith("https:"))) return { version, ...archive };
   const key = readTextFile(packageKeyPath(home))?.trim() ?? "";
   const advice =
-    "use an https:// address, or run skyring connect again on a network that you trust";
+    "use only https:// addresses, or run skyring connect again on a network that you trust";
   if (!/^[0-9a-f]{64}$/.test(key)) {
     throw refusal(
-      `${client.url} is not encrypted, and this login has no key to verify it; ${advice}`,
+      `an address is not encrypted, and this login has no key to verify the package; ${advice}`,
     );
   }
   const claim = packageClaim({ version, sha256: archive.sha256, nonce });
@@ -75,11 +79,6 @@ export async function downloadOffer(
   }
   if (hash.digest("hex") === offer.sha256) return;
   throw refusal("the package does not match its digest; try again once all nodes are upgraded");
-}
-
-/** Whether the node that responded last was reached over HTTPS. */
-function isHttps({ url }: SkyringClient): boolean {
-  return url.startsWith("https:");
 }
 
 function refusal(reason: string): CliFailure {

@@ -92,8 +92,8 @@ async function login(command: Command<LoginFlags>): Promise<void> {
     });
   saveLearned(homeFolder(), { login: { urls, tokens }, state: state && { ...state, pinned } });
   const reached = answers.flatMap((one) => "pool" in one ? one.url : []);
-  const plain = reached.find((url) => url.startsWith("http:"));
-  await savePackageKey(homeFolder(), new SkyringClient(plain ?? reached, { tokens, signal }));
+  const secure = reached.find((url) => url.startsWith("https:"));
+  await savePackageKey(homeFolder(), new SkyringClient(secure ?? reached, { tokens, signal }));
   for (const answer of answers) {
     if ("error" in answer) {
       terminal.warn(`${failureOf(answer.error).message}; the login is saved anyway`);

@@ -39,9 +39,10 @@ export const updateVerb: Verb = {
   run: update,
 };
 
-async function update({ client, terminal, signal }: Command): Promise<void> {
+async function update(command: Command): Promise<void> {
+  const { client, terminal, signal } = command;
   const home = homeFolder();
-  const offer = await fetchOffer(home, client);
+  const offer = await fetchOffer(home, command);
   const result = { version, poolVersion: offer.version, isUpdated: false };
   const order = offer.version.localeCompare(version, "en", { numeric: true });
   if (order === 0) return terminal.report(`skyring ${version} is up to date`, result);
