@@ -31,6 +31,8 @@ export class StatusFile implements Disposable {
   read: (() => LiveStatus) | undefined;
   /** Why the command cannot start syncing. */
   startError: string | undefined;
+  /** Set once the pool has responded. Until then, the value of the previous run is kept. */
+  isAdmin: boolean | undefined;
   readonly #path: string;
   readonly #fixed: Pick<SavedSync, "root" | "isOnce" | "pid">;
   readonly #timer = setInterval(() => this.#save(), checkMs);
@@ -49,7 +51,7 @@ export class StatusFile implements Disposable {
 
   #save({ hasExited = false } = {}): void {
     const [live, at] = [this.read?.(), Date.now()];
-    const json = JSON.stringify([live, this.startError, hasExited]);
+    const json = JSON.stringify([live, this.startError, this.isAdmin, hasExited]);
     if (json === this.#saved.json && Math.abs(at - this.#saved.at) < heartbeatMs) return;
     const old = readFile(this.#path);
     // A short command, such as --deselect, must not hide the service that syncs the same folder.
@@ -59,7 +61,8 @@ export class StatusFile implements Disposable {
       errors: this.startError === undefined ? [] : [this.startError],
       folders: old?.folders.map((one) => ({ ...one, isBusy: true })) ?? [],
     };
-    const text = JSON.stringify({ ...this.#fixed, ...state, hasExited, updatedAt: at });
+    const isAdmin = this.isAdmin ?? old?.isAdmin;
+    const text = JSON.stringify({ ...this.#fixed, ...state, isAdmin, hasExited, updatedAt: at });
     try {
       overwrite(this.#path, text);
       this.#saved = { json, at };

@@ -27,6 +27,8 @@ export const savedSyncShape = v.object({
   root: v.string(),
   pid: v.number(),
   isOnce: v.boolean(),
+  /** Whether the pool last called the user an admin. */
+  isAdmin: v.optional(v.boolean()),
   hasExited: v.boolean(),
   updatedAt: v.number(),
   isPaused: v.boolean(),

@@ -161,6 +161,21 @@ Deno.test("a running sync locks a document while its owner file exists", () =>
     assert.equal(await isLocked("plan.ods"), false);
   }));
 
+/** Makes Dora an admin for one sync, and checks that `status` then fails with the pool. */
+async function assertAdminNeedsPool({ office, once, run }: ComputerBench): Promise<void> {
+  await office.order("PATCH /api/users/dora", { role: "admin" });
+  await once();
+  const { fetch } = globalThis;
+  globalThis.fetch = () => Promise.resolve(new Response(null, { status: 500 }));
+  try {
+    await assert.rejects(run("status"), { name: "SkyringError" });
+    assert.match((await run("status", "--sync")).said, /dora\/: in sync after/);
+  } finally {
+    globalThis.fetch = fetch;
+  }
+  await office.order("PATCH /api/users/dora", { role: "member" });
+}
+
 Deno.test("status shows a member each folder's state, conflicts and questions", () =>
   withComputer(async (bench) => {
     const { root, run, once, given, extras, office, url } = bench;
@@ -184,6 +199,7 @@ Deno.test("status shows a member each folder's state, conflicts and questions", 
     await failureOf(bench, "sync", "--all", "--once", root);
     assert.match(await status(false), /dora\/: waiting for your answer.*\n {4}question: .*22/);
     await run("sync", "--all", "--once", "--force", root);
+    await assertAdminNeedsPool(bench);
     const running = run("sync", root);
     try {
       const shows = async (text: RegExp) => text.test((await run("status")).said);

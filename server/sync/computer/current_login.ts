@@ -176,8 +176,10 @@ export async function retryAtStartup<Result>(
   }
 }
 
-async function fetchUserId({ client }: SyncContext): Promise<string> {
-  return (await ifKnown(callApi(client, loginApi.getCaller)))?.id ?? "";
+async function fetchUserId({ client, statusFile }: SyncContext): Promise<string> {
+  const caller = await ifKnown(callApi(client, loginApi.getCaller));
+  if (statusFile) statusFile.isAdmin = caller?.role === "admin";
+  return caller?.id ?? "";
 }
 
 async function fetchAccount(context: SyncContext): Promise<Account> {

@@ -29,7 +29,8 @@ type Sync = ReturnType<typeof describeSync>;
 
 /**
  * Shows the synced folders, unless the caller is an admin who did not ask for them.
- * @returns whether it did @throws {SkyringError} if there is neither a pool nor a synced folder
+ * @returns whether it did
+ * @throws {SkyringError} without the pool, for an admin or if no folder is synced
  */
 export async function showSyncStatus(
   { client, terminal, signal, addresses, statusRoot }: Command,
@@ -39,11 +40,14 @@ export async function showSyncStatus(
   if (!isAsked && !hasUserKey) return false;
   const saved = (statusRoot === undefined ? [] : readSyncs(statusRoot))
     .filter(({ root, isRunning }) => isRunning || existsSync(root));
+  // An admin's script must see a failure if the pool is unreachable.
+  const [latest] = saved.toSorted((one, other) => other.updatedAt - one.updatedAt);
+  const needsPool = !isAsked && (latest === undefined || latest.isAdmin === true);
   let error: unknown;
-  const hurry = saved.length > 0 && { patienceMs: 0, quietMs: answerMsMax };
+  const hurry = !needsPool && { patienceMs: 0, quietMs: answerMsMax };
   const caller = await callApi(client, loginApi.getCaller, { ...hurry }).catch((thrown) => {
     signal.throwIfAborted();
-    if (saved.length === 0 && !isAsked) throw thrown;
+    if (needsPool) throw thrown;
     error = thrown;
     return undefined;
   });
