@@ -13,9 +13,10 @@ const forget = [" If you no longer use this backup, ", run(tools.forgetBackup), 
 export function backupProblems({ backups = [], members, now }: PoolFacts): Problem[] {
   return backups.flatMap((report) => {
     const { target, since, hasSucceeded, everyMs = 0 } = report;
-    if (report.node !== undefined && members.every(({ id }) => id !== report.node)) {
+    const id = backupIdOf(target);
+    if (report.node !== undefined && members.every((one) => one.id !== report.node)) {
       return problem("backup_orphaned", {
-        id: backupIdOf(target),
+        id,
         message: `No node runs the backup to ${target}, because its node is not in the pool.`,
         action: [
           "Set it up on another node with its recovery key, on the dashboard's Backup page.",
@@ -28,6 +29,7 @@ export function backupProblems({ backups = [], members, now }: PoolFacts): Probl
     if (fault !== undefined) {
       const what = fault.state === "done" ? "completed, but a later step failed" : "has failed";
       return problem("backup_failed", {
+        id,
         message: `The last backup to ${target} ${what}. ${
           fault.error ?? "No reason was reported"
         }.`,
@@ -39,6 +41,7 @@ export function backupProblems({ backups = [], members, now }: PoolFacts): Probl
       ? `The last one was ${sinceText(now - since)} ago`
       : "None has completed";
     return problem("backup_overdue", {
+      id,
       message: `A backup to ${target} is due every ${sinceText(everyMs)}. ${last}.`,
       action: inDashboard ??
         ["Check `skyring service status` on the computer that runs the backup.", ...forget],

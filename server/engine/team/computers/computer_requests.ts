@@ -148,15 +148,15 @@ async function mayAccess(
   return await accounts.findKey(stored.keyId ?? "") === undefined;
 }
 
-/**
- * Merges a sync report into a computer's stored record, omitting transient fields such as progress.
- * Drops the user's answers and requests once the computer has applied them.
- */
 function saveContact({ own, accounts, now }: ComputerPorts, id: string): void {
   own.changeIfThere(computerRecords, { id, edit: (old) => ({ ...old, seenAt: now() }) })
     .catch((error) => accounts.options.log.debug("contact_not_stored", { id, error }));
 }
 
+/**
+ * Merges a sync report into a computer's stored record, omitting transient fields such as progress.
+ * Drops the user's answers and requests once the computer has applied them.
+ */
 function withReport(
   old: StoredComputer | undefined,
   report: SyncReport,

@@ -1,10 +1,11 @@
 // Three members with one address post each problem once, whoever of them stops.
 
 import assert from "node:assert/strict";
+import { backupProblems } from "../../../../../shared/upkeep/health/backup_problems.ts";
 import { Notices } from "../../../../../shared/upkeep/health/notices.ts";
 import { type Problem, problem } from "../../../../../shared/upkeep/health/problem.ts";
 import type { ProblemCode } from "../../../../../shared/upkeep/health/problem_kinds.ts";
-import { named } from "./sample_pool.ts";
+import { named, poolOf } from "./sample_pool.ts";
 
 const about = (code: ProblemCode, name = "x") =>
   problem(code, { nodes: [named(name)], message: "", action: "" });
@@ -53,6 +54,20 @@ Deno.test("a problem is posted once and ended once, and a short or harmless one 
   assert.deepEqual(pass(15, [about("starting")]), []);
   assert.deepEqual(pass(60, [about("disk_slow")]), []);
   assert.deepEqual(pass(60, []), ["a resolved disk_slow"]);
+});
+
+Deno.test("a backup's problem is posted although another backup has the same one", () => {
+  const { pass } = createPool();
+  const overdue = { since: 0, everyMs: 1_000, hasSucceeded: true, runs: [] };
+  const interrupted = { id: "a", state: "running", startedAt: 0, seenAt: 0 } as const;
+  const reports = { overdue, failed: { ...overdue, runs: [interrupted] } };
+  for (const [kind, report] of Object.entries(reports)) {
+    const problemsOf = (...targets: string[]) =>
+      backupProblems({ ...poolOf("a"), backups: targets.map((target) => ({ ...report, target })) });
+    assert.deepEqual(pass(20, problemsOf("usb")), [`a problem backup_${kind}`]);
+    assert.deepEqual(pass(20, problemsOf("usb", "cloud")), [`a problem backup_${kind}`]);
+    assert.deepEqual(pass(20, []), Array(2).fill(`a resolved backup_${kind}`));
+  }
 });
 
 Deno.test("the next member ends what a dead one has posted, and posts that death", () => {
