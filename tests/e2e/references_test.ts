@@ -5,12 +5,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { needing } from "../gate/needs.ts";
-import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
+import { lastRelease, presentProgram, programOf, secretFlag } from "../release/releases.ts";
 import type { NodeChild } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 
-const flags = ["--keep=2s", "--keep-versions=0s", "--grace=10m"];
+const flags = ["--keep=2s", "--keep-versions=0s", "--grace=10m", secretFlag];
 
 async function put(node: NodeChild, name: string): Promise<void> {
   await until(`${name} to be stored`, async () => {
@@ -45,9 +45,13 @@ async function assertHoldsExactly(pool: NodePool, names: ReadonlySet<string>): P
 
 Deno.test({
   ...needing(["git"], "references follow the last release, damage and a crash"),
-  fn: (test) =>
-    NodePool.with({ nodes: 2, flags }, async (pool) => {
+  fn: async (test) =>
+    NodePool.with({ nodes: 2, flags, program: await programOf(lastRelease) }, async (pool) => {
+      // A downgrade is possible only while one node stays on the last release.
       const [other, node] = [pool.node(0), pool.node(1)];
+      await node.stop();
+      node.program = presentProgram;
+      await node.start();
       const file = join(node.data, "references.db");
       const names = new Set<string>();
       let next = 0;

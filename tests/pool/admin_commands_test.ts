@@ -51,7 +51,7 @@ simulatedTest(
       1,
     );
     await run(first, "copies a 3");
-    await run(first, "settings set grace 2s");
+    await run(first, "settings set grace 2s --force");
     await pool.settled();
     const { exited } = last.running;
     await run(first, "kill n3 --for 2d", /between 1 second and 1 day/);

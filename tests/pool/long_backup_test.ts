@@ -13,7 +13,7 @@ import { textsOf } from "../unit/server/sync/synced_folders.ts";
 import { destroy, filesIn, operate, problemsOf } from "./backup_fixture.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
-import { askBy } from "../http/html_forms.ts";
+import { askBy, postForm } from "../http/html_forms.ts";
 import { startBackup, testTarget } from "./backup_setup.ts";
 
 const MiB = 2 ** 20;
@@ -41,7 +41,8 @@ async function setUpInDashboard(pool: LocalPool, fields: Record<string, string>)
   const page = await testTarget(ask, { target: "vault", keep: "all", ...fields });
   const { key } = await startBackup(ask, page);
   Deno.writeTextFileSync(join(pool.folder, "key"), key);
-  return post;
+  return (form: string, fields: Record<string, string>) =>
+    postForm(ask, `/ui/forms/backup/${form}`, { _page: "/ui/backup", ...fields });
 }
 
 simulatedTest("an unfinished first backup can be rescued, and resumes at its rate", async () => {
@@ -156,7 +157,7 @@ simulatedTest("an interrupted verification fails, and does not start again", asy
   const post = await setUpInDashboard(pool, { rate: "16KiB/s" });
   await waitFor(minuteMs);
   const page = async () => await (await node.fetch("/ui/backup")).text();
-  await post("start", { task: "verify", id: /browse\?id=(\w+)/.exec(await page())[1] });
+  await post("task", { task: "verify", id: /browse\?id=(\w+)/.exec(await page())[1] });
   await waitFor(5_000);
   await node.stop();
   await node.start();

@@ -24,6 +24,7 @@ const breaks: readonly string[] = [
   "/paths//api/shares/post/responses/201/content/application/json/schema/$ref",
   "/paths//api/syncs/post/requestBody/content/application/json/schema/properties/details/" +
   "properties/shares/properties/selectionId",
+  ...["type", "properties", "required"].map((part) => `/components/schemas/Ring/${part}`),
   "/components/schemas/Share",
   "/components/schemas/SyncUpdate/properties/instructions/properties/selection",
 ];

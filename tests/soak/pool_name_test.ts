@@ -105,7 +105,8 @@ async function connectClients(node: NodeChild, { desk, enter, page }) {
     return response.ok && new X509Certificate(bytes).toString();
   });
   await Deno.writeTextFile(`${desk.home}/ca.pem`, ca);
-  await page.goto(origin + JSON.parse(await post("/api/logins", "")).url);
+  const login = await (await node.request("/api/logins", { method: "POST" })).json();
+  await page.goto(origin + login.url);
   const prints = (line: string) => async () =>
     (await desk.run(`${enter} ${line}`)).text === "hello";
   return {

@@ -148,7 +148,7 @@ Deno.test("what a CID names is checked: empty, of no length, below a folder, a l
       const cids = await storeTree(node);
       const named = /^(\/ipfs|\/api\/blocks)\/(\w+)/;
       asked = path.replace(named, (_, route, name) => `${route}/${cids[name]}`);
-      const right = new Uint8Array(await (await fetch(base + asked)).arrayBuffer());
+      const right = await (await fetch(base + asked.split("?")[0])).bytes();
       assert.equal(right.length, path.includes("large") ? 300_000 : small.length, path);
       assert.equal((await fetch(`${base}/ipfs/bafkqaaa?format=raw`)).status, 200, "a probe");
       assert.equal((await fetch(`${base}/ipfs/${cids["empty"]}`)).status, 200);
