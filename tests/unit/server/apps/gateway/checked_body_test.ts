@@ -130,7 +130,9 @@ Deno.test("what a CID names is checked: empty, of no length, below a folder, a l
     ...["/ipfs/small", "/ipfs/folder/small", "/ipfs/link", "/api/blocks/small", "/api/files/small"]
       .map((path) => [path, endless] as const),
     ...["/ipfs/small", "/ipfs/large", "/ipfs/folder/small"].map((path) => [path, empty] as const),
-    ...["/ipfs/link", "/ipfs/small?view=1"].map((path) => [path, wrong] as const),
+    ["/ipfs/link", wrong],
+    // An honest node refuses this view, but a lying one can respond with 200.
+    ["/ipfs/small?view=1", () => new Response("wrong", { headers: { "content-length": "5" } })],
     ["/ipfs/folder/small", other],
     ["/ipfs/small", lie("small", { "content-length": "5", "content-encoding": "gzip" })],
     ["/ipfs/small", () => new Response(null, { status: 302, headers: { location: "/health" } })],
