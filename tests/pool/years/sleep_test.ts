@@ -9,6 +9,8 @@ import { untilMembers } from "../deadlines.ts";
 import { LocalPool } from "../local_pool.ts";
 import { runVerb } from "../local_verbs.ts";
 import { storedOn } from "./data_folder.ts";
+import { askBy, sendForm } from "../../http/html_forms.ts";
+import { poolSettingForm } from "../../../web/pages/pool/settings/setting_forms.ts";
 
 const hour = 3_600_000;
 
@@ -38,10 +40,9 @@ simulatedTest(
       assert.match(health, /scrub +blocks are verified every 7 days on n0, n1, n2 and n3/);
       assert.match(await run("workers"), /^snapshots .* \d+ \w+ ago$[^]*workers run on n0/m);
       const page = await (await desktop.fetch("/")).text();
-      const [form, action] = /action="(\/ui\/settings\/storage)".*?Wait 4 days/s.exec(page);
-      const fields = form.matchAll(/name="(\w+)" value="(\w+)"/g).map((match) => match.slice(1));
-      const body = new URLSearchParams([...fields]);
-      await (await desktop.fetch(action, { method: "POST", body, redirect: "manual" })).text();
+      assert.match(page, /Wait 4 days/);
+      const ask = askBy((path, init) => desktop.fetch(path, init));
+      await sendForm(ask, { page, action: poolSettingForm.action });
       await until("the advice to end", async () => !/keeps going/.test(await run("health")));
     });
 
