@@ -106,7 +106,11 @@ export class BusySync {
   }
 
   #save(name: string, seed: number): void {
-    Deno.writeFileSync(join(this.#root, name), contentOf(seed));
+    // While a file is truncated, it briefly has no content and its old date. The last release takes
+    // that for a power failure, and makes a conflict copy.
+    const draft = `${this.#root}.draft`;
+    Deno.writeFileSync(draft, contentOf(seed));
+    Deno.renameSync(draft, join(this.#root, name));
     this.#written.set(name, seed);
   }
 
