@@ -117,6 +117,7 @@ export class DocumentLocks implements AsyncDisposable {
     if (token === undefined) return;
     const exiting = this.#context.signal.aborted && { isCleanup: true, quietMs: exitMsMax };
     const headers = { "lock-token": `<${token}>` };
+    // If the request fails, the lock expires by itself.
     await this.#send("UNLOCK", { name, headers, ...exiting }).catch(() => undefined);
   }
 

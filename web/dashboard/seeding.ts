@@ -64,7 +64,7 @@ export function startSeeding(): void {
   });
   addEventListener("pageshow", ({ persisted }) => {
     if (!persisted) return;
-    // The page came back from the browser's cache, without its worker.
+    // A page that the browser restores from its cache has no seeding worker, so start one.
     if (document.querySelector("[data-tab]") !== null) begin();
     resume();
   });

@@ -1,5 +1,5 @@
-// What nodes, gateways and edge nodes all do around an answer: the access rules come first, then
-// the request waits for its share of memory. A refusal becomes a problem or the login form, and
+// Nodes, gateways and edge nodes pass every request through this file. The access rules come first,
+// then it waits for its share of memory. A refusal becomes a problem or the login form, and
 // every answer gets the common headers.
 //
 // It is no middleware of the router, which would cost more than finding the route.

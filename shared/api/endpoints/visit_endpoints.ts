@@ -1,4 +1,4 @@
-// What the visitors of a link request. Their browsers get errors as pages, so the handlers apply
+// Declares the requests of visitors to a link. Browsers get errors as pages, so the handlers apply
 // these declarations themselves. They ignore unknown parameters, which mail programs add to links.
 
 import * as v from "valibot";

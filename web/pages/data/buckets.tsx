@@ -30,7 +30,7 @@ interface BucketsView {
   readonly keys: AccessView | undefined;
 }
 
-/** `formerAccess` is asked if a deleted bucket of that name has left keys. */
+/** Creates a bucket. It asks for `formerAccess` if a deleted bucket of that name has left keys. */
 export const newBucketForm = {
   action: "/ui/forms/buckets/create",
   subject: [],

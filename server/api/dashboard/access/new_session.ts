@@ -1,4 +1,4 @@
-// What the forms share that set a password or a second factor, and so revoke a user's sessions.
+// Helpers for the forms that set a password or a second factor, which revokes the user's sessions.
 
 import type { Challenge } from "../../../../shared/access/people/login_policy.ts";
 import { isRefusal, type SkyringError } from "../../../../shared/base/errors.ts";

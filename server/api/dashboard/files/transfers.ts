@@ -80,7 +80,7 @@ async function rename(
     const told = failure ? changeWords(change, "renamed") : `${baseOf(from)} was renamed to ${as}.`;
     return { next, result: resultOf(change, { told, folder, pair }) };
   };
-  // Somebody who renames a folder does not expect it to be merged with another one.
+  // A rename refuses a taken folder name, because the user would not expect a merge.
   const onTaken = isFolder(from) ? "refuse" : "keep";
   const operation = { kind: "move", pairs: [pair], onTaken, isConfirmed: force } as const;
   return await askingConsent("moved", runOrShowJob(ui, operation, { folder, answer }));

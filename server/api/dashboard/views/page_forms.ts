@@ -1,4 +1,4 @@
-// What a page learns about the last submission: its refusal, or its result from the receipt.
+// Gives a page the outcome of the last submitted form: its refusal, or the result in its receipt.
 
 import type { PageForms, RefusedForm, SentForm } from "../../../../web/pages/base/form_spec.ts";
 import {
