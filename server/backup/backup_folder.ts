@@ -100,6 +100,7 @@ export function readPlainBackup(folder: string, now: number): Backup {
   const blocks = new FoundBlocks();
   return {
     name: folder,
+    isAbsent: namesIn(folder).length === 0,
     ...runs,
     open: (at, onDamage) => {
       for (const { path, isOpen } of segmentsIn(folder)) {

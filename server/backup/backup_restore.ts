@@ -41,7 +41,9 @@ interface RestoreOptions {
   /** Whether to keep pool files that changed since the backup, even with `replaces`. */
   readonly keepsChanged?: boolean;
   /** Formats the restore's summary line. The default is written for a terminal. */
-  readonly summarize?: (counts: Record<"files" | "equal" | "changed", number>) => string;
+  readonly summarize?: (
+    result: Record<"equal" | "changed", number> & { restored: string },
+  ) => string;
 }
 
 interface Run extends BackupPorts, SenderPorts, RestoreOptions {
@@ -139,14 +141,14 @@ function tell(run: Run, at: number): ExitCode {
   const compared = Object.values(states).every((count) => count === 0)
     ? ""
     : `; the pool had ${states.equal} equal, ${states.changed} changed, ${states.deleted} deleted`;
-  const summary = run.summarize?.({ ...states, files: Number(counts.json()["files"]) }) ??
+  const summary = run.summarize?.({ ...states, restored: counts.text() }) ??
     `restored ${counts.text()} from the backup of ${timeText(at)}${compared}`;
   output.say(summary);
   output.give?.({ ...counts.json(), ...states, present, at, added, leftOut: deleted });
   for (const subject of added) output.remark?.(`added ${subject}`);
   for (const subject of deleted) output.warn(`skipped ${subject}: deleted after the backup`);
   if (run.hasCopied) {
-    output.remark?.(
+    output.warn(
       "some files are stored as copies, because this pool cannot use their erasure code",
     );
   }

@@ -81,7 +81,8 @@ export function futureRunsText(runs: readonly number[], dated: readonly number[]
 }
 
 /** The error for a backup that has no run, or only later ones than were asked for. */
-export function noRunIn({ name, runs, checkpoint }: Backup): CliFailure {
+export function noRunIn({ name, runs, checkpoint, isAbsent }: Backup): CliFailure {
+  if (isAbsent) return noBackupAt(name);
   const hint = checkpoint !== undefined
     ? `. Use rescue or --restore to recover the files saved by ${timeText(checkpoint)}`
     : isStoreUrl(name)
@@ -92,6 +93,14 @@ export function noRunIn({ name, runs, checkpoint }: Backup): CliFailure {
     ? `its first run was at ${timeText(first)}`
     : `it contains no finished backup${hint}`;
   return new CliFailure(exitCodes.notFound, `Cannot read ${name}: ${state}`);
+}
+
+/** The error for a place that has nothing of a backup. The backup itself may be intact. */
+export function noBackupAt(name: string): CliFailure {
+  const hint = isStoreUrl(name)
+    ? `. Check its address${markerHint}`
+    : ". Check that its disk is connected and mounted there";
+  return new CliFailure(exitCodes.notFound, `Cannot find a backup at ${name}${hint}`);
 }
 
 async function* inOrder(run: SavedRun): AsyncGenerator<SavedRecord> {

@@ -51,7 +51,10 @@ export const retentionShape = v.object({
   pending: v.optional(v.object({ keep, from: v.number() })),
 });
 
-/** A task to run, verify or restore a backup. A restore reads `name` from the run made at `at`. */
+/**
+ * A task to run, verify or restore a backup. A restore reads `name` from the run made at `at`, or
+ * the whole pool if `name` is empty.
+ */
 export const taskShape = v.variant("kind", [
   v.object({ kind: v.picklist(["run", "verify"]) }),
   v.object({ kind: v.literal("restore"), at: v.number(), name: v.string(), replaces: v.boolean() }),
@@ -64,6 +67,8 @@ export const publicPlanShape = v.object({
   id: v.string(),
   /** The name of the backup target, as shown in backup reports. */
   name: v.string(),
+  /** The runs that the target already had when the backup was set up with its recovery key. */
+  found: v.optional(v.object({ runs: v.number(), lastAt: v.number() })),
   task: v.optional(taskShape),
   result: v.optional(
     v.object({ task: taskShape, at: v.number(), isOk: v.boolean(), lines: v.array(v.string()) }),

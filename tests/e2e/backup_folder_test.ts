@@ -60,6 +60,6 @@ async function backUpAndRestore(url: string): Promise<void> {
   const [, at = ""] = /at=(\d+)/.exec(await see(`/ui/backup/browse?id=${id}`, /at=\d+/)) ?? [];
   await ask("DELETE /api/files/docs/a");
   await postForm(ask, "/ui/forms/backup/restore", { id, at, name: "" });
-  await see("/ui/part/backup", /The restore of all files succeeded/);
+  await see("/ui/part/backup", /The restore of the whole pool succeeded/);
   assert.equal(await get("/api/files/docs/a"), "content");
 }

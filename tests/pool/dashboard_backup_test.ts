@@ -14,6 +14,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { destroy, problemsOf } from "./backup_fixture.ts";
 import { assertHidden, create, remove, type Scene, withScene } from "./dashboard_backups.ts";
+import { assertRecovers } from "./dashboard_recovery.ts";
 import { startBackup } from "./backup_setup.ts";
 import { cli } from "../e2e/verdicts.ts";
 
@@ -112,6 +113,25 @@ simulatedTest(
       assert.equal(posts.filter((one) => one.startsWith("summary")).length, 1);
     }),
 );
+
+simulatedTest("the dashboard recovers a lost pool as the command does", async () => {
+  const usb = await Deno.makeTempDir();
+  const [target, away] = [join(usb, "pool"), join(usb, "away")];
+  try {
+    await assertRecovers({
+      form: { target: "pool" },
+      flags: [`--backup-folder=${usb}`],
+      target,
+      async unplugged(use) {
+        await Deno.rename(target, away);
+        await use();
+        await Deno.rename(away, target);
+      },
+    });
+  } finally {
+    await Deno.remove(usb, { recursive: true });
+  }
+});
 
 async function runsOnDisk({ run }: Scene): Promise<number[]> {
   const { items } = JSON.parse(await run("backup --list --json --key-file key usb/pool"));

@@ -1,9 +1,11 @@
 // A backup to a real MinIO is set up, restored and rescued, at desktop and phone size.
 
+import { join } from "node:path";
 import * as journeys from "../browser/admin_journeys.ts";
 import { withBrowser, withPage } from "../browser/chromium.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { needing } from "../gate/needs.ts";
+import { assertRecovers } from "../pool/dashboard_recovery.ts";
 import { inProcess } from "../pool/local_pool.ts";
 import { root, withMinio } from "./minio_server.ts";
 
@@ -35,3 +37,17 @@ for (const width of [1_280, 390]) {
       ),
   });
 }
+
+Deno.test({
+  ...needing(["minio"], "the dashboard recovers a lost pool from MinIO as the command does"),
+  ...inProcess,
+  fn: () =>
+    withMinio(async ({ endpoint, folder }) => {
+      const [url, secretPath] = [`${endpoint}/backups/pool`, join(folder, "secret")];
+      await assertRecovers({
+        form: { kind: "s3", target: url, keyId: root.id, credentials: root.secret },
+        flags: [],
+        target: `--id ${root.id} --secret-file ${secretPath} ${url}`,
+      });
+    }),
+});

@@ -123,7 +123,11 @@ export function makeAdmin(
         const what = `restart ${only === undefined ? "all nodes" : nodes[0]?.name}`;
         await startRestart({ ...parts, callNode }, { what, ids: nodes.map(({ id }) => id) });
       },
-      "backup.status": () => ({ allowedFolder: config.backupFolder, plans: backups.status() }),
+      "backup.status": () => ({
+        allowedFolder: config.backupFolder,
+        restoresPool: true,
+        plans: backups.status(),
+      }),
       "backup.test": (form) => setup.test(form),
       "backup.draft": ({ draft }) => setup.draft(draft),
       "backup.create": (proof) => setup.create(proof),

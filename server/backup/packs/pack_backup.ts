@@ -70,6 +70,7 @@ export class PackBackup implements Backup, PackPorts {
   #runs = new Map<number, StoredObject>();
   /** The oldest first. */
   #checkpoints: DatedObject[] = [];
+  #isAbsent = false;
   #index: PackIndex | undefined;
   #loading: Promise<PackIndex> | undefined;
 
@@ -91,6 +92,10 @@ export class PackBackup implements Backup, PackPorts {
     return this.#runs.size === 0 ? this.#checkpoints.at(-1)?.at : undefined;
   }
 
+  get isAbsent(): boolean {
+    return this.#isAbsent;
+  }
+
   get runs(): readonly number[] {
     return [...this.#runs.keys()].sort((one, other) => other - one);
   }
@@ -109,7 +114,8 @@ export class PackBackup implements Backup, PackPorts {
     this.#checkpoints = runs.length === 0 ? await this.#listDated("checkpoints/") : [];
     const mark = marks.find(({ name }) => name === markName);
     const documents = this.checkpoint === undefined ? this.runs : [this.checkpoint];
-    if (mark === undefined && documents.length === 0) return false;
+    this.#isAbsent = mark === undefined && documents.length === 0;
+    if (this.#isAbsent) return false;
     const text = mark ? Buffer.from((await this.store.read(mark)).bytes).toString() : "";
     if (Number(/^format (\d+)$/m.exec(text)?.[1]) > format) {
       const message = `Cannot use ${this.name}: it was written by a newer release; upgrade Skyring`;

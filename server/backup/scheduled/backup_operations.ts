@@ -10,6 +10,7 @@ import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import type { Backup } from "../../engine/upkeep/rescue/backup_port.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { backUp, failureAt, readLineage } from "../backup_job.ts";
+import { noBackupAt } from "../chosen_run.ts";
 import { reportedName } from "../backup_reporter.ts";
 import { restoreBackup } from "../backup_restore.ts";
 import {
@@ -40,7 +41,7 @@ export interface BackupFolders {
 }
 
 /** A backup destination that passed the access test. `exists` is true if it contains a backup. */
-export interface TestedTarget extends Pick<Plan, "name" | "target" | "key" | "login"> {
+export interface TestedTarget extends Pick<Plan, "name" | "target" | "key" | "login" | "found"> {
   readonly exists: boolean;
   readonly notes: string[];
 }
@@ -95,11 +96,19 @@ export class BackupOperations {
     using backup = new PackBackup(storeAt(place, { login, signal, pace: undefined }), key);
     try {
       const exists = await findOutsidePool(backup, { lineage });
+      if (!exists && form.key !== "") {
+        // A new backup in the place of an unplugged disk would look as if the old one were lost.
+        const advice = "To start a new backup, leave the recovery key empty";
+        throw misuse(`${noBackupAt(place.name).message}. ${advice}`);
+      }
       if (!exists) await backup.store.prepare();
       const notes = form.isDisk
         ? await probeFolder(backup, form.dataFolder)
         : await probeBucket(backup, { mustDelete: form.keep !== "all" });
-      return { name: reportedName(place), target: place.name, key: key.hex, login, exists, notes };
+      const [lastAt] = backup.runs;
+      const found = lastAt === undefined ? undefined : { runs: backup.runs.length, lastAt };
+      const [name, target] = [reportedName(place), place.name];
+      return { name, target, key: key.hex, login, exists, found, notes };
     } catch (error) {
       const why = signal.aborted
         ? "it did not respond. Check the address, and that this node can reach it"
@@ -174,16 +183,22 @@ export class BackupOperations {
     }
   }
 
-  /** Creates ports that keep the last output lines in `lines`. */
+  /** Creates ports that keep the results and the last warnings in `lines`. */
   #ports(lines: string[]): BackupPorts {
+    const results = new Set<string>();
+    const warn = (line: string): void => {
+      if (lines.push(line.slice(0, lineCharactersMax)) <= linesMax) return;
+      lines.splice(Math.max(0, lines.findIndex((one) => !results.has(one))), 1);
+    };
     const say = (line: string): void => {
-      if (lines.push(line.slice(0, lineCharactersMax)) > linesMax) lines.shift();
+      results.add(line.slice(0, lineCharactersMax));
+      warn(line);
     };
     const { signal } = this.#stopping;
     return {
       client: new SkyringClient("http://127.0.0.1", { patienceMs, signal }),
       signal,
-      output: { say, warn: say },
+      output: { say, warn },
       startProgress: (label, total) => this.#startProgress(label, total),
     };
   }
@@ -206,12 +221,12 @@ async function restore(
     backup,
     until: requireRun(backup, task.at),
     replaces: true,
-    folder: task.name,
+    folder: task.name === "" ? undefined : task.name,
     now: Date.now(),
     keepsChanged: !task.replaces,
-    summarize: ({ files, equal, changed }) =>
+    summarize: ({ restored, equal, changed }) =>
       [
-        `restored ${counted(files, "file")}`,
+        `restored ${restored}`,
         equal > 0 && `${counted(equal, "file")} already matched the backup`,
         changed > 0 && !task.replaces && `kept ${counted(changed, "file")} with newer changes`,
       ].filter(Boolean).join("; "),
@@ -233,7 +248,8 @@ async function targetOf(
   return { ...place, reportedAs: name, pace, cacheFolder, stopping: signal, encrypted };
 }
 
-function requireRun({ runs, name, checkpoint }: Backup, at: number | undefined): number {
+function requireRun({ runs, name, checkpoint, isAbsent }: Backup, at: number | undefined): number {
+  if (isAbsent) throw noBackupAt(name);
   // Each checkpoint replaces the one before it, and includes its files.
   if (checkpoint !== undefined) return checkpoint;
   if (at !== undefined && runs.includes(at)) return at;

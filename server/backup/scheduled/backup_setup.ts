@@ -14,6 +14,7 @@ import {
 import { backupIdOf, backupRecords } from "../../../shared/backup/backup_report.ts";
 import { keyDigitsIn, recoveryFile } from "../../../shared/backup/recovery_key.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { announcePlan } from "../../engine/files/own/backup_reports.ts";
 import { randomSecret } from "../../platform/disk/secret_file.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
@@ -53,10 +54,11 @@ export class BackupSetup {
   }
 
   draft(id: string): CallOutput<"backup.draft"> {
-    const { target, key, login, notes, exists } = this.#get(id);
-    const found = exists ? ["The key opens the existing backup, which will be continued."] : [];
+    const { target, key, login, notes, exists, found } = this.#get(id);
+    const runs = counted(found?.runs ?? 0, "finished run");
+    const opened = exists ? [`The key opens the existing backup, which has ${runs}.`] : [];
     const file = recoveryFile({ target, key, region: login?.region });
-    return { draft: id, target, recoveryFile: file, notes: [...found, ...notes] };
+    return { draft: id, target, recoveryFile: file, notes: [...opened, ...notes] };
   }
 
   async create(proof: CallInput<"backup.create">): Promise<void> {

@@ -184,6 +184,8 @@ export const nodeCalls = {
     input: nothing,
     output: v.object({
       allowedFolder: v.optional(text),
+      /** Absent in release 0.10, which restores only the files. */
+      restoresPool: v.optional(flag),
       plans: v.array(v.object({
         ...publicPlanShape.entries,
         isDisk: flag,

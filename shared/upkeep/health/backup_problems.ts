@@ -39,7 +39,7 @@ export function backupProblems({ backups = [], members, now }: PoolFacts): Probl
     if (conditionOf(report, now) !== "overdue") return [];
     const last = hasSucceeded
       ? `The last one was ${sinceText(now - since)} ago`
-      : "None has completed";
+      : "None has completed since it was set up";
     return problem("backup_overdue", {
       id,
       message: `A backup to ${target} is due every ${sinceText(everyMs)}. ${last}.`,

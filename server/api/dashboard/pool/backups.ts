@@ -192,6 +192,10 @@ function routeRestore(app: App, ui: Ui): void {
     spec: restoreBackupForm,
     async run({ subject: { id, at, name }, values: { replaces } }) {
       const { node, target } = await locate(services, id);
+      if (name === "" && !(await services.callNode(node, "backup.status", {})).restoresPool) {
+        const text = "Cannot restore the whole pool: upgrade the node that runs this backup first";
+        throw new SkyringError("conflict", text);
+      }
       const task = { kind: "restore", at: queryTime(at, "at"), name, replaces } as const;
       const deed = { action: "backup.restore", subject: target, detail: name };
       await withAudit(services, deed, () => services.callNode(node, "backup.start", { id, task }));

@@ -44,6 +44,8 @@ export interface Backup extends Disposable {
   readonly runs: readonly number[];
   /** The time of the last checkpoint, while no run has finished. It is read like a run. */
   readonly checkpoint?: number | undefined;
+  /** Whether nothing of a backup is at its place, as when its disk is not mounted. */
+  readonly isAbsent?: boolean;
   /** @throws what isDamage() knows */
   totalsOf(at: number): Promise<RunTotals>;
   /** @throws what isDamage() knows */

@@ -16,7 +16,7 @@ import type { Sign, Tone } from "../../../charts/glyph.ts";
 import { Head, Live, Page, type PageProps } from "../../base/frame.tsx";
 import { Ago, Glyph, Notice, Refusal, Section, TextNotice } from "../../base/picture.tsx";
 import { Table } from "../../base/table.tsx";
-import { asInstalled, sinceText, whole } from "../../base/words.ts";
+import { asInstalled, counted, sinceText, whole } from "../../base/words.ts";
 import { targetKinds } from "./backup_forms.tsx";
 import { PlanPanel, type PlanStatus } from "./backup_status.tsx";
 import { forgetBackupForm } from "./backup_specs.ts";
@@ -42,13 +42,14 @@ interface ListedBackup extends BackupReport {
 }
 
 /** The worst first. */
-const titles: Readonly<Record<BackupCondition | "laterStep" | "orphaned", string>> = {
+const titles: Readonly<Record<BackupCondition | "laterStep" | "orphaned" | "found", string>> = {
   orphaned: "A backup has no node to run it.",
   failed: "A backup has failed.",
   overdue: "A backup is overdue.",
   laterStep: "A backup completed, but a later step failed.",
   running: "A backup is running.",
   waiting: "A backup is waiting for its first run.",
+  found: "An existing backup is connected, and can be restored.",
   ok: "The last backup succeeded.",
 };
 const marks: Readonly<Record<ReportedRun["state"] | "interrupted", readonly [Sign, Tone]>> = {
@@ -79,7 +80,8 @@ export function BackupPage({ view, frame }: PageProps<BackupView>) {
         </div>
         <p class="caption">
           Backups made with <code>{asInstalled("skyring backup")}</code>{" "}
-          on any computer also appear on this page.
+          on any computer also appear on this page. To recover a lost pool, choose where its backup
+          is, and enter the recovery key.
         </p>
       </Section>
     </Page>
@@ -92,7 +94,9 @@ export function BackupPart({ view: { items, now, notifies } }: { readonly view: 
     if (report.node && !report.plan && !report.error) return "orphaned";
     if (lastFault(report, now)?.state === "done") return "laterStep";
     const condition = conditionOf(report, now);
-    return condition === "waiting" && report.plan?.task ? "running" : condition;
+    if (condition !== "waiting") return condition;
+    const { task, found } = report.plan ?? {};
+    return task && task.kind !== "restore" ? "running" : found ? "found" : condition;
   });
   const [, title] = Object.entries(titles).find(([one]) => conditions.includes(one)) ?? [];
   return (
@@ -126,6 +130,13 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
           ? (
             <>
               The last complete run ended <Ago at={since} now={now} />.
+            </>
+          )
+          : plan?.found
+          ? (
+            <>
+              It had {counted(plan.found.runs, "run")} when it was connected. The latest began{" "}
+              <Ago at={plan.found.lastAt} now={now} />.
             </>
           )
           : "No run has completed yet."}

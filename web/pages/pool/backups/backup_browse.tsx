@@ -112,9 +112,9 @@ function Folder({ id, prefix, after, at, runs, entries, hasMore }: Place & Listi
             Next page
           </a>
         )}
-        {entries.length > 0 && (
+        {(entries.length > 0 || prefix === "") && (
           <a class="btn" href={href("restore", { name: prefix, prefix, after })}>
-            Restore {prefix ? "this folder" : "all files"}…
+            Restore {prefix ? "this folder" : "the whole pool"}…
           </a>
         )}
       </div>
@@ -122,7 +122,7 @@ function Folder({ id, prefix, after, at, runs, entries, hasMore }: Place & Listi
   );
 }
 
-/** The page that confirms restoring `name` from a backup, or all files if `name` is empty. */
+/** The page that confirms restoring `name` from a backup, or the whole pool if it is empty. */
 export function RestorePage(
   { view, frame }: PageProps<Place & { at: number; name: string }>,
 ) {
@@ -134,13 +134,20 @@ export function RestorePage(
     <Page view={frame} title="Restore from a backup" page="backup" look="narrow">
       <Head
         above={<Crumbs href="/ui/backup" group="Backup" here="Restore" />}
-        title={`Restore ${name || "all files"}?`}
+        title={`Restore ${name || "the whole pool"}?`}
         says={`Deleted files return to their original place, as they were on ${
           exactTime(at)
         }. Files created since then are kept.`}
       />
       <FormNotice frame={frame} />
       <Form {...form.props} look="stack">
+        {name === "" && (
+          <p>
+            Users, groups, access keys, links, bucket settings with their object locks, storage
+            policies, pool settings, sets and the key-value store return too. Users, keys, links and
+            settings that this pool has changed or removed stay as they are.
+          </p>
+        )}
         <Checkbox {...form.box("replaces")}>
           <span>
             Also replace files that have changed since. Their current content is kept as an earlier

@@ -74,7 +74,7 @@ export function PlanPanel(
 }
 
 function titleOf(task: BackupTask): string {
-  if (task.kind === "restore") return `The restore of ${task.name || "all files"}`;
+  if (task.kind === "restore") return `The restore of ${task.name || "the whole pool"}`;
   return task.kind === "run" ? "The backup" : "The verification";
 }
 
@@ -109,6 +109,12 @@ function Result({ plan: { result }, now }: PlanProps) {
           {titleOf(task)} {isOk ? "succeeded" : "reported errors"} <Ago at={at} now={now} />.
         </b>
         {lines.map((line) => <p>{isOk ? capital(line) : line}.</p>)}
+        {isOk && task.kind === "restore" && task.name === "" && (
+          <p>
+            If this is a new pool, revoke again any access that you revoked after that run, and log
+            in again on each <a href="/ui/computers">computer</a>.
+          </p>
+        )}
       </div>
     </Notice>
   );
