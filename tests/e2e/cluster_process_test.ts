@@ -327,7 +327,7 @@ Deno.test("cluster nodes are added, paused, resumed, stopped, started and remove
     assert.equal((await manage(cluster, "POST", "/node-9/stop")).status, 404);
     const foreign = await fetch(`http://127.0.0.1:${basePort + 60}/api/cluster/nodes`, {
       method: "POST",
-      headers: { origin: "http://evil.example" },
+      headers: { origin: "http://evil.example", cookie: "a=b" },
     });
     assert.equal(foreign.status, 403);
     await foreign.body?.cancel();

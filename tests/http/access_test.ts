@@ -32,15 +32,23 @@ async function rawRequest(port: number, head: string): Promise<string> {
   return await client.closed();
 }
 
+async function sessionAt({ askAsStranger }: Fixture): Promise<string> {
+  const body = new URLSearchParams({ token: testToken });
+  const { headers } = await askAsStranger("/login", { method: "POST", body });
+  return headers.getSetCookie().map((one) => one.split(";")[0]).join("; ");
+}
+
 Deno.test("createApp() answers the host and origin matrix as expected", async () => {
-  await withPort(createFixture(), async (port) => {
+  const fixture = createFixture();
+  const cookie = await sessionAt(fixture);
+  await withPort(fixture, async (port) => {
     for (const row of hostile.host_origin) {
       const fill = (text: string) =>
         text.replaceAll("OTHERPORT", String(port + 1)).replaceAll("PORT", String(port));
       const path = row.method === "GET" ? "/api/status" : "/api/invites";
       const origin = row.origin === null ? "" : `\r\nOrigin: ${fill(row.origin)}`;
       const head = `${row.method} ${path} HTTP/1.1\r\nHost: ${fill(row.host)}${origin}` +
-        `\r\n${tokenLine.trimEnd()}`;
+        `\r\n${origin ? `Cookie: ${cookie}` : tokenLine.trimEnd()}`;
       const status = Number((await rawRequest(port, head)).slice(9, 12));
       const where = JSON.stringify(row);
       if (typeof row.expect === "number") assert.equal(status, row.expect, where);
@@ -66,10 +74,10 @@ Deno.test("createApp() never shows foreign content or a stack for hostile paths"
   assert.deepEqual(fixture.logged, []);
 });
 
-Deno.test("checkAccess() refuses changes from other sites whatever else they carry", async () => {
+Deno.test("checkAccess() refuses changes from other sites that carry a cookie", async () => {
   for (const site of ["cross-site", "same-site"]) {
     const fixture = createFixture(beyond);
-    const headers = { "sec-fetch-site": site };
+    const headers = { "sec-fetch-site": site, cookie: await sessionAt(fixture) };
     const answer = await fixture.ask("/api/files/x", { method: "PUT", body: "x", headers });
     assert.equal(answer.status, 403, site);
     assert.equal(fixture.pool.files().size, 0);
@@ -336,11 +344,13 @@ Deno.test("no proxy may keep what needs the token", async () => {
   }
 });
 
-Deno.test("pages of other origins read /ipfs of a public node only", async () => {
+Deno.test("only a public node opens /ipfs to pages that send a cookie", async () => {
   for (const isPublic of [false, true]) {
     const { ask } = createFixture({ isPublic });
     const { cid } = await (await ask("/api/files/f", { method: "PUT", body: "f" })).json();
-    const answer = await ask(`/ipfs/${cid}`, { headers: { origin: "http://other.example" } });
+    const answer = await ask(`/ipfs/${cid}`, {
+      headers: { origin: "http://other.example", cookie: "a=b" },
+    });
     assert.equal(await answer.text(), "f");
     assert.equal(answer.headers.get("access-control-allow-origin"), isPublic ? "*" : null);
   }

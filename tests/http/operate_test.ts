@@ -74,9 +74,9 @@ Deno.test("POST stop answers 202, POST forget says what may be lost", async () =
   assert.deepEqual([mayBeLost.blocksLost, mayBeLost.files, forced, done], [1, ["a"], true, true]);
 });
 
-Deno.test("orders from another origin are refused", async () => {
+Deno.test("orders from another origin are refused if they carry a cookie", async () => {
   const { ask, actions } = fixture();
-  const headers = { origin: "http://elsewhere.example" };
+  const headers = { origin: "http://elsewhere.example", cookie: "a=b" };
   for (const verb of ["leave", "stop", "forget"]) {
     const answer = await ask(`/api/nodes/node-1/${verb}`, { method: "POST", headers });
     assert.equal(answer.status, 403, verb);

@@ -50,7 +50,7 @@ Deno.test("POST /api/tab/ticket refuses what is no peer id, and whom the node ke
 });
 
 Deno.test("POST /api/tab/ticket needs what a write needs", async () => {
-  const foreign = { origin: "http://elsewhere.example", "sec-fetch-site": "cross-site" };
+  const foreign = { origin: "http://elsewhere.example", cookie: "a=b" };
   const { ask, askAsStranger } = createFixture();
   assert.equal((await ask("/api/tab/ticket", post({ peer }, foreign))).status, 403);
   assert.equal((await askAsStranger("/api/tab/ticket", post({ peer }))).status, 401);

@@ -13,11 +13,6 @@ export type PendingProbe = (signal: AbortSignal) => Promise<boolean>;
 export function labelRequest(
   base: string,
 ): { readonly headers: Readonly<Record<string, string>>; readonly isPending: PendingProbe } {
-  const pageOrigin: unknown = Reflect.get(globalThis, "origin");
-  // Cross-origin requests get no ID, because a node's CORS policy would reject the header.
-  if (pageOrigin !== undefined && pageOrigin !== new URL(base).origin) {
-    return { headers: {}, isPending: () => Promise.resolve(false) };
-  }
   const id = Math.random().toString(36).slice(2);
   const isPending: PendingProbe = async (signal) => {
     try {

@@ -4,6 +4,12 @@
 import { edgeKeyHeader, visitorHeader } from "../../shared/api/edge_protocol.ts";
 import { problemOf } from "../../shared/api/problem_document.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
+import {
+  isPreflight,
+  pageRequestOf,
+  preflightResponse,
+  shareWithPages,
+} from "../../shared/peer/cross_origin.ts";
 import { headersForNode } from "../../shared/peer/forwarded_headers.ts";
 import { wantsPage } from "../../shared/peer/link_request.ts";
 import type { EdgeSettings } from "./edge_settings.ts";
@@ -23,7 +29,7 @@ export type PublicEdge = (
 export function createPublicEdge(settings: EdgeSettings, warn: Warn): PublicEdge {
   const handle = createEdgeHandler();
   const nodes = fixedNodes(settings.nodes, warn);
-  return async (request, runtime) => {
+  const respond: PublicEdge = async (request, runtime) => {
     const url = new URL(request.url);
     if (url.pathname === "/health") return Response.json({ ok: true });
     const audience = audienceOf(request);
@@ -47,13 +53,22 @@ export function createPublicEdge(settings: EdgeSettings, warn: Warn): PublicEdge
     adaptCookies(response.headers, { isHttps });
     return forbidPlatformCache(forbidCompression(response));
   };
+  return async (request, runtime) => {
+    const ofPage = pageRequestOf(request);
+    const response = isPreflight(ofPage)
+      ? preflightResponse(ofPage)
+      : await respond(request, runtime);
+    return shareWithPages(response, ofPage);
+  };
 }
 
 /** The response to an error: one sentence for a person, or a problem document for a program. */
 export function failureResponse(error: unknown, request: Request): Response {
   const { json, detail, status, headers } = problemOf(error);
   headers["cache-control"] = "no-store";
-  if (!wantsPage(request)) return new Response(json, { status, headers });
+  if (!wantsPage(request)) {
+    return shareWithPages(new Response(json, { status, headers }), pageRequestOf(request));
+  }
   headers["content-type"] = "text/plain; charset=utf-8";
   return new Response(`${detail}.\n`, { status, headers });
 }
@@ -65,7 +80,7 @@ function visitorHeaders(request: Request): Headers {
   headers.delete(visitorHeader);
   // A relayed proof would let the visitor pose as the node.
   headers.delete("skyring-challenge");
-  // The node does not know this host. It gets only a foreign origin, and then refuses any change.
+  // The node does not know this host. It gets only a foreign origin, and judges changes by that.
   const origin = request.headers.get("origin");
   if (origin !== null && URL.parse(origin)?.host !== host) headers.set("origin", origin);
   const passes = headers.get("cookie")?.split(/;\s*/)

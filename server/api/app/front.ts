@@ -23,7 +23,10 @@ import { isOverloaded } from "../http/request_memory.ts";
 import { textResponse } from "../http/responses.ts";
 import { type LoginDesk, loginPage, wantsLogin } from "./login.ts";
 import { hasCode, type SkyringError } from "../../../shared/base/errors.ts";
+import { isPreflight, preflightResponse } from "../../../shared/peer/cross_origin.ts";
 import { addressOf } from "./gateway_word.ts";
+import { requestIdHeader } from "../../../shared/api/pending_request.ts";
+import { addressesHeader } from "../../../shared/api/pool_addresses.ts";
 import { backgroundHeader } from "../../../shared/access/people/session_rules.ts";
 
 /** Who asks. */
@@ -51,7 +54,7 @@ type Fields = readonly (readonly [name: string, value: string])[];
 /** The requests that an idle `sync` keeps sending. None reads or changes file content. */
 const heartbeatPaths = /^\/api\/(changes|restores|status|syncs(\/\w+)?)$/;
 
-/** Pages of other origins learn nothing from an answer, not even whether content exists. */
+/** Pages of other origins cannot embed an answer, and so learn whether content exists. */
 const closed: Fields = [
   ["x-content-type-options", "nosniff"],
   ["referrer-policy", "no-referrer"],
@@ -68,13 +71,13 @@ const open: Fields = [
   ["access-control-allow-methods", "GET, HEAD, OPTIONS"],
   [
     "access-control-allow-headers",
-    "Accept, Cache-Control, Content-Type, If-None-Match, If-Range, Range, User-Agent, " +
-    "X-Requested-With",
+    "Accept, Authorization, Cache-Control, Content-Type, If-None-Match, If-Range, Range, " +
+    `${addressesHeader}, ${requestIdHeader}, User-Agent, X-Requested-With`,
   ],
   [
     "access-control-expose-headers",
     "Accept-Ranges, Content-Disposition, Content-Length, Content-Location, Content-Range, ETag, " +
-    "Retry-After, X-Chunked-Output, X-Ipfs-Path, X-Ipfs-Roots, X-Stream-Output",
+    "Retry-After, X-Chunked-Output, X-Ipfs-Path, X-Ipfs-Roots, X-Stream-Output, *",
   ],
   ["cross-origin-resource-policy", "cross-origin"],
 ];
@@ -88,6 +91,8 @@ export async function answerAtFront(
   const { config } = desk;
   const url = urlOf(request);
   const isPublic = isPublicPath(url.pathname, config);
+  const ofPage = { method, path: url.pathname, headers: request.headers };
+  if (!isPublic && isPreflight(ofPage)) return preflightResponse(ofPage);
   let response: Response;
   try {
     const question = { method, url, headers: request.headers, now: desk.now() };

@@ -16,6 +16,7 @@ import {
   httpLingerMs,
   KiB,
 } from "../../../shared/base/limits.ts";
+import { shareWithPages } from "../../../shared/peer/cross_origin.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { bodyChunks, type Chunks } from "./body_chunks.ts";
@@ -26,7 +27,7 @@ import { fieldsOf, plainHeaders } from "./plain_headers.ts";
 import { plainRequest } from "./plain_request.ts";
 import { problemResponse, refuseTransferCoding } from "./problems.ts";
 import { headersAsSent, type RawRequest, type S3Handler } from "./raw_request.ts";
-import { type S3Domains, s3RouteOf } from "./s3_routing.ts";
+import { pageRequestIn, type S3Domains, s3RouteOf } from "./s3_routing.ts";
 import { piecesOf, wholeBodyOf } from "./responses.ts";
 import { linkOf } from "./http_shares.ts";
 import { MemoryShare, type RequestMemory } from "./request_memory.ts";
@@ -122,6 +123,8 @@ interface Exchange {
   holdsBody: boolean;
   /** Tells that the client has left; made for code that asks. */
   left?: AbortController;
+  /** S3 has its own rules for other origins. */
+  isS3?: true;
 }
 
 function endPart(exchange: Exchange): void {
@@ -150,6 +153,9 @@ async function answer(exchange: Exchange, listener: Listener): Promise<void> {
       ? withHeartbeat(responding, { format, signal: signalOf(exchange) })
       : responding);
     const response = shouldCompress(incoming, plain) ? await compressResponse(plain) : plain;
+    if (!exchange.isS3) {
+      shareWithPages(response, pageRequestIn(incoming));
+    }
     await send(response, exchange, listener);
   } catch (error) {
     listener.log.error("http_answer_failed", { ...loggedOf(incoming), error });
@@ -170,6 +176,7 @@ async function responseTo(exchange: Exchange, listener: Listener): Promise<Respo
   if (intercepted !== undefined) return intercepted;
   const route = s3 && s3RouteOf(incoming, s3.domains);
   if (s3 !== undefined && route !== undefined) {
+    exchange.isS3 = true;
     const response = await s3.answer(rawRequest(exchange, listener));
     if (route === "signed" && response.ok && incoming.method !== "OPTIONS") connection.trust();
     return response;
@@ -215,11 +222,12 @@ function readRequest(exchange: Exchange, listener: Listener): Request {
   if (refusedMethods.has(method)) {
     throw new SkyringError("bad_request", `Cannot serve ${method} requests`);
   }
+  // HAProxy's checks use OPTIONS unless they name a method.
+  const isCheck = method === "OPTIONS" && checkPaths.has(target.url.pathname) && !headers.origin;
   return plainRequest({
     target: target.url,
     peer: exchange.connection.remoteAddress,
-    // HAProxy's checks use OPTIONS unless they name a method.
-    method: method === "OPTIONS" && checkPaths.has(target.url.pathname) ? "GET" : method,
+    method: isCheck ? "GET" : method,
     headers: plainHeaders(headers),
     chunks: bodyOf(exchange, listener),
     signal: () => signalOf(exchange),

@@ -3,8 +3,7 @@
 // Every request needs the admin token or the key or session of a user, also on loopback, where
 // local proxies and other users of the machine come from. Health, login, invitations, share links
 // and what --public opens need none. On a loopback listener, Host must be a loopback name or an
-// allowed one (DNS rebinding). A request that changes anything must not come from another origin,
-// even with a token.
+// allowed one (DNS rebinding). A change from another origin must pass shared/peer/cross_origin.ts.
 //
 // Invariants: every refusal is 400, 401 or 403; secrets are compared in constant time and never
 // logged. A path is judged as it came: an escape can only hide that no token is needed.
@@ -22,6 +21,7 @@ import {
 import { isSame } from "../../engine/access/auth/signing.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
+import { isOpenToPages } from "../../../shared/peer/cross_origin.ts";
 import type { Credential, Sessions } from "../../engine/access/people/accounts.ts";
 import { tokenSessionsIn, userSessionsIn } from "./session.ts";
 import { isHost, type RequestUrl } from "./target.ts";
@@ -242,7 +242,8 @@ function isLoopbackName(name: string): boolean {
 }
 
 function checkOrigin(question: AccessQuestion): void {
-  const { headers } = question;
+  const { method, url, headers } = question;
+  if (isOpenToPages({ method, path: url.pathname, headers })) return;
   const site = headers.get("sec-fetch-site");
   if (site !== null && site !== "same-origin" && site !== "none") {
     throw new SkyringError(

@@ -7,7 +7,9 @@
 import type { IncomingMessage } from "node:http";
 import { ownSegments } from "../../../shared/files/buckets/public_access.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
+import { isOpenToPages, type PageRequest } from "../../../shared/peer/cross_origin.ts";
 import { acceptsHost, hostName, type HttpConfig } from "./auth.ts";
+import { plainHeaders } from "./plain_headers.ts";
 import type { RawRequest } from "./raw_request.ts";
 import { ownPathOf } from "./target.ts";
 import { sealOf } from "./token_seal.ts";
@@ -55,7 +57,7 @@ export function s3RouteOf(
   const kind = hostedBucket(headers.host, domains)?.kind;
   if (kind === "site") return "unsigned";
   if (isSigned(url, headers.authorization)) return "signed";
-  if (kind === "s3" || asksToSign({ method, headers })) return "unsigned";
+  if (kind === "s3" || asksToSign({ method, url, headers })) return "unsigned";
   if (/^(bearer|basic) /i.test(headers.authorization ?? "")) return undefined;
   const [, path = "", first = ""] = /^(?:https?:\/\/[^/]*)?(\/([^/?]*).*)/i.exec(ownPathOf(url)) ??
     [];
@@ -65,10 +67,19 @@ export function s3RouteOf(
 }
 
 /** Whether a page asks if it may send a signed request. */
-function asksToSign({ method, headers }: Omit<Head, "url">): boolean {
+function asksToSign({ method, url, headers }: Head): boolean {
+  if (method !== "OPTIONS" || headers.origin === undefined) return false;
   const asked = String(headers["access-control-request-headers"] ?? "");
-  return method === "OPTIONS" && headers.origin !== undefined &&
-    /\bauthorization\b|\bx-amz-/i.test(asked);
+  if (/\bx-amz-/i.test(asked)) return true;
+  // On the API's own paths, Authorization alone announces a bearer token.
+  return /\bauthorization\b/i.test(asked) &&
+    !isOpenToPages(pageRequestIn({ method, url, headers }));
+}
+
+/** The parts of a request that decide whether other origins may send it. */
+export function pageRequestIn({ method = "GET", url = "", headers }: Head): PageRequest {
+  const path = url.replace(/^https?:\/\/[^/]*|\?.*/gi, "");
+  return { method, path, headers: plainHeaders(headers) };
 }
 
 /** The bucket in a Host header, if it has one. */

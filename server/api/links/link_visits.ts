@@ -18,7 +18,7 @@ import { inOtherForm } from "../http/responses.ts";
 import { isCrowdRequest, readCrowdScript } from "./link_crowd.ts";
 import { routeLinkParts } from "./link_parts.ts";
 import { linkPortsOf } from "./link_ports.ts";
-import { wantsPage } from "../../../shared/peer/link_request.ts";
+import { isLinkVisit, wantsPage } from "../../../shared/peer/link_request.ts";
 import { linkVisitorAddress } from "./link_address.ts";
 import type { App } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -39,7 +39,9 @@ export function routeLinkVisits(app: App, services: Services): void {
       if (locked !== undefined) return locked;
       if (isCrowdRequest(request)) return await answerRead(visit);
       if (visit.link.subject === "upload") return await answerUpload(visit, uploads);
-      if (["GET", "HEAD"].includes(request.method)) return await answerRead(visit);
+      if (["GET", "HEAD"].includes(request.method)) {
+        return embeddable(await answerRead(visit), visit);
+      }
       throw new SkyringError("forbidden", "Cannot make changes: this link is read-only");
     } catch (thrown) {
       // The pool's refusal has the file's full name, which a visitor must not learn.
@@ -66,6 +68,17 @@ export function routeLinkVisits(app: App, services: Services): void {
     async ({ request, connection }) => inOtherForm(await answer(request, connection)),
   );
   serve(app, visitApi.submitLinkForm, ({ request, connection }) => answer(request, connection));
+}
+
+/**
+ * Lets any page show a link's file, as in <img>. A browser would add the visitor's cookie or cached
+ * password to that request, so a link with a password stays closed.
+ */
+function embeddable(response: Response, { request, link }: LinkVisit): Response {
+  if (link.record?.password === undefined && !isLinkVisit(request)) {
+    response.headers.set("cross-origin-resource-policy", "cross-origin");
+  }
+  return response;
 }
 
 async function visitOf(

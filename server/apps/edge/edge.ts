@@ -11,6 +11,7 @@ import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import type { LoginDesk } from "../../api/app/login.ts";
 import { problemResponse, refuseTransferCoding } from "../../api/http/problems.ts";
 import { platformResponse } from "../../api/http/responses.ts";
+import { pageRequestOf, shareWithPages } from "../../../shared/peer/cross_origin.ts";
 import { answerAtFront } from "../../api/app/front.ts";
 import { createRequestEnd } from "../../api/http/request_end.ts";
 import { targetReader } from "../../api/http/target.ts";
@@ -87,6 +88,7 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
     const client = remoteAddr.hostname;
     const response = await answer(request, { client, head, signal: left.signal });
     const finished = platformResponse(end.finish({ method, url }, response, left.signal.aborted));
+    if (!head.isS3) shareWithPages(finished, pageRequestOf(request));
     // The Cache-Control of an S3 object is its owner's, so it changes only where it must.
     const isKept = head.isS3 && !/gzip|br/.test(head.headers["accept-encoding"] ?? "");
     return forbidPlatformCache(isKept ? finished : forbidCompression(finished));

@@ -83,6 +83,7 @@ async function headOf(url: string, init: RequestInit = {}): Promise<Response> {
 }
 
 const origin = "https://app.example";
+const withCookie = { origin, cookie: "a=b" };
 
 Deno.test("with --public, any page may read /ipfs and /routing, also their errors", () =>
   atEachEntrance(true, async (base, cid) => {
@@ -107,11 +108,13 @@ Deno.test("with --public, any page may read /ipfs and /routing, also their error
       assert.match(headers.get("access-control-expose-headers") ?? "", /X-Ipfs-Roots/, what);
       assert.equal(headers.get("cross-origin-resource-policy"), "cross-origin", what);
     }
-    const { headers } = await headOf(`${base}/api/files`, { headers: { ...tokenHeader, origin } });
+    const { headers } = await headOf(`${base}/api/files`, {
+      headers: { ...withCookie, ...tokenHeader },
+    });
     assert.equal(headers.get("access-control-allow-origin"), null);
   }));
 
-Deno.test("without --public, answers and refusals are closed to other pages", () =>
+Deno.test("without --public, a page that sends a cookie can read no answer or refusal", () =>
   atEachEntrance(false, async (base, cid) => {
     const cases = [
       ["GET", `/ipfs/${cid}`, tokenHeader, 200],
@@ -126,7 +129,7 @@ Deno.test("without --public, answers and refusals are closed to other pages", ()
     for (const [method, path, more, expected] of cases) {
       const { status, headers } = await headOf(base + path, {
         method,
-        headers: { ...more, origin },
+        headers: { ...more, ...withCookie },
       });
       const what = `${method} ${base}${path}`;
       assert.equal(status, expected, what);

@@ -17,8 +17,8 @@ Deno.test("the gateway judges Host, Origin and token as a node does", async () =
       return Number(/^HTTP\/1\.1 (\d+)/.exec(await socket.closed())?.[1]);
     };
     assert.equal(await ask("/api/status", { host: "evil.example" }), 403);
-    assert.equal(await ask("/api/files/f", { origin: "http://evil.example" }, "DELETE"), 403);
-    assert.equal(await ask("/api/files/f", { "sec-fetch-site": "cross-site" }, "PUT"), 403);
+    assert.equal(await ask("/dav/f", { origin: "http://evil.example" }, "DELETE"), 403);
+    assert.equal(await ask("/dav/f", { "sec-fetch-site": "cross-site" }, "PUT"), 403);
     assert.equal(await ask("/api/status", { authorization: "" }), 401);
     assert.deepEqual(nodes[0]?.asked, []);
     assert.equal(
