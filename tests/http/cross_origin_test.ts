@@ -89,7 +89,7 @@ async function linkOf({ admin }, body) {
 
 Deno.test("a page of any origin uses the API with a token, and reads its errors", () =>
   atEachEntrance(async (base) => {
-    const send = (request, headers = {}, body) =>
+    const send = (request, headers, body) =>
       fromPage(base, request, { headers: { ...tokenHeader, ...headers }, body });
     const { json: { cid } } = await send("PUT /api/files/a.txt", {}, "hello");
     const part = await send("GET /api/files/a.txt", { range: "bytes=1-2" });
