@@ -58,6 +58,24 @@ Deno.test("createHttpServer() closes half-open clients while others are served",
   }, { headersMs: 2_000 });
 });
 
+Deno.test("createListener() frees the body of a refused upload as it arrives", async () => {
+  await withServer(() => Promise.resolve(text("busy", 429)), async (port, server) => {
+    const pieces: Uint8Array[] = [];
+    server.node.on(
+      "request",
+      (incoming) =>
+        incoming.once("resume", () => incoming.on("data", (piece) => pieces.push(piece))),
+    );
+    const bytes = 8_192 * KiB;
+    const client = await rawSocket(port);
+    client.write(`PUT /x HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\nContent-Length: ${bytes}\r\n\r\n`);
+    client.write("a".repeat(bytes));
+    assert.match(await client.closed(), /^HTTP\/1.1 429/);
+    const keptBytes = pieces.reduce((sum, { length }) => sum + length, 0);
+    assert.ok(pieces.length > 0 && keptBytes < bytes / 4, `${keptBytes} bytes are kept`);
+  });
+});
+
 Deno.test("createListener() lets other work run during a body that never waits", async () => {
   let hasRun = false;
   function* pieces(): Generator<Uint8Array> {
@@ -397,6 +415,7 @@ Deno.test("createHttpServer() refuses requests that parsers read differently", a
       const got = await client.closed();
       assert.equal(got.slice(9, 12), status, request.slice(0, 120));
       assert.equal(got.match(/HTTP\/1\.1 /g)?.length, 1);
+      assert.equal(got.includes("exceed 16 KiB"), status === "431");
     }
     assert.equal(handled, 0);
   });

@@ -18,6 +18,7 @@ import {
 } from "../../../shared/base/limits.ts";
 import { shareWithPages } from "../../../shared/peer/cross_origin.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
+import { discardPiece } from "../../platform/net/socket_buffers.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { bodyChunks, type Chunks } from "./body_chunks.ts";
 import { compressResponse, shouldCompress } from "./compression.ts";
@@ -378,8 +379,11 @@ function linger(incoming: IncomingMessage): Promise<void> {
       incoming.off("data", count);
       resolve();
     };
+    const isUnread = incoming.listenerCount("data") === 0;
     const count = (chunk: Uint8Array) => {
       bytes += chunk.length;
+      // Hundreds of refused uploads make garbage faster than it is collected.
+      if (isUnread) discardPiece(chunk);
       if (bytes > httpLingerBytesMax) stop();
     };
     const timer = setTimeout(stop, httpLingerMs);

@@ -15,6 +15,7 @@ import {
   httpHeadersTimeoutMs,
   httpIdleTimeoutMs,
   httpLingerMs,
+  KiB,
   timeoutRecheckMs,
 } from "../../../shared/base/limits.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -30,9 +31,12 @@ import { managePorts } from "./server_ports.ts";
 const headerChecks = 4;
 
 /** Parser errors that have an HTTP status of their own. */
-const clientErrors: ReadonlyMap<string, string> = new Map([
-  ["ERR_HTTP_REQUEST_TIMEOUT", "408 Request Timeout"],
-  ["HPE_HEADER_OVERFLOW", "431 Request Header Fields Too Large"],
+const clientErrors: ReadonlyMap<string, readonly [status: string, text: string]> = new Map([
+  ["ERR_HTTP_REQUEST_TIMEOUT", ["408 Request Timeout", ""]],
+  ["HPE_HEADER_OVERFLOW", [
+    "431 Request Header Fields Too Large",
+    `Cannot read the request: its URL and headers exceed ${httpHeaderBytesMax / KiB} KiB\n`,
+  ]],
 ]);
 
 /** A running or startable server; the listener for upgrades uses `node`. */
@@ -190,9 +194,10 @@ function rejectRequest(
 ): void {
   // Send no error once a response has started, since the client would read it as body data.
   if (!socket.writable || connection.isAnswered()) return void socket.destroy();
-  const status = clientErrors.get(code) ?? "400 Bad Request";
+  const [status, text] = clientErrors.get(code) ?? ["400 Bad Request", ""];
   const known = version === undefined ? "" : `Skyring-Version: ${version}\r\n`;
-  const answer = `HTTP/1.1 ${status}\r\nConnection: close\r\n${known}Content-Length: 0\r\n\r\n`;
+  const answer = `HTTP/1.1 ${status}\r\nConnection: close\r\n${known}` +
+    `Content-Type: text/plain\r\nContent-Length: ${text.length}\r\n\r\n${text}`;
   // Destroyed after the write, because a half-open client would keep the socket.
   socket.end(answer, () => socket.destroy());
   // Also close the socket on a timer: during a TLS handshake, the write above never completes.

@@ -24,3 +24,9 @@ export function freeBehind({ buffer, byteOffset, length }: Uint8Array): void {
   if (byteOffset + length < buffer.byteLength || !adopted.delete(buffer)) return;
   (buffer as ArrayBuffer).transfer(0);
 }
+
+/** Frees a piece that has just come from a socket, and that nobody will read. @throws never */
+export function discardPiece(piece: Uint8Array): void {
+  adoptPiece(piece);
+  freeBehind(piece);
+}
