@@ -7,10 +7,13 @@ import { KeyFilter } from "./key_filter.ts";
 /** A key takes a tenth of the time of a question that goes to the table. */
 const keysPerQuestion = 4;
 
+/** The keys of a table. If it finds one of them damaged, the filter never rules out a key. */
+export type KeyPages = Iterator<readonly string[], "damaged" | void>;
+
 /** Knows most keys that a table lacks, once it has read the table. */
 export class TableFilter {
   readonly #filter: KeyFilter;
-  #pages: Iterator<readonly string[]> | undefined;
+  #pages: KeyPages | undefined;
   #knowsAll = false;
   #keysRead = 0;
   /** Keys that were read and that no question has paid for yet. */
@@ -22,7 +25,7 @@ export class TableFilter {
    * @param keys about how many there are
    * @throws as `pages`, and so does mayHave()
    */
-  constructor(pages: Iterator<readonly string[]>, keys = 0) {
+  constructor(pages: KeyPages, keys = 0) {
     this.#filter = new KeyFilter(keys);
     this.#pages = pages;
     this.#readPage();
@@ -46,7 +49,7 @@ export class TableFilter {
     const page = pages?.next();
     if (page === undefined) return;
     if (page.done === true) {
-      this.#knowsAll = true;
+      this.#knowsAll = page.value !== "damaged";
       return;
     }
     for (const key of page.value) this.#filter.add(key);

@@ -20,6 +20,7 @@ const isLedger = "instr(key, CAST('books/ledger' AS BLOB))";
 /** SQL that changes the last byte of a column. */
 const spoil = (column: string) =>
   `${column} = CAST(substr(${column}, 1, length(${column}) - 1) || x'55' AS BLOB)`;
+const registerIndex = "sqlite_autoindex_register_row_1";
 
 async function fill(pool: LocalPool): Promise<void> {
   for (const path of [account, ledger, "/api/files/books/other"]) {
@@ -177,6 +178,13 @@ simulatedTest("a single node repairs names and promises, and names what it canno
       await damage(pool, () => flipIn(node, isIndex ? "catalog_names" : "catalog", change));
       await assertServed(node);
     }
+  }
+  // The search for a register misses it. That must not look like a missing file.
+  for (const name of ["books/medger", "books/ladger"]) {
+    await damage(pool, () => flipIn(node, registerIndex, ["books/ledger", name]));
+    const creation = { method: "PUT", body: wrong, headers: { "if-none-match": "*" } };
+    assert.match(`${(await node.fetch(ledger, creation)).status}`, /412|503/);
+    await assertServed(node);
   }
   await damage(pool, () => execute(node, `UPDATE register_row SET ${spoil("promised")}`));
   await assertServed(node);

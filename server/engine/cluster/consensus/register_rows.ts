@@ -17,13 +17,20 @@ import type {
   RemovableQuery,
   RemovableRow,
 } from "../../../../shared/cluster/consensus/consensus_port.ts";
-import { TableFilter } from "../../../../shared/base/table_filter.ts";
+import { type KeyPages, TableFilter } from "../../../../shared/base/table_filter.ts";
 import type { Ballot } from "../../../../shared/cluster/consensus/value.ts";
 import { readInBackground } from "../../../platform/disk/background_read.ts";
 import type { Database, SqlValue } from "../../../platform/disk/database.ts";
 import { ballotOf } from "./ballot_bytes.ts";
+import { ringPlacement } from "./ring_placement.ts";
 import { RowCache } from "./row_cache.ts";
-import { registerColumns, registerOf, type StoredRegister, watchSums } from "./row_sums.ts";
+import {
+  lostRow,
+  registerColumns,
+  registerOf,
+  type StoredRegister,
+  watchSums,
+} from "./row_sums.ts";
 import { WrittenRows } from "./written_rows.ts";
 
 /** The rows on disk, with uncommitted writes on top. */
@@ -79,6 +86,11 @@ const keysPerRead = 500;
 export const emptyRowMark = Number.MAX_SAFE_INTEGER;
 
 interface KeyedRow extends StoredRegister {
+  readonly key: Uint8Array;
+}
+
+interface IndexEntry {
+  readonly slot: number;
   readonly key: Uint8Array;
 }
 
@@ -158,25 +170,42 @@ export function createRegisterTable(
 }
 
 /** The keys of all rows on disk. Staged rows come first, since they move to the others. */
-function* keyPages(database: Database): Generator<readonly string[]> {
+function* keyPages(database: Database): KeyPages {
   let keys: string[] = [];
   let isFirstPage = true;
   for (const table of ["register_stage", "register_row"]) {
     const sql = `SELECT slot, key FROM ${table} WHERE (slot, key) > (?, ?)
                  ORDER BY slot, key LIMIT ?`;
-    let last = { slot: -1, key: new Uint8Array(0) };
+    let last: IndexEntry = { slot: -1, key: new Uint8Array(0) };
     while (true) {
       const params: SqlValue[] = [last.slot, last.key, keysPerRead];
-      const rows: (typeof last)[] = isFirstPage
+      const rows: IndexEntry[] = isFirstPage
         ? database.read(sql, ...params)
         : yield* readInBackground(database, { sql, params });
-      for (last of rows) keys.push(keyText(last.key));
+      for (last of rows) {
+        const key = keyText(last.key);
+        if (ringPlacement.slotOf(key) !== last.slot) return "damaged";
+        keys.push(key);
+      }
       if (rows.length < keysPerRead) break;
       yield keys;
       [keys, isFirstPage] = [[], false];
     }
   }
   yield keys;
+}
+
+/**
+ * Whether a search that missed a key may have been misled by a damaged index entry. Such a search
+ * always ends next to that entry, whose key then no longer hashes to its slot.
+ */
+function isNextToDamage(database: Database, { slot, key }: IndexEntry): boolean {
+  const select = "SELECT * FROM (SELECT slot, key FROM register_row WHERE (slot, key)";
+  const sql = `${select} > (?1, ?2) ORDER BY slot, key LIMIT 1)
+    UNION ALL ${select} < (?1, ?2) ORDER BY slot DESC, key DESC LIMIT 1)`;
+  return database.read<IndexEntry>(sql, slot, key).some((entry) =>
+    !(entry.key instanceof Uint8Array) || ringPlacement.slotOf(keyText(entry.key)) !== entry.slot
+  );
 }
 
 /** Keeps a committed row in memory. */
@@ -213,8 +242,13 @@ function shownRows(
       if (recent !== undefined) return recent;
       const sql = `SELECT ${columns} WHERE slot = ? AND key = ?`;
       const stored = database.readOne<StoredRegister>(sql, slot, keyBytes(key));
-      const row = stored && rowOf(stored, key);
-      if (row !== undefined && row.damage === undefined) keep(overlay, row);
+      if (stored === undefined) {
+        if (!isNextToDamage(database, { slot, key: keyBytes(key) })) return undefined;
+        onDamage(key);
+        return lostRow(key);
+      }
+      const row = rowOf(stored, key);
+      if (row.damage === undefined) keep(overlay, row);
       return row;
     },
     scan(slot, { after, limit }) {

@@ -83,12 +83,15 @@ export function registerOf(stored: StoredRegister, key: string): RegisterRow {
   const isIntact = sum === null || sum === sumOf(key, stored.promised, stored.accepted);
   const promised = isIntact ? decoded(stored.promised, ballotOf) : undefined;
   const accepted = decoded(stored.accepted, ballotOf);
-  if (promised === undefined || accepted === undefined) {
-    return { key, promised: null, accepted: null, value: null, damage: "ballots" };
-  }
+  if (promised === undefined || accepted === undefined) return lostRow(key);
   const value = intactValueOf(stored, key);
   if (value === undefined) return { key, promised, accepted, value: null, damage: "value" };
   return { key, promised, accepted, value };
+}
+
+/** A row of which nothing is known, not even its promise. */
+export function lostRow(key: string): RegisterRow {
+  return { key, promised: null, accepted: null, value: null, damage: "ballots" };
 }
 
 /** A register's value, whatever the state of its ballots. @returns undefined if it is damaged */

@@ -32,6 +32,7 @@ import {
   registerStatements,
   type RegisterWrite,
 } from "../../../../../../server/engine/cluster/consensus/register_statements.ts";
+import { ringPlacement } from "../../../../../../server/engine/cluster/consensus/ring_placement.ts";
 import {
   checkStarts,
   countStart,
@@ -116,6 +117,7 @@ Deno.test("createRegisterTable() shows rows and floors before they are durable",
 Deno.test("isInMemory() is true only if a vote needs no query", async () => {
   await withDatabase(async (database) => {
     const [stored, absent] = ["key\0a", "key\0b"];
+    const slot = ringPlacement.slotOf(stored);
     await write(database, { kind: "row", slot, row: row(stored, 1) });
     const table = createRegisterTable(database);
     const inMemory = () => [stored, absent].map(table.isInMemory);
@@ -264,8 +266,7 @@ Deno.test("registerStatements() drops a run of slots in one go, and no other", a
     assert.equal(joins(drop, { kind: "install", slot }), false);
     await database.write(registerStatements(drops));
     const { rows } = createRegisterTable(database);
-    const left = slots.filter((one) => rows.get(one, `k${one}`) !== undefined);
-    assert.deepEqual(left, [3]);
+    assert.deepEqual([...rows.occupied(slots)], [3]);
   });
 });
 
