@@ -69,7 +69,7 @@ export class Lesson {
       bits: this.#bits,
       successors: order[0]?.successors.length ?? 0,
       nodes: order.map((member) => this.#nodeView(member)),
-      selected,
+      selected: selected !== null && selected < this.#ring.circle ? selected : null,
       waiting: this.#ring.notifications.map(({ to, from }) => ({
         to: Number(to),
         from: Number(from.position),
@@ -101,6 +101,7 @@ export class Lesson {
     this.#bits = bits;
     this.#ring = ringOf(bits, successors);
     this.#nextFinger.clear();
+    this.#turn = 0n;
     this.#lookup = null;
     const known = counted(successors, "successor");
     this.#log = [`A new ring with ${2 ** bits} places. Each node knows ${known}.`];
@@ -160,7 +161,8 @@ export class Lesson {
   }
 
   #lookUp(member: Member, key: bigint): void {
-    const { hops, owner } = lookUp(this.#ring, key % this.#ring.circle, member);
+    if (key >= this.#ring.circle) return this.#say(`The ring has no position ${key}.`);
+    const { hops, owner } = lookUp(this.#ring, key, member);
     const path = hops.map(({ position, answered }) => ({ at: Number(position), answered }));
     this.#lookup = { key: Number(key), path, owner: owner && Number(owner.position) };
     const way = path.map(({ at, answered }) => answered ? at : `${at} (no answer)`).join(", ");
@@ -211,9 +213,12 @@ export class Lesson {
   }
 }
 
-/** Four nodes, spread over the circle. */
+/** At least four nodes, spread over the circle. Chord needs more nodes than each has successors. */
 function ringOf(bits: number, successors: number): LocalRing {
-  const circle = 2n ** BigInt(bits);
-  const places = [1n, 3n, 5n, 7n].map((eighths) => eighths * circle / 8n);
+  const [circle, count] = [2n ** BigInt(bits), Math.max(4, successors + 1)];
+  const places = Array.from(
+    { length: count },
+    (_, at) => BigInt(2 * at + 1) * circle / BigInt(2 * count),
+  );
   return idealRing(places, { circle, successors });
 }

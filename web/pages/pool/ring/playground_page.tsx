@@ -3,7 +3,7 @@
 
 import { raw } from "hono/html";
 import { lessonRing } from "../../../charts/lesson_ring.ts";
-import { Hidden } from "../../base/fields.tsx";
+import { Hidden, InputField } from "../../base/fields.tsx";
 import { LonePage } from "../../base/lone_page.tsx";
 
 /** A pointer of a node, and whether a node is there. */
@@ -127,16 +127,15 @@ function Selected(
       <h2>Node {selected}</h2>
       <p>Its thick line leads to its successor, the others to its fingers.</p>
       <div class="acts">
-        <Act view={view} kind="stabilise" at={selected} label="Stabilise" />
+        <Act view={view} kind="stabilise" at={selected} label="Stabilize" />
         <Act view={view} kind="finger" at={selected} label="Look up a finger" />
         <Act view={view} kind="fail" at={selected} label="Fail" />
       </div>
-      <form method="post" action={addressOf(view)} class="url">
+      <form method="post" action={addressOf(view)} class="lesson-form">
         <Hidden kind="lookup" at={String(selected)} />
-        <label for="key">Look up key</label>
-        <input
-          class="input"
-          id="key"
+        <InputField
+          label="Look up key"
+          required
           name="key"
           type="number"
           min="0"
@@ -201,23 +200,26 @@ function NodeRows({ view }: { readonly view: LessonView }) {
 
 function NewRing({ view }: { readonly view: LessonView }) {
   return (
-    <form method="post" action="/" class="acts">
+    <form method="post" action="/" class="lesson-form">
       <input type="hidden" name="kind" value="new" />
-      <label>
-        Bits{" "}
-        <input class="input" name="bits" type="number" min="3" max="8" value={String(view.bits)} />
-      </label>
-      <label>
-        Successors{" "}
-        <input
-          class="input"
-          name="successors"
-          type="number"
-          min="1"
-          max="4"
-          value={String(view.successors)}
-        />
-      </label>
+      <InputField
+        label="Bits"
+        name="bits"
+        type="number"
+        min="3"
+        max="8"
+        required
+        value={String(view.bits)}
+      />
+      <InputField
+        label="Successors"
+        name="successors"
+        type="number"
+        min="1"
+        max="4"
+        required
+        value={String(view.successors)}
+      />
       <button type="submit" class="btn">New ring</button>
     </form>
   );

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { Lesson } from "../../../../../server/apps/playground/lesson.ts";
+import {
+  bitsRange,
+  Lesson,
+  successorsRange,
+} from "../../../../../server/apps/playground/lesson.ts";
 import { PlaygroundPage } from "../../../../../web/pages/pool/ring/playground_page.tsx";
 
 Deno.test("a lesson lets nodes join and fail, and rounds make the ring right again", async () => {
@@ -22,4 +26,20 @@ Deno.test("a lesson lets nodes join and fail, and rounds make the ring right aga
   const page = String(await PlaygroundPage({ view: lesson.view(4) }));
   assert.match(page, /<h2>Node 4<\/h2>/);
   assert.match(page, /The lookup of 21 asks 4, .*22 owns the key\./);
+});
+
+Deno.test("every new ring is stable, names the right owners, and ends at its last position", () => {
+  const lesson = new Lesson();
+  for (let bits = bitsRange[0]; bits <= bitsRange[1]; bits++) {
+    for (let successors = successorsRange[0]; successors <= successorsRange[1]; successors++) {
+      lesson.act({ kind: "new", bits, successors });
+      const { isRight, nodes, selected } = lesson.view(2 ** bits);
+      assert.deepEqual([isRight, selected], [true, null], `${bits} bits, ${successors} successors`);
+      for (let key = 0; key < 2 ** bits; key++) {
+        lesson.act({ kind: "lookup", at: nodes[0].at, key });
+        const owner = nodes.find(({ at }) => at >= key) ?? nodes[0];
+        assert.equal(lesson.view(null).lookup?.owner, owner.at);
+      }
+    }
+  }
 });
