@@ -16,5 +16,5 @@ export type PoolSetting = v.InferOutput<typeof setting>;
 /** The settings that can be set for all nodes. */
 export const settingsAnswer = answer("PoolSettings", v.object({ items: v.array(setting) }));
 
-/** A new value, such as "90d". Null unsets it. */
+/** A new value, such as "90d" or "03:00+09:00". Null unsets it. */
 export const settingBody = v.strictObject({ value: v.nullable(v.pipe(text, v.maxLength(128))) });

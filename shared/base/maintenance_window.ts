@@ -3,9 +3,11 @@
 // once a day. The daily time is the same on all nodes, because one node's maintenance also wakes
 // the disks of its peers.
 
-const dayMs = 86_400_000;
-/** The start of daily maintenance, 03:00 UTC, as an offset from midnight. */
-const dailyOffsetMs = 3 * 3_600_000;
+import { isoTime } from "./times.ts";
+
+const [minuteMs, dayMs] = [60_000, 86_400_000];
+/** The default time of daily maintenance, 03:00 UTC. Such times are offsets from midnight UTC. */
+export const defaultMaintenanceTime = 180 * minuteMs;
 /**
  * How long a maintenance window stays open: long enough for each background task to run, but
  * shorter than most disks' spin-down timeouts.
@@ -13,8 +15,22 @@ const dailyOffsetMs = 3 * 3_600_000;
 export const maintenanceWindowMs = 300_000;
 
 /** The latest daily maintenance time at or before `wallMs`, in milliseconds since the epoch. */
-export function dailyMaintenanceBefore(wallMs: number): number {
-  return Math.floor((wallMs - dailyOffsetMs) / dayMs) * dayMs + dailyOffsetMs;
+export function dailyMaintenanceBefore(wallMs: number, time = defaultMaintenanceTime): number {
+  return Math.floor((wallMs - time) / dayMs) * dayMs + time;
+}
+
+/** Reads a time of day with its zone, such as `18:00 UTC` or `03:00+09:00`. */
+export function parseTimeOfDay(text: string): number | undefined {
+  const pattern = /^([01]?\d|2[0-3]):([0-5]\d) *(?:Z|UTC|([+-])(0\d|1[0-4]):([0-5]\d))$/i;
+  const [, hour, minute, sign, zoneHours = 0, zoneMinutes = 0] = pattern.exec(text.trim()) ?? [];
+  if (hour === undefined) return undefined;
+  const zone = (Number(zoneHours) * 60 + Number(zoneMinutes)) * (sign === "-" ? -1 : 1);
+  return ((Number(hour) * 60 + Number(minute) - zone) * minuteMs + dayMs) % dayMs;
+}
+
+/** The opposite: `18:00 UTC`. */
+export function formatTimeOfDay(time: number): string {
+  return `${isoTime(time % dayMs).slice(11, 16)} UTC`;
 }
 
 /** Tracks the periods in which a node may start maintenance. The first begins at startup. */
@@ -28,8 +44,14 @@ export class MaintenanceWindow {
   }
 
   /** Whether maintenance may start now. A daily window missed during sleep opens on waking. */
-  isOpen({ now, wallMs }: { readonly now: number; readonly wallMs: number }): boolean {
-    const day = dailyMaintenanceBefore(wallMs);
+  isOpen(
+    { now, wallMs, time }: {
+      readonly now: number;
+      readonly wallMs: number;
+      readonly time?: number;
+    },
+  ): boolean {
+    const day = dailyMaintenanceBefore(wallMs, time);
     if (day !== this.#day) this.open(now);
     this.#day = day;
     return now - this.#openedAt < maintenanceWindowMs;

@@ -48,6 +48,9 @@ export const privatePastFeature = "private-past";
 /** The feature of records with checksums. A node of 0.10.0 would change a row and keep its sum. */
 export const checksumsFeature = "checksums";
 
+/** The feature of a chosen maintenance time. A node of 0.10.0 would expire tombstones at another. */
+export const maintenanceTimeFeature = "maintenance-time";
+
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
@@ -74,6 +77,7 @@ export const knownFeatures: readonly string[] = [
   deletionPausesFeature,
   privatePastFeature,
   checksumsFeature,
+  maintenanceTimeFeature,
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

@@ -16,6 +16,7 @@ export const settingLabels: Readonly<Record<string, string>> = {
   replicas: "Copies",
   grace: "Failure timeout",
   away: "Stop timeout",
+  "maintenance-time": "Maintenance time",
   keep: "Cleanup delay",
   "repair-rate": "Repair limit",
   "stale-reads": "Outdated reads",
@@ -35,6 +36,7 @@ export const settingHelp: Readonly<Record<string, string>> = {
   replicas: "Copies of new files that have no storage policy",
   grace: "Time until a failed node is removed and its copies are recreated",
   away: "Time until a cleanly stopped node is removed",
+  "maintenance-time": "When an idle pool wakes its disks each day, to scrub and clean up",
 };
 
 const sources = {

@@ -25,6 +25,7 @@ export async function assertRecovers({ form, flags, target, unplugged }: Place):
     const access = await giveAccess(lost);
     await lost.run("bucket records --create --force --lock compliance:30d");
     await lost.run("policy team 1 --force");
+    await lost.run("settings set maintenance-time 10:00+09:00");
     await lost.run("kv set lamp on");
     await lost.send("PUT /api/sets/trip/files/0?count=1", "member");
     for (const name of ["records/a", "team/gone"]) await lost.send(`PUT /api/files/${name}`, name);
@@ -59,6 +60,7 @@ export async function assertRecovers({ form, flags, target, unplugged }: Place):
     assert.deepEqual(await stateOf(admin), byCommand);
     await assertAccess(admin, access);
     assert.match(await admin.run("bucket records"), /compliance/i);
+    assert.match((await ask("GET /ui/maintenance")).text, /next on [^.]*, 01:00:00 UTC/);
   });
 }
 
@@ -84,7 +86,8 @@ function adminOf(pool: LocalPool) {
 
 /** What the API lists, without the times and versions that a restore assigns. */
 async function stateOf({ send }: Operator): Promise<unknown> {
-  const lists = "files trash kv sets users groups access links buckets buckets/records policies";
+  const lists =
+    "files trash kv sets users groups access links buckets buckets/records policies settings";
   const answers = await Promise.all(lists.split(" ").map((list) => send(`GET /api/${list}`)));
   const isAssigned = (name: string) => /^(etag|version|now|url|modifiedAt)$/.test(name);
   return JSON.parse(JSON.stringify(answers, (name, value) => isAssigned(name) ? undefined : value));

@@ -78,7 +78,8 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   // The brake must count before it takes the lower number of names for the usual one.
   const saved = { summaryFile, indexFile, onRowsDiffer: options.disk.brake.countNames };
   // Expire tombstones once a day, on all nodes at once, so that idle disks can sleep.
-  const now = () => asStrictTime(dailyMaintenanceBefore(clock.strict()));
+  const now = () =>
+    asStrictTime(dailyMaintenanceBefore(clock.strict(), options.live.maintenanceTime()));
   const hasSums = watchSums(database);
   const catalog = await Catalog.open({ database, tombstoneAgeMs, now, clock, hasSums, ...saved });
   const channel = host.channel("catalog", catalogChannel);

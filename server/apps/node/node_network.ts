@@ -161,6 +161,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     now: steady.now,
     wallNow: Date.now,
     strictNow: clock.strict,
+    maintenanceTime: options.live.maintenanceTime,
     clockIsRight: options.clockIsRight,
     seed: prng.int(2 ** 31),
     opinions,

@@ -117,6 +117,7 @@ export async function makeParts(
   const workers = new Workers({
     conditions,
     scheduler,
+    maintenanceTime: live.maintenanceTime,
     onFailed: (name, error) => {
       log.warn("worker_failed", { name, error: withDiskAdvice(error, folder) });
       // Some workers read the tables directly, so nobody else has seen the damage.

@@ -1,6 +1,8 @@
 // Connects the pool-wide settings with a node's configuration and engines.
 
-import { poolSettingsFeature } from "../../../shared/base/version.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { defaultMaintenanceTime, parseTimeOfDay } from "../../../shared/base/maintenance_window.ts";
+import { maintenanceTimeFeature, poolSettingsFeature } from "../../../shared/base/version.ts";
 import {
   automatic,
   isSleepGrace,
@@ -22,7 +24,7 @@ import type { LossPorts } from "../../engine/upkeep/admin/setting_losses.ts";
 
 type SettingParts = CommonParts & { readonly engines: NodeEngines; readonly view: NodeView };
 
-/** The configuration key of each pool-wide setting. */
+/** The configuration key of each pool-wide setting that has a flag. */
 export const configKeys = {
   "keep-versions": "keepVersionsMs",
   "versions-share": "versionsShare",
@@ -33,11 +35,13 @@ export const configKeys = {
 
 /** Creates the settings in effect, which start with the node's own values. */
 export function makeLiveSettings(config: Config): LiveSettings {
-  return new LiveSettings((flag) => ({
-    value: config[configKeys[flag]] ?? automatic,
-    isPinned: config.control === "self" ||
-      config.settings.some((one) => one.flag === flag && isPinned(one)),
-  }));
+  return new LiveSettings((flag) =>
+    flag === "maintenance-time" ? { value: defaultMaintenanceTime, isPinned: false } : ({
+      value: config[configKeys[flag]] ?? automatic,
+      isPinned: config.control === "self" ||
+        config.settings.some((one) => one.flag === flag && isPinned(one)),
+    })
+  );
 }
 
 /** Creates the service that lists and changes them. */
@@ -50,9 +54,12 @@ export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolS
     nodes: view.nodes,
     lineage: () => network.consensus.roster()?.lineage,
     parse: (flag, text) =>
-      readValue(configKeys[flag], { text, origin: "" }, pathPlaces()) ?? automatic,
+      flag === "maintenance-time"
+        ? readMaintenanceTime(text)
+        : readValue(configKeys[flag], { text, origin: "" }, pathPlaces()) ?? automatic,
     async assertAllowed(flag, value) {
       network.features.assertKnown(poolSettingsFeature);
+      if (flag === "maintenance-time") network.features.assertKnown(maintenanceTimeFeature);
       const graceMs = parts.live.get("grace");
       const isShorter = graceMs !== automatic && (value ?? 0) < graceMs;
       if (!isSleepGrace(flag, value) || isShorter) await assertLocksAllow(parts, flag);
@@ -77,4 +84,11 @@ export async function assertLocksAllow(
   if (lockSensitiveFlags.includes(flag) && !config.allowDespiteLock) {
     await assertNoLock(engines.own, `change ${flag}`);
   }
+}
+
+function readMaintenanceTime(text: string): number {
+  const time = parseTimeOfDay(text);
+  if (time !== undefined) return time;
+  const expected = "expected a time of day with its zone, such as 18:00Z or 03:00+09:00";
+  throw new SkyringError("bad_setting", `Cannot use ${text} for maintenance-time: ${expected}`);
 }

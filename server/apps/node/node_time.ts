@@ -10,6 +10,7 @@ import {
 import type { Netmap } from "../../engine/cluster/membership/netmap.ts";
 import { readComparedAt } from "../../engine/names/catalog_table.ts";
 import { readClockMark } from "../../engine/names/records.ts";
+import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 import type { HealthFile } from "../../engine/upkeep/health/health_file.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { uptimeMs } from "../../platform/disk/last_run.ts";
@@ -20,7 +21,12 @@ import type { Seat } from "./seat.ts";
 
 /** Opens the trusted clock. Call it before this start saves any time in the folder. */
 export async function openTrustedClock(
-  { disk, seat, log }: { readonly disk: NodeDisk; readonly seat: Seat; readonly log: Log },
+  { disk, seat, log, live }: {
+    readonly disk: NodeDisk;
+    readonly seat: Seat;
+    readonly log: Log;
+    readonly live: LiveSettings;
+  },
   { healthFile, netmap }: { readonly healthFile: HealthFile; readonly netmap: Netmap },
 ): Promise<TrustedClock> {
   const { database, awake } = disk;
@@ -35,6 +41,7 @@ export async function openTrustedClock(
         saveWaitingEvidence(database, time).catch(warn),
       ]);
     },
+    maintenanceTime: live.maintenanceTime,
     wall: Date.now,
     running: awake.now,
     uptime: uptimeMs,

@@ -51,7 +51,13 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
     engines.recordUpkeep.worker(),
     parts.secondContents.worker,
     parts.snapshots.worker,
-    createTombstoneTask({ database, netmap, now: disk.awake.now, strictNow: network.clock.strict }),
+    createTombstoneTask({
+      database,
+      netmap,
+      now: disk.awake.now,
+      strictNow: network.clock.strict,
+      maintenanceTime: live.maintenanceTime,
+    }),
 
     // Blocks
     repair.workers.references,

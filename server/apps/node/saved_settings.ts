@@ -22,7 +22,7 @@ import {
   candidatesOf,
   formatSetting,
   lossOf,
-  poolFlags,
+  nodeFlags,
 } from "../../../shared/upkeep/admin/pool_settings.ts";
 import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 import {
@@ -176,7 +176,7 @@ export class SavedSettings {
     return await this.#turn.run(async () => {
       const saved = { ...this.#saved, [flag]: value || undefined };
       const next = this.#configWith({ ...this.#active, [flag]: saved[flag] });
-      const poolFlag = poolFlags.find((one) => one === flag);
+      const poolFlag = nodeFlags.find((one) => one === flag);
       if (!isConfirmed && poolFlag !== undefined) {
         const key = configKeys[poolFlag];
         const [from, to] = [this.config()[key] ?? automatic, next[key] ?? automatic];
@@ -217,7 +217,7 @@ function configuredText(config: Config, key: typeof editable[number]): string {
   const given = config.settings.find((one) => one.flag === flag)?.value;
   const value = config[key];
   if (typeof given === "string" || typeof value !== "number") return given ?? String(value ?? "");
-  const poolFlag = poolFlags.find((one) => one === flag);
+  const poolFlag = nodeFlags.find((one) => one === flag);
   return poolFlag === undefined ? spellDuration(value) : formatSetting(poolFlag, value);
 }
 
@@ -235,7 +235,7 @@ function poolOverride(
   live: LiveSettings,
   name: string,
 ): Partial<CallOutput<"settings.read">[number]> {
-  const flag = poolFlags.find((one) => one === name);
+  const flag = nodeFlags.find((one) => one === name);
   if (flag === undefined) return {};
   const [{ value, source }] = candidatesOf(flag, { ...live.stored(), own: live.own(flag) });
   if (source === "node") return {};

@@ -14,6 +14,7 @@ import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import {
   dailyMaintenanceBefore,
+  defaultMaintenanceTime,
   MaintenanceWindow,
 } from "../../../shared/base/maintenance_window.ts";
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
@@ -96,6 +97,8 @@ interface WorkersOptions {
   readonly onFailed: WorkerFailed;
   readonly scheduler?: IdleScheduler;
   readonly storage?: TaskStorage;
+  /** The pool's time of daily maintenance. */
+  readonly maintenanceTime?: () => number;
 }
 
 /** A loop whose last step failed. */
@@ -118,6 +121,7 @@ const partTimeShare = 0.9;
 export class Workers {
   readonly #loops = new Map<string, Loop>();
   readonly #maintenance = new MaintenanceWindow();
+  readonly #maintenanceTime: () => number;
   readonly #conditions: Conditions;
   readonly #onFailed: WorkerFailed;
   readonly #scheduler: IdleScheduler;
@@ -131,7 +135,9 @@ export class Workers {
     onFailed,
     scheduler = new IdleScheduler(),
     storage = { saved: undefined, save: () => Promise.resolve() },
+    maintenanceTime = () => defaultMaintenanceTime,
   }: WorkersOptions) {
+    this.#maintenanceTime = maintenanceTime;
     this.#conditions = conditions;
     this.#storage = storage;
     this.#ledger = new TaskLedger(storage.saved, Date.now());
@@ -170,7 +176,7 @@ export class Workers {
     let steppedAt = Date.now();
     return async (signal) => {
       // A task that was paused, or busy with one long step, can miss a whole window.
-      const missedWindow = steppedAt < dailyMaintenanceBefore(Date.now());
+      const missedWindow = steppedAt < dailyMaintenanceBefore(Date.now(), this.#maintenanceTime());
       steppedAt = Date.now();
       if (!this.#isDiskResting() || missedWindow) isPending = true;
       const { completedAt = 0, position } = ledger.get(name) ?? {};
@@ -188,7 +194,11 @@ export class Workers {
   }
 
   #isDiskResting(): boolean {
-    return !this.#maintenance.isOpen({ now: performance.now(), wallMs: Date.now() });
+    return !this.#maintenance.isOpen({
+      now: performance.now(),
+      wallMs: Date.now(),
+      time: this.#maintenanceTime(),
+    });
   }
 
   /**

@@ -13,7 +13,7 @@ import { settingBody, settingsAnswer } from "../setting_answers.ts";
 export const settingApi = declareApi("Settings", {
   listSettings: {
     at: "GET /api/settings",
-    summary: "The pool's retention, number of copies and timeouts",
+    summary: "The pool's retention, number of copies, timeouts and maintenance time",
     access: "admin",
     gives: settingsAnswer,
   },

@@ -6,13 +6,16 @@
 
 import * as v from "valibot";
 import { replicasMax } from "../../base/limits.ts";
+import { formatTimeOfDay } from "../../base/maintenance_window.ts";
 import { formatDuration } from "../../base/units.ts";
 import type { RetentionRule } from "../../files/version_retention.ts";
 import { settingsFolder } from "../../names/own_names.ts";
 import { readablePart, type UnreadableRecord } from "../../names/unreadable_record.ts";
 
-/** Their names, which are also the flags of a node. */
-export const poolFlags = ["keep-versions", "versions-share", "replicas", "grace", "away"] as const;
+/** The settings that are also flags of a node. */
+export const nodeFlags = ["keep-versions", "versions-share", "replicas", "grace", "away"] as const;
+/** All settings. The maintenance time must be the same on all nodes, so it has no flag. */
+export const poolFlags = [...nodeFlags, "maintenance-time"] as const;
 export type PoolFlag = typeof poolFlags[number];
 
 /**
@@ -121,12 +124,16 @@ export function candidatesOf(
     if (other?.value === undefined || overrides.includes(id)) continue;
     all.push({ ...other, value: other.value, source: "merge" });
   }
-  return all.sort((one, other) => other.value - one.value);
+  // No time of day is safer than another, so a chosen one only outranks the default.
+  const rankOf = ({ value, source }: Candidate): number =>
+    flag === "maintenance-time" ? ["node", "merge", "pool"].indexOf(source) : value;
+  return all.sort((one, other) => rankOf(other) - rankOf(one));
 }
 
 /** Formats a value in the syntax of its flag. */
 export function formatSetting(flag: PoolFlag, value: number): string {
   if (flag === "replicas") return String(value);
+  if (flag === "maintenance-time") return formatTimeOfDay(value);
   if (value === automatic) return unsetWords[flag] ?? "automatic";
   if (flag === "versions-share") return `${Math.round(value * 100)}%`;
   return formatDuration(value).replaceAll(" ", "");

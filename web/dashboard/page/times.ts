@@ -37,6 +37,9 @@ function show(): void {
   for (const time of document.querySelectorAll("time[data-day]")) {
     time.textContent = dayOf(new Date(time.getAttribute("datetime") ?? ""));
   }
+  for (const select of document.querySelectorAll<HTMLSelectElement>("select[data-times-of-day]")) {
+    offerLocally(select);
+  }
   const field = document.querySelector("input[name=utc]");
   if (field instanceof HTMLInputElement) askLocally(field);
 }
@@ -54,4 +57,20 @@ function askLocally(field: HTMLInputElement): void {
   field.addEventListener("input", () => sent.value = String(new Date(field.value).getTime()));
   field.form?.append(sent);
   field.form?.querySelector("[data-zone]")?.remove();
+}
+
+/** Labels and sorts options such as `18:00 UTC` by local time. Their values stay as they are. */
+function offerLocally(select: HTMLSelectElement): void {
+  const format = new Intl.DateTimeFormat("en-GB", {
+    hour: "2-digit",
+    minute: "2-digit",
+    timeZoneName: "short",
+  });
+  const [{ value }, options, today] = [select, [...select.options], new Date().toISOString()];
+  for (const option of options) {
+    option.text = format.format(new Date(`${today.slice(0, 11)}${option.value.slice(0, 5)}Z`));
+  }
+  select.append(...options.sort((one, other) => one.text.localeCompare(other.text)));
+  select.value = value;
+  select.removeAttribute("data-times-of-day");
 }

@@ -1,6 +1,7 @@
 // The page of maintenance: the checks of `doctor`, and the forms that start `collect` and the
 // reading of all blocks.
 
+import { dailyMaintenanceBefore } from "../../../../shared/base/maintenance_window.ts";
 import { MaintenancePage, readAllForm } from "../../../../web/pages/pool/status/maintenance.tsx";
 import { examinePool } from "../../../engine/upkeep/health/findings.ts";
 import type { App } from "../../app/routes.ts";
@@ -10,12 +11,14 @@ import { serveForm } from "../base/serve_form.ts";
 
 /** Adds the page. */
 export function routeMaintenancePage(app: App, ui: Ui): void {
-  const { health, nodes, nodeActions, peers, status } = ui.services;
+  const { health, nodes, nodeActions, peers, status, poolSettings, now } = ui.services;
   app.get("/ui/maintenance", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const seen = { members: nodes(), peers: peers(), self: status().id };
       const findings = await examinePool(health.report(), seen);
-      return MaintenancePage({ view: { findings }, frame });
+      const time = poolSettings.get("maintenance-time");
+      const nextAt = dailyMaintenanceBefore(now() + 86_400_000, time);
+      return MaintenancePage({ view: { findings, nextAt }, frame });
     }));
   const toJobs = () => ({ next: "/ui/jobs" });
   serveForm(app, {

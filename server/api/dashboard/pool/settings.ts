@@ -150,7 +150,7 @@ function routeValues(app: App, ui: Ui): void {
     await atField("value", changeSetting(services, wanted));
     const setting = `The setting "${settingLabels[wanted.flag] ?? wanted.flag}"`;
     return wanted.value === null
-      ? { told: `${setting} was reset, so each node uses its own value.` }
+      ? { told: `${setting} was reset, so each node uses its own value or the default.` }
       : { told: `${setting} was saved for all nodes.` };
   };
   serveForm(app, {

@@ -13,6 +13,7 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 import { type Consent, withConsent } from "../../../command/loss_consent.ts";
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
+import { parseTimeOfDay } from "../../../../shared/base/maintenance_window.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -32,7 +33,7 @@ type SettingsFlags = FlagsOf<typeof settingsFlags>;
 export const settingsVerb: Verb<typeof settingsFlags> = {
   group: "Pool",
   usage: "settings [list | set SETTING VALUE | unset SETTING] [--force]",
-  help: "shows or sets retention, copies and timeouts for all nodes",
+  help: "shows or sets the settings of all nodes, such as retention and copies",
   examples: ["settings", "settings set keep-versions 90d"],
   operands: [0, 3],
   flags: settingsFlags,
@@ -41,8 +42,9 @@ export const settingsVerb: Verb<typeof settingsFlags> = {
 
 async function change(
   command: Command<SettingsFlags>,
-  [flag = "", value]: readonly string[],
+  [flag = "", typed]: readonly string[],
 ): Promise<void> {
+  const value = flag === "maintenance-time" && typed !== undefined ? withLocalZone(typed) : typed;
   const asked = { params: { name: flag }, json: { value: value ?? null } };
   const send = ({ force }: Consent) =>
     callApi(command.client, settingApi.changeSetting, { ...asked, query: { force } });
@@ -60,6 +62,18 @@ function show({ terminal }: Command, answer: ResultOf<typeof settingApi.listSett
 
 /** Spells out a duration, because `6m` is easily read as months: `6m (6 minutes)`. */
 function describeValue({ name, value }: PoolSetting): string {
-  const spelled = spellSettingText(name, value);
+  const spelled = name === "maintenance-time" ? localTimeOf(value) : spellSettingText(name, value);
   return spelled === value ? value : `${value} (${spelled})`;
+}
+
+/** A time of day without a zone means this computer's. */
+function withLocalZone(time: string): string {
+  return /^\d\d?:\d\d$/.test(time) ? time + Temporal.Now.zonedDateTimeISO().offset : time;
+}
+
+/** The time of day on this computer, if that is not the one given. */
+function localTimeOf(value: string): string {
+  const [time, offsetMs] = [parseTimeOfDay(value), new Date().getTimezoneOffset() * -60_000];
+  if (time === undefined || offsetMs === 0) return value;
+  return `${new Date(time + offsetMs).toISOString().slice(11, 16)} here`;
 }

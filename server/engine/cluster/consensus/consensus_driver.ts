@@ -88,6 +88,8 @@ export interface ConsensusDriverOptions {
   readonly wallNow: () => number;
   /** The time against which the age of tombstones is measured. */
   readonly strictNow: () => StrictTime;
+  /** The pool's time of daily maintenance, at which tombstones expire. */
+  readonly maintenanceTime?: () => number;
   /** Whether the wall clock agrees with the other members' clocks. */
   readonly clockIsRight: () => boolean;
   /** Seed for the random pauses. */
@@ -179,7 +181,7 @@ export class ConsensusDriver {
     this.#timer = new TickTimer({ tick, isAwaited, isMoving, isLarge, now, later, onBusy });
     const table = createRegisterTable(database, (key) => this.#onDamage(key));
     this.#table = table;
-    this.#rows = withDailyTombstones(table.rows, database);
+    this.#rows = withDailyTombstones(table.rows, options);
     this.#machine = createConsensus({
       self,
       boot,

@@ -6,13 +6,19 @@ import type { RegisterRows } from "../../../../shared/cluster/consensus/consensu
 import type { Database } from "../../../platform/disk/database.ts";
 
 /** Wraps `rows` so that removable() rests for the day once a whole pass has found nothing. */
-export function withDailyTombstones(rows: RegisterRows, database: Database): RegisterRows {
+export function withDailyTombstones(
+  rows: RegisterRows,
+  { database, maintenanceTime }: {
+    readonly database: Database;
+    readonly maintenanceTime?: () => number;
+  },
+): RegisterRows {
   let preload: "none" | "running" | "done" = "none";
   let finishedCutoff: number | undefined;
   return {
     ...rows,
     removable({ beforeMs, after, limit }) {
-      const cutoff = dailyMaintenanceBefore(beforeMs);
+      const cutoff = dailyMaintenanceBefore(beforeMs, maintenanceTime?.());
       if (cutoff === finishedCutoff) return [];
       const read = () => rows.removable({ beforeMs: cutoff, after, limit });
       // Consensus must not block while a disk spins up, so load the batch in the background.

@@ -27,6 +27,8 @@ interface TombstoneTaskOptions {
   readonly now: () => number;
   /** The time by which consensus judges tombstones. */
   readonly strictNow: () => StrictTime;
+  /** The pool's time of daily maintenance, at which tombstones expire. */
+  readonly maintenanceTime?: () => number;
 }
 
 const everyMs = 30_000;
@@ -41,7 +43,10 @@ export function createTombstoneTask(options: TombstoneTaskOptions): WorkerOption
   const isStarting = (): boolean => now() - startedAt < tombstoneRestMs;
   let clearedCutoff: number | undefined;
   const areAllRemoved = async (): Promise<boolean> => {
-    const cutoff = dailyMaintenanceBefore(options.strictNow() - tombstoneAgeMs);
+    const cutoff = dailyMaintenanceBefore(
+      options.strictNow() - tombstoneAgeMs,
+      options.maintenanceTime?.(),
+    );
     if (cutoff === clearedCutoff) return true;
     const sql = "SELECT 1 FROM register_row WHERE tomb_ms < ? LIMIT 1";
     if (await database.whenCached(() => database.readOne(sql, cutoff)) !== undefined) return false;

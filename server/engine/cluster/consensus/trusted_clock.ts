@@ -4,6 +4,7 @@
 // Invariant: each call reads the wall clock first, so no step can run between a jump and its
 // detection. Outdated evidence only makes a wait longer.
 
+import { dailyMaintenanceBefore } from "../../../../shared/base/maintenance_window.ts";
 import {
   asTrustedTime,
   believedGapMsMax,
@@ -38,6 +39,8 @@ export interface TrustedClockPorts {
   readonly bootId: string | undefined;
   /** The strict times that the other members on this machine report; undefined without members. */
   readonly shared: () => readonly number[] | undefined;
+  /** The pool's time of daily maintenance. It decides only when a new day is saved. */
+  readonly maintenanceTime?: () => number;
 }
 
 /** Every write asks for the time, so the evidence is updated at most this often. */
@@ -55,6 +58,7 @@ export class TrustedClock implements TrustedTimes {
   #bootTime: number | undefined;
   #verdict: () => ClockVerdict = () => "unknown";
   #sharedMs = 0;
+  #reviewedDay: number | undefined;
 
   constructor(ports: TrustedClockPorts) {
     const { saved, followsCrash } = this.#ports = ports;
@@ -129,7 +133,11 @@ export class TrustedClock implements TrustedTimes {
     const { gaps, days, behindMs } = this.#evidence;
     const hasWaited = (gaps.length > 0 || behindMs > 0) &&
       this.#last.running - running >= saveWaitEveryMs;
-    if (hasWaited || days !== saved.days || gaps.length !== saved.gaps.length) await this.save();
+    // Days are counted from a fixed hour, or an admin could add some by changing the setting.
+    const day = dailyMaintenanceBefore(this.#last.wallMs, this.#ports.maintenanceTime?.());
+    const isNewDay = days !== saved.days && day !== this.#reviewedDay;
+    this.#reviewedDay = day;
+    if (hasWaited || isNewDay || gaps.length !== saved.gaps.length) await this.save();
   }
 
   /** Saves the evidence, as a stopping node must. */

@@ -59,6 +59,9 @@ export class LiveSettings {
     return this.#candidates(flag)[0].value;
   }
 
+  /** The time of daily maintenance, as an offset from midnight UTC. */
+  readonly maintenanceTime = (): number => this.get("maintenance-time");
+
   stored(): StoredSettings {
     const [all, roster] = [sortedById(this.#index?.all() ?? []), this.#ports?.roster()];
     // `forget --force` starts a new lineage, which keeps the record of its parent.

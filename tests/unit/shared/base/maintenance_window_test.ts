@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { MaintenanceWindow } from "../../../../shared/base/maintenance_window.ts";
+import {
+  formatTimeOfDay,
+  MaintenanceWindow,
+  parseTimeOfDay,
+} from "../../../../shared/base/maintenance_window.ts";
 
 Deno.test("MaintenanceWindow opens at the start, after disk use, and daily at 03:00 UTC", () => {
   const window = new MaintenanceWindow();
@@ -13,4 +17,21 @@ Deno.test("MaintenanceWindow opens at the start, after disk use, and daily at 03
     if (!isAsleep && window.isOpen({ now, wallMs: startedAt + now })) open.push(time);
   }
   assert.deepEqual(open, ["01T12:00", "01T13:30", "02T03:00", "03T08:00"]);
+});
+
+Deno.test("parseTimeOfDay() converts a time with a zone to UTC, and refuses all others", () => {
+  const read = (text: string) => formatTimeOfDay(parseTimeOfDay(text) ?? assert.fail(text));
+  const texts = ["18:00Z", "18:00 UTC", "3:00+09:00", "23:30+05:30", "10:00-08:00"];
+  assert.deepEqual(texts.map(read), texts.map(() => "18:00 UTC"));
+  assert.equal(read("22:00-05:00"), "03:00 UTC");
+  for (const text of ["", "03:00", "24:00Z", "03:60Z", "3Z", "03:00+15:00"]) {
+    assert.equal(parseTimeOfDay(text), undefined, text);
+  }
+});
+
+Deno.test("MaintenanceWindow opens at the pool's time, and not at the default", () => {
+  const [window, time] = [new MaintenanceWindow(), parseTimeOfDay("18:00Z")];
+  const hours = Array.from({ length: 48 }, (_, hour) => hour * 3_600_000);
+  const open = hours.filter((now) => window.isOpen({ now, wallMs: now, time }));
+  assert.deepEqual(open.map((now) => now / 3_600_000), [0, 18, 42]);
 });

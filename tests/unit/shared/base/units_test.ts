@@ -149,3 +149,10 @@ Deno.test("durations and rates of millions of characters are refused", () => {
     assert.equal(parseDuration(text) ?? parseRate(text), undefined);
   }
 });
+
+Deno.test("splitDuration() returns a duration in the unit in which it was typed", () => {
+  for (const text of ["1.5 year", "1.1 year", "10 year", "400 day", "10.5 day", "36 hour"]) {
+    const { count, unit } = splitDuration(parseDuration(text) ?? 0);
+    assert.equal(`${count} ${unit}`, text);
+  }
+});

@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { splitDuration } from "../../../../shared/base/duration_words.ts";
+import { formatTimeOfDay } from "../../../../shared/base/maintenance_window.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import { durationFlags, settingLabels } from "../../../../shared/words/setting_words.ts";
 import { InputField, SelectField, TextField } from "../../base/fields.tsx";
@@ -26,6 +27,8 @@ const placeholders: Readonly<Record<string, string>> = {
 const choices: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
   "stale-reads": [["false", "Refuse"], ["true", "Allow"]],
 };
+
+const wholeHours = Array.from({ length: 24 }, (_, hour) => formatTimeOfDay(hour * 3_600_000));
 
 const unitOptions = ["second", "minute", "hour", "day", "week", "month", "year"]
   .map((unit) => [`${unit}s`, `${unit}s`] as const);
@@ -56,6 +59,10 @@ export function SettingField({ flag, form }: {
   const input = { label: settingLabels[flag] ?? flag, ...form.text("value") };
   const [placeholder, options] = [placeholders[flag] ?? "default", choices[flag]];
   if (options !== undefined) return <SelectField {...input} options={options} />;
+  if (flag === "maintenance-time") {
+    const times = new Set([...wholeHours, input.value].sort());
+    return <SelectField {...input} options={times.entries()} data-times-of-day />;
+  }
   if (!durationFlags.includes(flag)) return <TextField {...input} placeholder={placeholder} />;
   return (
     <span class="duration" role="group" aria-label={input.label}>

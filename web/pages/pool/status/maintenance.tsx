@@ -5,7 +5,7 @@ import type { Sign, Tone } from "../../../charts/glyph.ts";
 import { Checkbox } from "../../base/fields.tsx";
 import { Head, Page, type PageProps } from "../../base/frame.tsx";
 import { Command, Glyph, Section } from "../../base/picture.tsx";
-import { capital, cliCommand, counted, listed } from "../../base/words.ts";
+import { capital, cliCommand, counted, exactTime, listed } from "../../base/words.ts";
 import { Advice } from "./advice.tsx";
 import { bindForm, type BoundForm, buttonForm, Form, FormNotice } from "../../base/form.tsx";
 import type { FormSpec } from "../../base/form_spec.ts";
@@ -20,6 +20,8 @@ export const readAllForm = {
 
 interface MaintenanceView {
   readonly findings: readonly Finding[];
+  /** When the next daily maintenance starts. */
+  readonly nextAt: number;
 }
 
 /** The worst comes first. */
@@ -56,6 +58,12 @@ export function MaintenancePage({ view, frame }: PageProps<MaintenanceView>) {
           <button type="submit" class="btn">Read all blocks</button>
           <span role="status" data-heal-says></span>
         </Form>
+      </Section>
+      <Section id="daily" title="Daily maintenance">
+        <p>
+          An idle pool scrubs and cleans up once a day, next on {exactTime(view.nextAt)}.{" "}
+          <a href="/ui/settings#storage">Change the time</a>
+        </p>
       </Section>
       <Collect form={bindForm(frame, collectForm, {})} />
     </Page>

@@ -115,3 +115,21 @@ Deno.test("TrustedClock shares its strict time only with nodes on its machine", 
   assert.ok(young.strict() > 0 && young.strict() === old.strict());
   assert.equal(young.report().strictTime, undefined, "it does not repeat the other's time");
 });
+
+Deno.test("TrustedClock saves each new day at the pool's maintenance time", async () => {
+  const [startedAt, saves] = [Date.parse("2030-01-01T10:00Z"), [] as number[]];
+  let ms = 0;
+  const clock = new TrustedClock({
+    saved: firstEvidence(startedAt),
+    followsCrash: false,
+    save: ({ wallMs }) => Promise.resolve(void saves.push(new Date(wallMs).getUTCHours())),
+    wall: () => startedAt + ms,
+    running: () => ms,
+    uptime: () => ms,
+    bootId: undefined,
+    shared: () => undefined,
+    maintenanceTime: () => 18 * 3_600_000,
+  });
+  for (; ms < 3 * 86_400_000; ms += 3_600_000) await clock.review();
+  assert.deepEqual(saves, [10, 18, 18]);
+});
