@@ -1,6 +1,7 @@
 // A file set in the browser: what it lacks while it fills, and a proof that the browser checks.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import type { Browser } from "../packages/playwright.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { withPage } from "./chromium.ts";
@@ -18,14 +19,22 @@ export async function proveMember(browser: Browser, base: string): Promise<void>
     assert.equal(sent.status, 200, await sent.text());
   };
   await add("scans", 40, [0, 1, 5]);
-  await add("trip", 5, [0, 1, 4]);
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/sets`);
-    await page.getByRole("link", { name: "trip" }).click();
+    const choose = (...indexes: number[]) =>
+      page.locator("input[type=file]").setInputFiles(indexes.map((index) => (
+        { name: `${index}.txt`, mimeType: "text/plain", buffer: Buffer.from(`member ${index}`) }
+      )));
+    await page.getByLabel("Name", { exact: true }).fill("trip");
+    await page.getByLabel("Number of members").fill("5");
+    await choose(0);
+    await follow(page.getByRole("button", { name: "Create set" }));
+    await choose(1);
+    await follow(page.getByRole("button", { name: "Add members" }));
+    await add("trip", 5, [4]);
     await seen(page, "what is missing", "#live", /2 to 3\./);
     await add("trip", 5, [2, 3]);
-    await seen(page, "the root", "#live", /trip is complete: 5 members/);
-    await page.reload();
+    await seen(page, "the root", "main", /trip is complete: 5 members.*Checked in this browser/s);
     await page.getByRole("spinbutton", { name: "Member" }).fill("4");
     await follow(page.getByRole("button", { name: "Show" }));
     await seen(page, "the check", "#checked", /Checked in this browser: the member belongs/);

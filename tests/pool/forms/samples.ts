@@ -43,6 +43,10 @@ export const samples: Readonly<Record<string, readonly string[]>> = {
   // Object lock cannot be changed back.
   "buckets/save mode": [],
   "buckets/save sure": [],
+  "entries/create key": ["fresh"],
+  "entries/create value": ["one\n</textarea>"],
+  "sets/create id": ["fresh"],
+  "sets/create count": ["3"],
   "entries/save value": ["one\n</textarea>", "two", "three"],
   "settings/save value": ["40", "50", "55"],
   "settings/save unit": [],
@@ -64,7 +68,7 @@ export const samples: Readonly<Record<string, readonly string[]>> = {
 /** The forms that lead to another page, by the reason. */
 export const movingOn: Readonly<Record<string, RegExp>> = {
   "it opens what it has created":
-    /\/(users|groups|buckets)\/create$|\/second-factor\/(setup|codes)$/,
+    /\/(users|groups|buckets|entries|sets)\/create$|\/second-factor\/(setup|codes)$/,
   "its page's subject has gone":
     /\/(computers|users|backup)\/remove$|\/(entries|sets|groups)\/delete$/,
   "it opens the file or folder that it has changed":

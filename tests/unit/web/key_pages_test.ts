@@ -43,7 +43,18 @@ Deno.test("the pages of keys show, change and delete a value, but no newer one",
   assert.equal(await bytesOf(), "a\nb", "the page showed an older version");
   const deleted = await post((await page(one)).html, "delete");
   assert.match(deleted.headers.get("location") ?? "", /^\/ui\/keys\?/);
-  assert.equal((await page(one)).status, 404);
+  const missing = await page(one);
+  assert.equal(missing.status, 404);
+  assert.match(missing.html, /The entry may have been deleted/);
+  const create = async (value: string) =>
+    await post(
+      (await page(`/ui/keys?${new URLSearchParams({ prefix: key })}`)).html,
+      "create",
+      value,
+    );
+  assert.equal((await create("new\r\n")).status, 303);
+  assert.match(await (await create("other")).text(), /already exists.*other<\/textarea>/s);
+  assert.equal(await bytesOf(), "new\n");
 });
 
 Deno.test("the page of a key shows the value that is known when too few nodes answer", async () => {

@@ -52,6 +52,27 @@ Deno.test("the page of a set names what is missing, then the root and a proof", 
     assert.equal((await page("/ui/set")).status, 404);
   }));
 
+Deno.test("the forms of sets store files in order, and never keep a part of too many", () =>
+  withSets(async ({ ask }) => {
+    const send = async (verb: string, fields: Record<string, string>, names: string[]) => {
+      const body = new FormData();
+      for (const [name, value] of stamped({ _page: "/ui/sets", ...fields })) body.set(name, value);
+      for (const name of names) body.append("member", new File([name], name));
+      const answer = await ask(`/ui/forms/sets/${verb}`, { method: "POST", body });
+      return `${answer.status} ${await answer.text()}`;
+    };
+    assert.match(await send("create", { id: "s", count: "1" }, ["a", "b"]), /more than 1 file/);
+    assert.match(await send("create", { id: "s", count: "3" }, []), /Choose at least one file/);
+    assert.match(await (await ask("/ui/set?id=s")).text(), /The set may have been deleted/);
+    assert.match(await send("create", { id: "s", count: "3" }, ["a"]), /^303/);
+    assert.match(await send("create", { id: "s", count: "3" }, ["x"]), /already exists/);
+    assert.match(await send("add", { id: "s" }, ["b", "c", "d"]), /Cannot add d .*2 members were/);
+    const headers = { accept: "application/octet-stream" };
+    const read = async (at: number) =>
+      await (await ask(`/api/sets/s/files/${at}`, { headers })).text();
+    assert.deepEqual(await Promise.all([0, 1, 2].map(read)), ["a", "b", "c"]);
+  }));
+
 Deno.test("places() draws what is there, what is missing, and where nothing is known", () => {
   const draw = (count: number, missing: readonly number[], more = false) => {
     const svg = places({ count, missing, more, label: "" });

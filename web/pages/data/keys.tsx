@@ -1,12 +1,23 @@
-// The list of keys. People find keys by how they begin.
+// The list of keys, which people find by how they begin, and the form for a new entry.
 
+import * as v from "valibot";
 import { formatSize } from "../../../shared/base/units.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { keyHref, type KeysView } from "./key_view.ts";
-import { Ago, Command } from "../base/picture.tsx";
+import { Ago, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { counted } from "../base/words.ts";
-import { SearchField } from "../base/fields.tsx";
+import { FieldRefusal, SearchField, TextField } from "../base/fields.tsx";
+import { bindForm, Form, FormNotice } from "../base/form.tsx";
+import type { FormSpec } from "../base/form_spec.ts";
+
+/** Creates an entry with a text value. It never replaces one. */
+export const newKeyForm = {
+  action: "/ui/forms/entries/create",
+  subject: [],
+  fields: { key: v.pipe(v.string(), v.nonEmpty("Enter a key")), value: v.string() },
+  bytesMax: 1_000_000,
+} as const satisfies FormSpec;
 
 /** The whole page. */
 export function KeysPage({ view, frame }: PageProps<KeysView>) {
@@ -21,6 +32,7 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
           : "The key-value store keeps small values for programs. Changes are visible on " +
             "every node immediately."}
       />
+      <FormNotice frame={frame} />
       <search>
         <form class="tools block-s" action="/ui/keys">
           <SearchField
@@ -34,7 +46,6 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
           {prefix !== "" && <a class="btn btn-bare" href="/ui/keys">All keys</a>}
         </form>
       </search>
-      {items.length === 0 && prefix === "" && <Command text="deno task cli kv set lamp on" />}
       {items.length > 0 && (
         <Table
           label="Key-value store"
@@ -59,7 +70,29 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
         {cursor !== null && <a class="btn" href={hrefOf(prefix, null)}>First page</a>}
         {next !== null && <a class="btn" href={hrefOf(prefix, next)}>Next page</a>}
       </div>
+      <NewKey view={view} frame={frame} />
     </Page>
+  );
+}
+
+function NewKey({ view, frame }: PageProps<KeysView>) {
+  const form = bindForm(frame, newKeyForm, { shown: { key: view.prefix } });
+  const { value, ...area } = form.text("value");
+  return (
+    <Section id="new" title="New entry">
+      <Form {...form.props} look="stack">
+        <TextField label="Key" {...form.text("key")} required />
+        <label class="field">
+          <span>Value</span>
+          {/* Browsers drop a line break at the very beginning. */}
+          <textarea class="input" {...area} rows={3} spellcheck={false}>{`\n${value}`}</textarea>
+        </label>
+        <FieldRefusal {...area} />
+        <div class="acts">
+          <button type="submit" class="btn btn-main">Create entry</button>
+        </div>
+      </Form>
+    </Section>
   );
 }
 

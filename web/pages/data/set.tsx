@@ -10,6 +10,7 @@ import type { FormSpec } from "../base/form_spec.ts";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { Command, Glyph, MaybeOld, Picture, Refusal, Section } from "../base/picture.tsx";
 import { FormSheet } from "../base/sheet.tsx";
+import { AddMembers } from "./set_forms.tsx";
 import { memberHref, type MemberView, setHref, type SetView } from "./set_view.ts";
 import { counted, listed, whole } from "../base/words.ts";
 
@@ -38,7 +39,7 @@ export function SetPage({ view, frame }: PageProps<SetView>) {
           </Live>
         )
         : <SetPart view={view} />}
-      {set.root !== null && <Members view={view} />}
+      {set.root === null ? <AddMembers frame={frame} id={set.id} /> : <Members view={view} />}
       <div class="acts block">
         <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>
       </div>

@@ -2,7 +2,8 @@
 
 import { bar } from "../../charts/bar.ts";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
-import { Ago, Command, Picture } from "../base/picture.tsx";
+import { Ago, Picture } from "../base/picture.tsx";
+import { NewSet } from "./set_forms.tsx";
 import { setHref, type SetRow, type SetsView } from "./set_view.ts";
 import { Table } from "../base/table.tsx";
 import { agreeing, counted, whole } from "../base/words.ts";
@@ -14,6 +15,7 @@ export function SetsPage({ view, frame }: PageProps<SetsView>) {
       <Live part={hrefOf(view, view.cursor, "/ui/part/sets")} seconds={5}>
         <SetsPart view={view} />
       </Live>
+      <NewSet frame={frame} />
     </Page>
   );
 }
@@ -100,13 +102,9 @@ function NoSets({ prefix }: { readonly prefix: string }) {
     );
   }
   return (
-    <div class="empty">
-      <h1>No file sets yet.</h1>
-      <p>
-        A set has a fixed number of members. Once all are uploaded, each one is served with a proof
-        that nobody has changed, added or swapped a member.
-      </p>
-      <Command text='curl -F 0=@a.jpg -F 1=@b.jpg "URL/api/sets/trip?count=2"' />
-    </div>
+    <Head
+      title="No file sets yet."
+      says="A set has a fixed number of members. Once all are uploaded, each one is served with a proof that nobody has changed, added or swapped a member."
+    />
   );
 }

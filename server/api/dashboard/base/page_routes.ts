@@ -31,6 +31,32 @@ import { waitingComputers } from "../../../engine/team/computers/computer_list.t
 /** Scanning a very large folder takes longer. A later page then shows the count. */
 const countMsMax = 500;
 
+/** For the pages that are not about files: why their subject may be missing, and its list. */
+const missingSubjects: readonly (readonly [RegExp, string, Record<"href" | "label", string>])[] = [
+  [/^\/ui\/node/, "The node may have left the pool.", { href: "/ui/nodes", label: "Nodes" }],
+  [/^\/ui\/key$/, "The entry may have been deleted.", {
+    href: "/ui/keys",
+    label: "Key-value store",
+  }],
+  [/^\/ui\/set$/, "The set may have been deleted.", { href: "/ui/sets", label: "Sets" }],
+  [/^\/ui\/(person|group)$/, "The name may have been removed.", {
+    href: "/ui/people",
+    label: "People",
+  }],
+  [/^\/ui\/computer$/, "The computer may have been removed from the list.", {
+    href: "/ui/computers",
+    label: "Computers",
+  }],
+  [/^\/ui\/backup\//, "The backup may have been turned off.", {
+    href: "/ui/backup",
+    label: "Backup",
+  }],
+  [/^\/ui\/buckets$/, "The bucket may have been renamed or deleted.", {
+    href: "/ui/buckets",
+    label: "S3 buckets",
+  }],
+];
+
 export interface Ui {
   readonly services: Services;
   readonly views: Views;
@@ -130,7 +156,8 @@ export function refusalText(error: unknown): string {
 /** The page that explains an error, with the error's own status. */
 export function failure(ui: Ui, request: Request, error: SkyringError): Response {
   const status = statusOf(error.code);
-  const isNode = new URL(request.url).pathname.startsWith("/ui/node");
+  const { pathname } = new URL(request.url);
+  const [, missing, list] = missingSubjects.find(([path]) => path.test(pathname)) ?? [];
   const needsUser = error.data["needs"] === "user";
   const given = error.data["advice"];
   const advice = typeof given === "string"
@@ -138,15 +165,18 @@ export function failure(ui: Ui, request: Request, error: SkyringError): Response
     : needsUser
     ? "Create a user for yourself, with the admin role if you like, and log in as that user."
     : status === 404
-    ? isNode
-      ? "The node may have left the pool. The Nodes page lists the current nodes."
-      : "The file or folder may have been renamed or deleted. Look for it in the list of files."
+    ? missing ??
+      "The file or folder may have been renamed or deleted. Look for it in the list of files."
     : status === 403 && ui.services.caller.role !== "admin"
     ? "Ask the folder's owner or an admin for permission."
     : error.retriable || status === 429 || status >= 503
     ? "Try again in a few seconds. The pool may be busy with repairs, or full."
     : "Go back, change your input, and try again.";
-  const next = needsUser ? { href: "/ui/people", label: "Create a user" } : undefined;
+  const next = needsUser
+    ? { href: "/ui/people", label: "Create a user" }
+    : status === 404
+    ? list
+    : undefined;
   const html = FailurePage({
     frame: ui.views.frame(request),
     message: error.message,

@@ -1,12 +1,14 @@
-// The pages of keys: the list, one key with its value, and the forms that change or delete it.
+// The pages of keys: the list, one key with its value, and the forms that create, change or delete it.
 
-import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { deleteKeyForm, keyForm, KeyPage, keyValues } from "../../../../web/pages/data/key.tsx";
-import type { KeyView } from "../../../../web/pages/data/key_view.ts";
-import { KeysPage } from "../../../../web/pages/data/keys.tsx";
+import { keyHref, type KeyView } from "../../../../web/pages/data/key_view.ts";
+import { KeysPage, newKeyForm } from "../../../../web/pages/data/keys.tsx";
+import { textType } from "../../rest/data/keys.ts";
 import { encodeCursor, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
 import { page, type Ui } from "../base/page_routes.ts";
+import { atField, fieldError } from "../base/form_values.ts";
 import { serveForm } from "../base/serve_form.ts";
 
 /** A longer value is not shown in the form, in bytes. */
@@ -37,11 +39,22 @@ export function routeKeyPages(app: App, ui: Ui): void {
     }));
   serveForm(app, {
     ui,
+    spec: newKeyForm,
+    async run({ values: { key, value }, request: { signal } }) {
+      const condition = { kind: "absent" } as const;
+      const put = keys.put({ key, bytes: bytesOf(value), type: textType, condition, signal });
+      if (await atField("key", undefinedIf("precondition_failed", put)) === undefined) {
+        throw fieldError("key", `Cannot create ${key}: that key already exists`, "conflict");
+      }
+      return { told: "The entry was created.", next: keyHref(key) };
+    },
+  });
+  serveForm(app, {
+    ui,
     spec: keyForm,
     stored: async ({ key }) => keyValues(await read(key)),
     async run({ subject: { key }, values, stored: { value, type, version }, request: { signal } }) {
-      // Forms send each line break as two characters. Only texts without them can be changed here.
-      const bytes = new TextEncoder().encode((values.value ?? value).replaceAll("\r\n", "\n"));
+      const bytes = bytesOf(values.value ?? value);
       const condition = { kind: "matches", versions: [version] } as const;
       await keys.put({ key, bytes, type, condition, signal }).catch(explainChange);
       return { told: "The value was saved." };
@@ -56,6 +69,11 @@ export function routeKeyPages(app: App, ui: Ui): void {
       return { told: "The key was deleted.", next: "/ui/keys" };
     },
   });
+}
+
+/** Forms send each line break as two characters. Only texts without them can be edited here. */
+function bytesOf(text: string): Uint8Array {
+  return new TextEncoder().encode(text.replaceAll("\r\n", "\n"));
 }
 
 /** The engine names the new version, which means nothing on a page. */

@@ -1,11 +1,19 @@
-// The pages of file sets: the list, one set with a member and its proof, and the form that deletes
-// a set.
+// The pages of file sets: the list, one set with a member and its proof, and the forms that create,
+// fill and delete a set.
 
 import { assert } from "../../../../shared/base/assert.ts";
-import { isRefusal } from "../../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { setMissingMax } from "../../../../shared/base/limits.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { isLeft, nodesOfProof, proofPlaces } from "../../../../shared/files/merkle/proof.ts";
 import { deleteSetForm, SetPage, SetPart } from "../../../../web/pages/data/set.tsx";
-import type { MemberView, SetRow, SetView } from "../../../../web/pages/data/set_view.ts";
+import { addMembersForm, newSetForm } from "../../../../web/pages/data/set_forms.tsx";
+import {
+  type MemberView,
+  setHref,
+  type SetRow,
+  type SetView,
+} from "../../../../web/pages/data/set_view.ts";
 import { SetsPage, SetsPart } from "../../../../web/pages/data/sets.tsx";
 import type { Sets } from "../../../engine/files/sets/set_service.ts";
 import type { SetInfo } from "../../../engine/files/sets/sets.ts";
@@ -13,8 +21,10 @@ import { hashBlock } from "../../../engine/blocks/block_hash.ts";
 import { hexOf } from "../../http/hex.ts";
 import { encodeCursor, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
-import { routeLive, type Ui } from "../base/page_routes.ts";
-import { serveForm } from "../base/serve_form.ts";
+import { Batch } from "../../rest/data/set_push.ts";
+import { atField, fieldError } from "../base/form_values.ts";
+import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
+import { type FormContext, type FormDone, type FormInput, serveForm } from "../base/serve_form.ts";
 import { checkAddress } from "../pool/tab_page.ts";
 
 /** Adds the pages. @throws never */
@@ -29,7 +39,31 @@ export function routeSetPages(app: App, ui: Ui): void {
   };
   routeLive(app, ui, { path: "sets", read: list, Page: SetsPage, Part: SetsPart });
   const one = (request: Request) => setView(sets, { request, now: now(), script: checkAddress() });
-  routeLive(app, ui, { path: "set", read: one, Page: SetPage, Part: SetPart });
+  app.get("/ui/set", async ({ req }) => {
+    const view = await one(req.raw);
+    return page(ui, req.raw, (frame) => SetPage({ view, frame }));
+  });
+  app.get("/ui/part/set", async ({ req }) => {
+    const view = await one(req.raw);
+    if (view.set.root === null) return part(req.raw, SetPart({ view }));
+    // The proof and its script are not in the part, so the whole page is loaded again.
+    return new Response(null, { status: 204, headers: { "hx-redirect": setHref(view.set.id) } });
+  });
+  serveForm(app, { ui, spec: newSetForm, run: (input) => createSet(sets, input) });
+  serveForm(app, {
+    ui,
+    spec: addMembersForm,
+    async run({ subject: { id }, ...input }) {
+      const { count, missing } = await sets.stat(id);
+      const { added, surplus } = await addFiles(sets, { ...input, id, count, indexes: missing });
+      const told = `${counted(added, "member", "was")} added`;
+      if (surplus === undefined) return { told: `${told}.` };
+      const why = added === setMissingMax
+        ? `this form takes ${added} files at a time`
+        : "the set has no more missing members";
+      throw new SkyringError("conflict", `Cannot add ${surplus} and later files: ${why}. ${told}`);
+    },
+  });
   serveForm(app, {
     ui,
     spec: deleteSetForm,
@@ -38,6 +72,47 @@ export function routeSetPages(app: App, ui: Ui): void {
       return { told: "The set was deleted.", next: "/ui/sets" };
     },
   });
+}
+
+async function createSet(
+  sets: Sets,
+  { values: { id, count }, ...input }: FormInput<typeof newSetForm>,
+): Promise<FormDone<typeof newSetForm>> {
+  if (await atField("id", undefinedIf("set_unknown", sets.stat(id))) !== undefined) {
+    throw fieldError("id", `Cannot create set ${id}: it already exists`, "conflict");
+  }
+  const indexes = Array(count).keys();
+  const { surplus } = await addFiles(sets, { ...input, id, count, indexes });
+  if (surplus === undefined) return { told: "The set was created.", next: setHref(id) };
+  // The number of files is known only after the upload. A set cannot grow, so it must not remain.
+  await sets.remove(id, { signal: input.request.signal });
+  const text = `Cannot create set ${id}: you chose more than ${counted(count, "file")}`;
+  throw fieldError("count", text);
+}
+
+/** Stores a form's files at `indexes`. `surplus` names the first file for which none was left. */
+async function addFiles(
+  sets: Sets,
+  { id, count, indexes, files, request }: Pick<FormContext, "files" | "request"> & {
+    readonly id: string;
+    readonly count: number;
+    readonly indexes: Iterable<number>;
+  },
+): Promise<{ added: number; surplus: string | undefined }> {
+  const [batch, free] = [new Batch(id, { request, sets }), Iterator.from(indexes)];
+  let surplus: string | undefined;
+  for await (const { filename = "", bytes } of files) {
+    if (filename === "") break;
+    const index = free.next().value;
+    if (index === undefined) {
+      surplus = filename;
+      break;
+    }
+    await batch.addStream({ index, count }, bytes);
+  }
+  await batch.flush();
+  if (batch.added > 0 || surplus !== undefined) return { added: batch.added, surplus };
+  throw new SkyringError("bad_request", "Choose at least one file");
 }
 
 async function setView(

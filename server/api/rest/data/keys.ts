@@ -33,7 +33,8 @@ import type { Services } from "../../app/services.ts";
 type ShownKey = Shaped<typeof keyAnswer>;
 
 const prefixPath = "/api/kv/";
-const textType = "text/plain; charset=utf-8";
+/** The type of a value that is given as text. */
+export const textType = "text/plain; charset=utf-8";
 
 /** Adds the routes. */
 export function routeKeys(app: App, { keys }: Pick<Services, "keys">): void {

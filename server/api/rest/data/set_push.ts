@@ -97,21 +97,12 @@ async function takeForm(batch: Batch, { request, count }: Members): Promise<void
   }
   for await (const { name, bytes } of formParts(request)) {
     const index = /^\d{1,15}$/.test(name) ? Number(name) : batch.next;
-    const head: Uint8Array[] = [];
-    let length = 0;
-    const pieces = bytes[Symbol.asyncIterator]();
-    for (let piece = await pieces.next(); !piece.done; piece = await pieces.next()) {
-      head.push(piece.value);
-      length += piece.value.length;
-      if (length > smallBytesMax) break;
-    }
-    if (length > smallBytesMax) await batch.addLarge({ index, count, body: joined(head, pieces) });
-    else await batch.add({ index, count, bytes: new Uint8Array(Buffer.concat(head)) });
+    await batch.addStream({ index, count }, bytes);
   }
 }
 
 /** Small members are stored together, large ones alone. */
-class Batch {
+export class Batch {
   readonly #id: string;
   readonly #upload: Upload;
   #members: WholeMember[] = [];
@@ -134,6 +125,23 @@ class Batch {
     this.#bytes += member.bytes.length;
     const isFull = this.#members.length >= setBatchMembersMax || this.#bytes >= setBatchBytesMax;
     if (isFull) await this.flush();
+  }
+
+  /** Adds a member whose size is unknown. */
+  async addStream(
+    place: Omit<WholeMember, "bytes">,
+    bytes: AsyncIterable<Uint8Array>,
+  ): Promise<void> {
+    const head: Uint8Array[] = [];
+    let length = 0;
+    const pieces = bytes[Symbol.asyncIterator]();
+    for (let piece = await pieces.next(); !piece.done; piece = await pieces.next()) {
+      head.push(piece.value);
+      length += piece.value.length;
+      if (length > smallBytesMax) break;
+    }
+    if (length > smallBytesMax) await this.addLarge({ ...place, body: joined(head, pieces) });
+    else await this.add({ ...place, bytes: new Uint8Array(Buffer.concat(head)) });
   }
 
   async addLarge(member: Parameters<Sets["add"]>[1]): Promise<void> {
