@@ -48,6 +48,7 @@ const credential = v.object({
   label: text,
   owner: v.pipe(v.nullable(text), v.description("null: the admin token")),
   mayKeep: v.pipe(v.boolean(), v.description("False for a key with an admin's permissions")),
+  createdAt: v.optional(v.pipe(v.number(), v.description("In milliseconds since the epoch"))),
 });
 export type CredentialRow = Shaped<typeof credential>;
 

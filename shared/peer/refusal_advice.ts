@@ -6,12 +6,14 @@ import type { RefusalReason } from "./admission.ts";
 export interface PeerRefusal {
   readonly code: RefusalReason;
   readonly by: "us" | "them";
+  /** Whether a revocation has shut the peer out. */
+  readonly isRevoked?: boolean;
 }
 
 const invitation = "--join and an invitation from `skyring invite`";
 
 /** The sentence for a log. It is the same whichever side dialled. `peer` is a name or an ID. */
-export function explainRefusal({ code, by }: PeerRefusal, peer: string): string {
+export function explainRefusal({ code, by, isRevoked }: PeerRefusal, peer: string): string {
   const [refuser, refused] = by === "us" ? ["this node", peer] : [peer, "this node"];
   switch (code) {
     case "no_secret":
@@ -20,6 +22,9 @@ export function explainRefusal({ code, by }: PeerRefusal, peer: string): string 
       return `${peer} runs an older release without a pool secret; upgrade it, and if it is in ` +
         `another pool, restart the node that should join with ${invitation}`;
     case "wrong_secret":
+      if (isRevoked) {
+        return `${peer} was revoked, and is still running; it stays shut out, so do nothing`;
+      }
       return `${peer} and this node have different pool secrets; if they belong to one pool and ` +
         `neither was revoked, restart the one that is outside the pool with ${invitation}`;
     case "other_group":

@@ -1,6 +1,7 @@
 // Describes a revocation, in the same words for the command line and the dashboard.
 
 import type { ChecklistItem, CredentialRow, RevocationPlan } from "../api/revocation_answers.ts";
+import { isoTime } from "../base/times.ts";
 import { counted, listed } from "../base/words.ts";
 
 /** What an admin must do for each item of the checklist. */
@@ -22,9 +23,12 @@ export const checklistActions: Readonly<Record<ChecklistItem, string>> = {
 
 const kinds = { "link": "link to", "access-key": "S3 key", "user-key": "key" } as const;
 
-/** A link or key in a few words, such as "link to photos/ (anna)". */
-export function describeCredential({ kind, label, owner }: CredentialRow): string {
-  return [kinds[kind], label, owner && `(${owner})`].filter(Boolean).join(" ");
+/** A link or key in a few words, such as "link to photos/ (anna)". Its date tells it from others. */
+export function describeCredential({ kind, label, owner, createdAt }: CredentialRow): string {
+  const date = createdAt
+    ? `, created ${isoTime(createdAt).slice(0, 19).replace("T", " ")} UTC`
+    : "";
+  return [kinds[kind], label, owner && `(${owner})`].filter(Boolean).join(" ") + date;
 }
 
 /** The effects of a plan on nodes and logins, one paragraph each. */

@@ -3,6 +3,7 @@
 
 import { expelledIn } from "../../../shared/upkeep/health/expelled.ts";
 import { checksumsFeature } from "../../../shared/base/version.ts";
+import type { NodeId } from "../../../shared/base/ids.ts";
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import { safeCouncilMin } from "../../../shared/upkeep/health/vote_wait.ts";
 import { yieldToOtherPool } from "./beginning.ts";
@@ -34,7 +35,11 @@ export function connect(parts: NodeParts): void {
     void engines.records.decided(key, value)?.catch(trouble("catalog_merge_failed"))
   );
   host.onDiscovered((found) => engines.mesh.discovered(found));
-  host.onPeer(createRefusalLog(log, netmap.nameOf));
+  const isRevoked = (id: NodeId): boolean => {
+    const roster = consensus.roster();
+    return roster?.revocation !== undefined && roster.lost.includes(id);
+  };
+  host.onPeer(createRefusalLog(log, { nameOf: netmap.nameOf, isRevoked }));
   host.onPeer((event) => {
     scheduler.noteActivity();
     if (event.kind === "gone") {

@@ -11,7 +11,10 @@ import type { Log } from "../../platform/work/log.ts";
 /** Returns a listener for the network's events. */
 export function createRefusalLog(
   log: Pick<Log, "warn">,
-  nameOf: (id: NodeId) => string,
+  { nameOf, isRevoked }: {
+    readonly nameOf: (id: NodeId) => string;
+    readonly isRevoked: (id: NodeId) => boolean;
+  },
 ): (event: PeerEvent) => void {
   const logged = new RecentMap<string | undefined, Set<string>>(rosterMembersMax);
   return (event) => {
@@ -19,7 +22,9 @@ export function createRefusalLog(
     if (event.kind !== "refused") return;
     const { kind, id, reason, refusal, clash } = event;
     const kinds = logged.getOrCreate(id, () => new Set());
-    const help = id && refusal && !clash ? explainRefusal(refusal, nameOf(id)) : undefined;
+    const help = id && refusal && !clash
+      ? explainRefusal({ ...refusal, isRevoked: isRevoked(id) }, nameOf(id))
+      : undefined;
     // A peer's name may become known later.
     const key = refusal ? explainRefusal(refusal, "") : reason;
     if (kinds.has(key)) return;

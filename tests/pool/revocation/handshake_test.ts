@@ -39,6 +39,7 @@ Deno.test({
     lost.log.length = 0;
     await lost.start([`--join=${first.url}`]);
     await until("a refusal", () => lost.log.some((line) => line.includes("wrong_secret")));
+    await until("its advice", () => first.log.some((line) => line.includes("was revoked, and is")));
     assert.deepEqual((await must(bearer(lost.url, earlier), "GET /api/peers")).items, []);
     assert.ok(!await accepts(lost, token));
     for (const old of [testToken, earlier]) assert.ok(!await accepts(offline, old));

@@ -5,6 +5,7 @@ import { type Caller, tokenHolder } from "../../../../shared/access/people/right
 import {
   type ChecklistItem,
   checklistItems,
+  type CredentialRow,
   type RevocationDecision,
   type RevocationPlan,
   type RevocationStatus,
@@ -146,8 +147,8 @@ export class CredentialUpkeep {
     const staysValid = (one: KeyedCredential): boolean =>
       isKept(one, keepsAccess && !this.#isPaused(one));
     return {
-      paused: working.filter((one) => !one.isHashed && !staysValid(one)).map(({ row }) => row),
-      kept: working.filter(staysValid).map(({ row }) => row),
+      paused: working.filter((one) => !one.isHashed && !staysValid(one)).map(rowOf),
+      kept: working.filter(staysValid).map(rowOf),
       checklist,
     };
   }
@@ -161,7 +162,7 @@ export class CredentialUpkeep {
     const open = checklistItems.filter((item) => progress.open.includes(item));
     return {
       state: "finished",
-      paused: this.#pausedFor(caller).map(({ row }) => row),
+      paused: this.#pausedFor(caller).map(rowOf),
       checklist: caller.role === "admin" ? described(open) : [],
     };
   }
@@ -221,4 +222,8 @@ export class CredentialUpkeep {
 
 function described(items: readonly ChecklistItem[]): RevocationStatus["checklist"] {
   return items.map((id) => ({ id, action: checklistActions[id] }));
+}
+
+function rowOf({ row, madeAt }: KeyedCredential): CredentialRow {
+  return { ...row, createdAt: madeAt };
 }
