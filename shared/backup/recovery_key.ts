@@ -25,7 +25,7 @@ export function recoveryFile(
     'To copy the files into the folder "saved":',
     shellCommand("  skyring rescue", [target], [...flags, "--to", "saved"]),
     "",
-    "To restore files, users and links into a new pool:",
+    "To restore files, users and links into a new pool, use its dashboard's Backup page, or:",
     shellCommand("  skyring backup --restore", [target], flags),
   ];
   return `${key.replace(/.{8}(?!$)/g, "$&-")}\n\n${steps.join("\n").replace(/^(?=.)/gm, "# ")}\n`;

@@ -52,6 +52,12 @@ export function describeSource({ source, differing }: PoolSetting): string {
   );
 }
 
+/** Says why a setting cannot be changed. */
+export function frozenWords(bucket: string): string {
+  return `frozen by the object lock of bucket ${bucket}, except on a node that was started with ` +
+    "--allow-despite-lock";
+}
+
 /** Formats a value for people, with the full name of a duration's unit. */
 export function spellSetting(flag: PoolFlag, value: number): string {
   const isDuration = durationFlags.includes(flag) && value !== automatic;

@@ -34,3 +34,8 @@ Deno.test("Add a machine offers --stale-reads for a pool's second machine", asyn
   assert.match(await submit("system=linux&staleReads=on"), /service install --stale-reads --host/);
   assert.doesNotMatch(await submit("system=linux"), /--stale-reads/);
 });
+
+Deno.test("Add a machine refuses a name that the node would refuse", async () => {
+  assert.match(await submit("name=my attic"), /value="my attic".*Cannot use my attic: expected/s);
+  assert.match(await submit("system=linux&name=attic-2"), /--name attic-2/);
+});

@@ -385,6 +385,7 @@ const absentServices: Pick<
     get: (flag) => flag === "keep-versions" ? 30 * 86_400_000 : 3,
     list: () =>
       Promise.resolve([{ name: "away", value: "7d", source: "node" as const, differing: [] }]),
+    lockingBucket: () => Promise.resolve(undefined),
     change: () => Promise.resolve(),
   },
   callNode: () => Promise.reject(new SkyringError("not_found", "Cannot find that node")),

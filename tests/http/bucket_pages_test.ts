@@ -84,6 +84,18 @@ Deno.test("a new bucket needs a free name, and learns which rule its name breaks
     assert.match(await create("media"), /media: private.*was created/s);
   }));
 
+Deno.test("a public bucket's page shows the address at which strangers read its files", () =>
+  withOffice(async ({ admin, order, stranger }) => {
+    const address = async () =>
+      /Public address.*?value="([^"]*)"/s.exec((await admin("GET /ui/buckets?name=team")).text)
+        ?.[1];
+    assert.equal(await address(), undefined);
+    await order("PUT /api/files/team/f", "text");
+    await order("PUT /api/buckets/team", { public: "download" });
+    assert.match(await address() ?? "", /^http:\/\/[^/]+\/team\/$/);
+    assert.equal((await stranger("GET /team/f")).text, "text");
+  }));
+
 Deno.test("a bucket's form asks before a loss or anonymous access", () =>
   withOffice(async (office) => {
     const { order } = office;

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { shareKey } from "../../shared/team/computers/shares.ts";
 import { computersOf, submit, textOn, waitingSync, withComputer } from "./computer_bench.ts";
+import { sendForm } from "./html_forms.ts";
 
 const reportWith = (details: object) => ({
   body: { ...waitingSync, details: { ...waitingSync.details, ...details } },
@@ -106,3 +107,14 @@ Deno.test("an idle hour with 50 shares writes nothing, and then silence is flagg
     );
   }).finally(() => mock.restoreAll());
 });
+
+Deno.test("a computer's page disconnects it, after a warning", () =>
+  withComputer(async ({ dora, browser }) => {
+    await dora("POST /api/syncs", reportWith({}));
+    const page = `/ui/computer?name=${(await computersOf(browser))[0]}`;
+    const form = { page, action: "/ui/forms/user-keys/revoke" };
+    await sendForm(browser, form);
+    assert.equal((await dora("GET /api/me")).status, 200);
+    assert.match((await sendForm(browser, { ...form, accepts: true })).text, /key is revoked/);
+    assert.equal((await dora("GET /api/me")).status, 401);
+  }));

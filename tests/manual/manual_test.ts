@@ -2,7 +2,7 @@
 // runs their commands.
 
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { flagsOf } from "../../server/command/cli_arguments.ts";
 import { withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
@@ -90,8 +90,11 @@ Deno.test("every source file and folder that a document names is there", () => {
 Deno.test("commands that no test runs have verbs and flags that exist", async () => {
   const helps = await Promise.all(programsWithFlags.map(helpOf));
   const programFlags = [...Object.keys(settingFlags), ...helps.flatMap(flagsIn), "help"];
-  const wrong = pages.flatMap(({ path, text }) =>
-    [...codeSpansOf(text), ...commandsOf(text, "text")].flatMap((line) => {
+  const inManual = pages.map(({ path, text }) => (
+    { path, lines: [...codeSpansOf(text), ...commandsOf(text, "text")] }
+  ));
+  const wrong = [...inManual, ...dashboardCommands()].flatMap(({ path, lines }) =>
+    lines.flatMap((line) => {
       const [, name, rest = ""] = /^(?:sudo )?skyring ([a-z]+)\b([^|;]*)/.exec(line) ?? [];
       if (name === undefined) return [];
       // `help` is built into the command line, so the table of verbs does not list it.
@@ -112,6 +115,20 @@ Deno.test("commands that no test runs have verbs and flags that exist", async ()
   );
   assert.deepEqual(wrong, []);
 });
+
+/** The commands that are written out in the source of the dashboard's pages. */
+function dashboardCommands(): { path: string; lines: string[] }[] {
+  const folder = join(root, "web/pages");
+  const shown =
+    /(?:(?:<code>|text=\{?["'`]|asInstalled\(["`])(?:sudo )?(?:skyring|deno task cli) |cliCommand\(")([^"'`<]+)/g;
+  const found = readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((path) => /\.tsx?$/.test(path)).map((path) => {
+      const matches = Deno.readTextFileSync(join(folder, path)).matchAll(shown);
+      return { path, lines: [...matches].map(([, command]) => `skyring ${command}`) };
+    });
+  assert.ok(found.flatMap(({ lines }) => lines).length > 10);
+  return found;
+}
 
 function flagsIn(text: string): string[] {
   return [...text.matchAll(/(?<![\w-])--([a-z][a-z0-9-]*)/g)].map(([, flag = ""]) => flag);

@@ -175,6 +175,7 @@ async function retention(scene: Scene): Promise<void> {
   const { post, see, id } = scene;
   scene.isReceiverDown = true;
   await post("settings/remove-notify");
+  assert.match(await scene.get("/ui/settings"), /former address at 127.0.0.1:\d+ receives changes/);
   await post("backup/edit", { id, keep: "1d" });
   await see(/keeps 7 daily, 4 weekly and 12 monthly runs.*drops to 1 daily runs in 7 days/);
   await scene.send(`DELETE /api/backups/${id}`);

@@ -60,6 +60,12 @@ export async function assertRecovers({ form, flags, target, unplugged }: Place):
     assert.deepEqual(await stateOf(admin), byCommand);
     await assertAccess(admin, access);
     assert.match(await admin.run("bucket records"), /compliance/i);
+    for (const page of ["settings", "node/settings"]) {
+      assert.match(
+        (await ask(`GET /ui/${page}`)).text,
+        /frozen by the object lock of bucket records/,
+      );
+    }
     assert.match((await ask("GET /ui/maintenance")).text, /next on [^.]*, 01:00:00 UTC/);
   });
 }

@@ -5,7 +5,6 @@
 import { isIP } from "node:net";
 import { isAbsolute, resolve } from "node:path";
 import { readAddressRange } from "../../platform/net/address_ranges.ts";
-import { Buffer } from "node:buffer";
 import { groupDefault, MiB, replicasDefault, replicasMax } from "../../../shared/base/limits.ts";
 import {
   durationDoubt,
@@ -24,6 +23,7 @@ import {
   isChosenSecret,
 } from "../../../shared/files/buckets/key_forms.ts";
 import { publicLevels } from "../../../shared/files/buckets/policy.ts";
+import { labelBytesMax, labelRule, readLabel } from "../../../shared/names/node_name.ts";
 import { isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
 import {
   itemsOf,
@@ -50,9 +50,6 @@ export interface Setting<T> {
   readonly fallback: T;
 }
 
-const labelBytesMax = 63;
-const labelPattern = /^[\p{L}\p{N}](?:[\p{L}\p{M}\p{N}._-]*[\p{L}\p{M}\p{N}])?$/u;
-
 function setting<T>(
   flag: string,
   takes: string,
@@ -72,8 +69,7 @@ function optional<T>(
 
 function label(flag: string, help: string): Setting<string | undefined> {
   return optional<string>(flag, "NAME", {
-    allowed: `letters, digits, '.', '_' or '-', with a letter or digit at both ends, and at most ` +
-      `${labelBytesMax} bytes`,
+    allowed: labelRule,
     help,
     read: readLabel,
   });
@@ -89,11 +85,6 @@ function readDiskCapacities(text: string): ReadonlyMap<string, number> | undefin
     capacities.set(resolve(folder), bytes);
   }
   return items.map(([item]) => item).join("") === text ? capacities : undefined;
-}
-
-function readLabel(text: string): string | undefined {
-  const name = text.normalize("NFC");
-  return labelPattern.test(name) && Buffer.byteLength(name) <= labelBytesMax ? name : undefined;
 }
 
 /** The group is part of the names of protocols, which are ASCII. */

@@ -5,7 +5,7 @@ import type {
   CallOutput,
   NetworkSwitches,
 } from "../../../shared/upkeep/admin/node_calls.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { type CallHandlers, routeCalls } from "../../engine/upkeep/admin/call_router.ts";
 import {
   type NetworkPorts,
@@ -29,8 +29,8 @@ import { NodeBackups } from "../../backup/scheduled/node_backups.ts";
 import { httpsModeOf } from "../launch/https_setup.ts";
 import type { NodeFacesOptions } from "./node_faces.ts";
 import type { SavedSettings } from "./saved_settings.ts";
-import { assertLocksAllow, lossPortsOf } from "./node_settings.ts";
-import { poolFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
+import { assertLocksAllow, lockingBucket, lossPortsOf } from "./node_settings.ts";
+import { lockSensitiveFlags, poolFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
 import {
   commandWithDisk,
   pinnedStart,
@@ -81,7 +81,12 @@ export function makeAdmin(
       "login.redeem": ({ code }) => parts.codes.take(code, [tokens.own, ...tokens.others]),
       "device.find": ({ code }) => parts.engines.accounts.deviceRequests.get(code) ?? null,
       "log.read": (filter) => log.read(filter),
-      "settings.read": () => settings.list(live),
+      async "settings.read"() {
+        const lockedBy = await undefinedIf(isRefusal, lockingBucket(parts));
+        return settings.list(live).map((one) =>
+          lockSensitiveFlags.includes(one.flag) ? { ...one, lockedBy } : one
+        );
+      },
       "settings.own": () => Object.fromEntries(poolFlags.map((flag) => [flag, live.own(flag)])),
       async "settings.save"(change) {
         await assertLocksAllow(parts, change.flag);
@@ -128,6 +133,7 @@ export function makeAdmin(
         restoresPool: true,
         plans: backups.status(),
       }),
+      "backup.formerReceivers": () => backups.plans.formerReceivers(),
       "backup.test": (form) => setup.test(form),
       "backup.draft": ({ draft }) => setup.draft(draft),
       "backup.create": (proof) => setup.create(proof),

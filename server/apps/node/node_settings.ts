@@ -1,6 +1,6 @@
 // Connects the pool-wide settings with a node's configuration and engines.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { defaultMaintenanceTime, parseTimeOfDay } from "../../../shared/base/maintenance_window.ts";
 import { maintenanceTimeFeature, poolSettingsFeature } from "../../../shared/base/version.ts";
 import {
@@ -64,6 +64,7 @@ export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolS
       const isShorter = graceMs !== automatic && (value ?? 0) < graceMs;
       if (!isSleepGrace(flag, value) || isShorter) await assertLocksAllow(parts, flag);
     },
+    lockingBucket: () => lockingBucket(parts),
     async heldFolders() {
       await holds.look(new AbortController().signal);
       return holds.all().map(({ folder }) => folder);
@@ -84,6 +85,14 @@ export async function assertLocksAllow(
   if (lockSensitiveFlags.includes(flag) && !config.allowDespiteLock) {
     await assertNoLock(engines.own, `change ${flag}`);
   }
+}
+
+/** The bucket for which assertLocksAllow() refuses changes, if there is one. */
+export function lockingBucket(parts: SettingParts): Promise<string | undefined> {
+  return assertLocksAllow(parts, "replicas").then(() => undefined, (error) => {
+    if (!hasCode(error, "forbidden")) throw error;
+    return String(error.data["bucket"]);
+  });
 }
 
 function readMaintenanceTime(text: string): number {

@@ -114,6 +114,15 @@ export class PlanFile {
     });
   }
 
+  /** The replaced addresses that are still notified. Their paths may be secrets. */
+  async formerReceivers(): Promise<{ host: string; until: number }[]> {
+    if (this.all().length === 0) return [];
+    const [current, passed] = [await this.#ports.notifyUrl(), this.#ports.trustedNow()];
+    return this.#state.receivers.flatMap(({ url, until = Date.now() + retentionDelayMs }) =>
+      url === current || passed >= until ? [] : [{ host: new URL(url).host, until }]
+    );
+  }
+
   /** Sends the queued notifications in order. Failed ones are retried for a week. */
   async deliver(signal: AbortSignal): Promise<void> {
     await this.#trackReceivers();

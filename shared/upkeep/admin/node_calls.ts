@@ -103,6 +103,8 @@ export const nodeCalls = {
       origin: v.nullable(text),
       /** True if a flag or an environment variable overrides the value saved in the dashboard. */
       isFixed: flag,
+      /** The bucket whose object lock freezes the setting. */
+      lockedBy: v.optional(text),
       needsRestart: flag,
       isPending: flag,
     })),
@@ -193,6 +195,12 @@ export const nodeCalls = {
         progress: v.optional(v.object({ label: text, done: number, total: v.optional(number) })),
       })),
     }),
+  },
+  /** The hosts of replaced notification addresses that still receive changes to backups. */
+  "backup.formerReceivers": {
+    isRead: true,
+    input: nothing,
+    output: v.array(v.object({ host: text, until: number })),
   },
   "backup.test": {
     input: v.object({

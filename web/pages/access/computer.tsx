@@ -11,8 +11,9 @@ import { Ago, Notice, Section, TextNotice } from "../base/picture.tsx";
 import { capital, changesHref, counted, fileHref, sizeOf, whole } from "../base/words.ts";
 import { type ShownComputer, stateLooks, syncedFolderText } from "./computers.tsx";
 import { ComputerSettings, type FolderPage } from "./computer_settings.tsx";
+import { revokeUserKeyForm } from "./key_parts.tsx";
 import { trimmed } from "../base/field_shapes.ts";
-import { buttonForm, Form, FormNotice } from "../base/form.tsx";
+import { ActionButton, buttonForm, Form, FormNotice } from "../base/form.tsx";
 import type { FormSpec } from "../base/form_spec.ts";
 
 interface StatusView {
@@ -40,7 +41,7 @@ export const removeComputerForm = {
 
 /** The page that shows one syncing computer's status and folders. */
 export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
-  const { id, report, isOwn, keyId, keyLabel } = view.computer;
+  const { id, report, isOwn, user, keyId, keyLabel } = view.computer;
   const settings = report.details?.settings;
   const others = {
     ...frame,
@@ -54,11 +55,26 @@ export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
       </Live>
       {isOwn && settings && <ComputerSettings {...view} settings={settings} frame={frame} />}
       <Section id="remove" title="Lost, infected or no longer in use?">
-        <p>
-          Removing a computer from the list does not disconnect it. If it is lost, also revoke its
-          key{keyLabel && ` "${keyLabel}"`} under{" "}
-          {isOwn && frame.user ? <a href="/ui/account">Account</a> : "People"}.
+        <p class="block-end">
+          Removing a computer from the list does not disconnect it. {user === null
+            ? (
+              <>
+                It uses the admin token, so <a href="/ui/settings#token">replace that token</a>.
+              </>
+            )
+            : keyLabel === undefined
+            ? "It has no key that could be revoked here."
+            : `"Disconnect" revokes its key "${keyLabel}". Its local files stay on it.`}
         </p>
+        {user !== null && keyId !== undefined && keyLabel !== undefined && (
+          <ActionButton
+            spec={revokeUserKeyForm}
+            given={{ name: user, id: keyId, label: keyLabel }}
+            look="btn btn-risk"
+          >
+            Disconnect…
+          </ActionButton>
+        )}
         <Form {...buttonForm(removeComputerForm, { name: id })} look="acts">
           {keyId && <a class="btn" href={changesHref(keyId)}>Review its changes</a>}
           <button type="submit" class="btn">Remove from the list</button>

@@ -74,12 +74,12 @@ function UserTable({ users }: Pick<PeopleView, "users">) {
     >
       {users.map((user) => (
         <tr>
-          <td>
+          <td class="said wraps">
             <a href={personHref(user.name)}>{user.name}</a>
             {user.displayName && <span class="soft">{` ${user.displayName}`}</span>}
           </td>
           <td>{user.role}</td>
-          <td class="hide-s">{user.groups.join(", ")}</td>
+          <td class="hide-s said wraps">{user.groups.join(", ")}</td>
           <td>{loginText(user)}</td>
           <td class="num">{usedText(user)}</td>
         </tr>
@@ -93,12 +93,12 @@ function GroupTable({ groups }: Pick<PeopleView, "groups">) {
     <Table label="Groups" look="table-stack table-pairs" columns={["Name", "Members", "Folders"]}>
       {groups.map(({ name, members, grants, isUnreadable }) => (
         <tr>
-          <td>
+          <td class="said wraps">
             <a href={groupHref(name)}>{name}</a>
             {isUnreadable && " (unreadable record)"}
           </td>
-          <td>{members.join(", ") || "no members"}</td>
-          <td>{grantsText(grants)}</td>
+          <td class="said wraps">{members.join(", ") || "no members"}</td>
+          <td class="said wraps">{grantsText(grants)}</td>
         </tr>
       ))}
     </Table>

@@ -3,6 +3,7 @@
 import type { Admission, Claims, Verdict } from "../../../shared/access/people/sso.ts";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Refusal, TextNotice } from "../base/picture.tsx";
+import { cliCommand } from "../base/words.ts";
 
 /** After a login. It goes on by itself. */
 export function SsoOnward({ name, next }: Readonly<Record<"name" | "next", string>>) {
@@ -63,7 +64,8 @@ export function SsoTest({ view }: { readonly view: TestView }) {
       <p class="said">Groups at the provider: {groups.join(", ") || "none"}</p>
       {groups.length > 0 && (
         <p class="said">
-          To give one of them a group in this pool, run <code>skyring group add "NAME"</code>.
+          To give one of them a group in this pool, run a command such as{" "}
+          <code>{cliCommand("group add", groups.slice(0, 1))}</code>.
         </p>
       )}
       {Object.entries({ "ID token": idToken, UserInfo: userInfo }).map(([source, claims]) => (

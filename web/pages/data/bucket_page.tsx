@@ -13,7 +13,7 @@ import { Checkbox, InputField, SelectField, TextField } from "../base/fields.tsx
 import { bindForm, type BoundForm, Form, FormNotice } from "../base/form.tsx";
 import type { FormSpec } from "../base/form_spec.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { Section } from "../base/picture.tsx";
+import { CopyField, Section } from "../base/picture.tsx";
 import { UnreadableNotice } from "../base/unreadable_notice.tsx";
 import { counted } from "../base/words.ts";
 import { versionsHref } from "../files/kept_versions.tsx";
@@ -61,8 +61,10 @@ export function bucketValues(view: BucketView): Record<string, string> {
 }
 
 /** The whole page. `used` is the bytes that count for the quota. */
-export function BucketPage({ view, frame }: PageProps<BucketView & { readonly used: number }>) {
-  const { name, used, versioning } = view;
+export function BucketPage(
+  { view, frame }: PageProps<BucketView & { readonly used: number; readonly address: string }>,
+) {
+  const { name, used, versioning, address } = view;
   const form = bindForm(frame, bucketForm, { subject: { name }, shown: bucketValues(view) });
   const more = settingsLine(view);
   return (
@@ -80,6 +82,11 @@ export function BucketPage({ view, frame }: PageProps<BucketView & { readonly us
         {versioning !== null && <a class="btn" href={versionsHref(`${name}/`)}>Show versions</a>}
         <a class="btn" href={policiesHref(`${name}/`)}>Copies or erasure code…</a>
       </div>
+      {view.public !== "none" && (
+        <div class="block-s">
+          <CopyField label="Public address; add a file's name to it" value={address} />
+        </div>
+      )}
       <Form {...form.props} look="block-s">
         <div class="stack block-s">
           <div class="fields">
@@ -126,7 +133,8 @@ function ObjectLock({ view: { lock }, form }: FormPart) {
       <p class="block-end">
         A locked version cannot be deleted until its retention period ends. In governance mode an
         admin can remove a lock early; in compliance mode nobody can. While any bucket has object
-        lock, node invites and forced operations are refused, except on a node started with{" "}
+        lock, the pool's Copies, timeouts and cleanup delay are frozen, and node invites and forced
+        operations are refused, except on a node started with{" "}
         <code class="nowrap">--allow-despite-lock</code>.
       </p>
       <div class="stack">

@@ -11,7 +11,7 @@ import { audienceOf, sharingHref } from "./share_mark.tsx";
 import type { AttachedView, PausedView } from "./files_view.ts";
 import { Details, Notice, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
-import { capital, counted, listed, type People } from "../base/words.ts";
+import { capital, cliCommand, counted, listed, type People } from "../base/words.ts";
 import { ActionButton, buttonForm, Form } from "../base/form.tsx";
 import { Confirm } from "../base/sheet.tsx";
 import { detachForm, pausedForm } from "./list_forms.ts";
@@ -93,7 +93,9 @@ export function AttachedSection(
       )}
       {rows.length > attachedRowsMax && (
         <p class="caption">
-          Only the first {attachedRowsMax} are shown. <code>skyring stat</code> lists them all.
+          Only the first {attachedRowsMax} are shown. <code>{cliCommand("stat", [folder])}</code>
+          {" "}
+          lists them all.
         </p>
       )}
       {hasHidden && <p class="caption">{hiddenText}</p>}

@@ -10,6 +10,8 @@ import { hasTopFolder } from "../../../engine/files/buckets/buckets.ts";
 import { bucketHref, BucketsPage, newBucketForm } from "../../../../web/pages/data/buckets.tsx";
 import { bucketView, changeBucket } from "../../../engine/files/buckets/bucket_changes.ts";
 import type { App } from "../../app/routes.ts";
+import { originsFor } from "../../app/shared_urls.ts";
+import { urlComponent } from "../../../../shared/base/well_formed.ts";
 import { claimBucket } from "../../../engine/jobs/folders/reused_names.ts";
 import { atField, fieldError } from "../base/form_values.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
@@ -24,7 +26,10 @@ export function routeBucketPages(app: App, ui: Ui): void {
   app.get("/ui/buckets", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const name = req.query("name")?.normalize("NFC");
-      if (name !== undefined) return BucketPage({ view: await bucketView(services, name), frame });
+      if (name !== undefined) {
+        const address = `${originsFor(req.raw, services.config).link.url}/${urlComponent(name)}/`;
+        return BucketPage({ view: { ...await bucketView(services, name), address }, frame });
+      }
       const [list, keys] = await Promise.all([
         readBucketList(services, req.raw.signal),
         unlessRefused(readAccessKeys(services, req.url)),

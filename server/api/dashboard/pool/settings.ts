@@ -1,8 +1,13 @@
 // The pool settings page, with forms for notifications, repair bandwidth and the admin token.
 
+import { backupRecords } from "../../../../shared/backup/backup_report.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
-import { SettingsPage, typedRate } from "../../../../web/pages/pool/settings/settings.tsx";
+import {
+  type FormerReceiver,
+  SettingsPage,
+  typedRate,
+} from "../../../../web/pages/pool/settings/settings.tsx";
 import {
   poolNotifyUrl,
   postsDailySummary,
@@ -19,7 +24,7 @@ import { sessionCookie } from "../../http/session.ts";
 import { changeAddress } from "../../rest/pool/address.ts";
 import { changeRepairLimit } from "../../rest/pool/repair.ts";
 import { checkedToken } from "../../rest/pool/token.ts";
-import { page, type Ui } from "../base/page_routes.ts";
+import { page, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { changeSetting } from "../../rest/pool/settings.ts";
 import {
   addressForm,
@@ -53,10 +58,12 @@ export function routeSettingsPage(app: App, ui: Ui): void {
         pool: hostOf(await poolNotifyUrl(own)),
         own: hostOf(notifyUrl),
         isDaily: await postsDailySummary(own),
+        former: await formerReceivers(services),
       };
       const repair = { pool: await readRepairLimit(own), own: services.repairRate };
       const [address, settings] = [services.address.status(), await services.poolSettings.list()];
-      return SettingsPage({ view: { settings, address, notify, repair }, frame });
+      const lockedBy = await unlessRefused(services.poolSettings.lockingBucket());
+      return SettingsPage({ view: { settings, lockedBy, address, notify, repair }, frame });
     }));
   routeNotifications(app, ui);
   routeValues(app, ui);
@@ -189,6 +196,17 @@ function routeValues(app: App, ui: Ui): void {
       return { told: `The repair limit was ${rate === null ? "removed" : "saved"}.` };
     },
   });
+}
+
+/** Asks the nodes that run backups. Each host is listed once. */
+async function formerReceivers({ own, callNode }: Services): Promise<FormerReceiver[]> {
+  const nodes = new Set(
+    [...own.localIndex(backupRecords).all()].flatMap(({ value }) => value.node ?? []),
+  );
+  const lists = await Promise.all(
+    [...nodes].map((node) => unlessRefused(callNode(node, "backup.formerReceivers", {}))),
+  );
+  return [...new Map(lists.flatMap((list) => list ?? []).map((one) => [one.host, one])).values()];
 }
 
 function changedWords(unconfirmed: readonly string[]): string {

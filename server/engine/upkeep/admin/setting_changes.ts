@@ -34,6 +34,8 @@ export interface PoolSettings {
   /** The value in effect on this node. Unlike list(), it contacts no other node. */
   get(flag: PoolFlag): number;
   list(): Promise<PoolSetting[]>;
+  /** The bucket whose object lock makes this node refuse changes of copies and timeouts. */
+  lockingBucket(): Promise<string | undefined>;
   /** @throws {SkyringError} not_found, bad_setting, forbidden, conflict; as OwnRecords */
   change(change: SettingChange): Promise<void>;
 }
@@ -47,6 +49,7 @@ interface SettingPorts extends LossPorts {
   readonly parse: (flag: PoolFlag, text: string) => number;
   /** Throws if an old node or an object lock forbids the change. */
   readonly assertAllowed: (flag: PoolFlag, value: number | undefined) => Promise<void>;
+  readonly lockingBucket: PoolSettings["lockingBucket"];
   readonly heldFolders: () => Promise<readonly string[]>;
 }
 
@@ -61,6 +64,7 @@ export function createPoolSettings(ports: SettingPorts): PoolSettings {
   return {
     get: (flag) => ports.live.get(flag),
     list: () => list(ports),
+    lockingBucket: ports.lockingBucket,
     change: (wanted) => change(ports, wanted),
   };
 }

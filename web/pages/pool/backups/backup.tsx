@@ -153,9 +153,8 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
         line?.includes(" --")
       ) && (
         <p class="caption">
-          The flags above belong to the command line, which opens this backup with your saved
-          recovery key:{" "}
-          <code>{asInstalled(`skyring backup TARGET --key-file ${recoveryFileName}`)}</code>
+          The flags above belong to <code>{asInstalled("skyring backup")}</code>. Your saved{" "}
+          {recoveryFileName} is its key file, and has the commands that open this backup.
         </p>
       )}
       {!node && conditionOf(report, now) === "overdue" && (

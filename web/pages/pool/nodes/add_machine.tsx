@@ -11,10 +11,11 @@ import { Command, TextNotice } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { NodeCard } from "./node_card.tsx";
 import { caDownloadCommand, type PoolCaView, withPoolCa } from "../../access/trust_steps.tsx";
+import { labelRule, readLabel } from "../../../../shared/names/node_name.ts";
 import { parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
 import { bindForm, Form, FormNotice } from "../../base/form.tsx";
 import { type FormSpec, resultOf, resultType } from "../../base/form_spec.ts";
-import { sizeBy, trimmed } from "../../base/field_shapes.ts";
+import { readBy, sizeBy, trimmed } from "../../base/field_shapes.ts";
 
 /**
  * The values for the install and join commands. `known` has the shortened IDs of the existing
@@ -50,7 +51,12 @@ export const machineForm = {
         : { advice: `${sizeAdvice(text)}, at least 1MiB` }
     ),
     site: trimmed,
-    name: trimmed,
+    name: readBy((text) => {
+      const value = text && readLabel(text);
+      return value === undefined
+        ? { advice: `Cannot use ${text}: expected ${labelRule}` }
+        : { value };
+    }),
     data: trimmed,
     staleReads: v.boolean(),
   },

@@ -13,7 +13,11 @@ import {
   settingFields,
   settingValues,
 } from "../settings/setting_fields.tsx";
-import { durationFlags, spellSettingText } from "../../../../shared/words/setting_words.ts";
+import {
+  durationFlags,
+  frozenWords,
+  spellSettingText,
+} from "../../../../shared/words/setting_words.ts";
 import { bindForm, Form, FormNotice } from "../../base/form.tsx";
 import type { FormSpec } from "../../base/form_spec.ts";
 
@@ -130,7 +134,8 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
 function Setting(
   { node, view, frame }: PageProps<EditView["settings"][number]> & { readonly node: string },
 ) {
-  const { flag, help, allowed, value, origin, saved, configured, isFixed, needsRestart } = view;
+  const { flag, help, allowed, value, origin, saved, configured, lockedBy, needsRestart } = view;
+  const isFixed = view.isFixed || lockedBy !== undefined;
   const shown = settingValues({ flag, value: configured });
   const form = bindForm(frame, nodeSettingForm, { subject: { node, flag }, shown });
   return (
@@ -143,7 +148,9 @@ function Setting(
             <>
               <b>{spellSettingText(flag, value)}</b> is in effect, from {origin}.
             </>
-          )} {isFixed
+          )} {lockedBy !== undefined
+            ? `It is ${frozenWords(lockedBy)}.`
+            : isFixed
             ? "Remove it there to edit it here."
             : needsRestart
             ? "A change needs a restart."

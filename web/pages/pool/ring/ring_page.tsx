@@ -94,6 +94,12 @@ export function RingPart({ view }: { readonly view: RingPageView }) {
             <Lookup view={view} />
             <Fingers view={view} />
             <Council pool={pool} />
+            <Fact title="Learn how a ring works">
+              <p>
+                In a checkout of Skyring, <code>deno task playground</code>{" "}
+                steps through a simulated Chord ring.
+              </p>
+            </Fact>
             <Fact title="Download the ring">
               <p class="acts">
                 <a class="btn" href="/api/ring.svg" download="ring.svg">SVG</a>

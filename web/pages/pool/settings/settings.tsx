@@ -8,9 +8,17 @@ import { CopyField, Section } from "../../base/picture.tsx";
 import type { PoolSetting } from "../../../../shared/api/setting_answers.ts";
 import {
   describeSource,
+  frozenWords,
   settingHelp,
   settingLabels,
+  spellSettingText,
 } from "../../../../shared/words/setting_words.ts";
+import type { CallOutput } from "../../../../shared/upkeep/admin/node_calls.ts";
+import {
+  lockSensitiveFlags,
+  sleepGraceDays,
+} from "../../../../shared/upkeep/admin/pool_settings.ts";
+import { exactTime } from "../../base/words.ts";
 import { AddressSection } from "./pool_address.tsx";
 import { ResetButton, SaveButton, SettingField, settingValues } from "./setting_fields.tsx";
 import {
@@ -28,7 +36,12 @@ import { ActionButton, bindForm, buttonForm, Form, FormNotice } from "../../base
 import { resultOf } from "../../base/form_spec.ts";
 import { summaryHour } from "../../../../shared/upkeep/health/daily_summary.ts";
 
+/** A replaced notification address that still receives changes to backups. */
+export type FormerReceiver = CallOutput<"backup.formerReceivers">[number];
+
 interface SettingsView {
+  /** The bucket whose object lock freezes copies and timeouts. */
+  readonly lockedBy?: string | undefined;
   readonly address: AddressStatus;
   readonly settings: readonly PoolSetting[];
   /** The hosts of the pool's address, and of this node's --notify. The rest may be a secret. */
@@ -36,6 +49,7 @@ interface SettingsView {
     readonly pool: string | undefined;
     readonly own: string | undefined;
     readonly isDaily?: boolean;
+    readonly former?: readonly FormerReceiver[];
   };
   /** The pool's repair limit and this node's --repair-rate, in bytes per second. */
   readonly repair: { readonly pool: number | null; readonly own: number | undefined };
@@ -71,17 +85,26 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
   );
 }
 
-function Notifications({ view: { pool, own, isDaily }, frame }: PageProps<SettingsView["notify"]>) {
+function Notifications(
+  { view: { pool, own, isDaily, former = [] }, frame }: PageProps<SettingsView["notify"]>,
+) {
   const form = bindForm(frame, notifyForm, {});
   const host = own ?? pool;
+  const off = former.length > 0 ? "Problems are not posted anywhere." : "Notifications are off.";
   return (
     <Section id="notifications" title="Notifications">
       <p class="block-end">
-        <b>{host === undefined ? "Notifications are off." : `Problems are posted to ${host}.`}</b>
-        {" "}
+        <b>{host === undefined ? off : `Problems are posted to ${host}.`}</b>{" "}
         The pool reports new and resolved problems to one address: an ntfy topic, or a Slack,
         Discord or Mattermost webhook. The address may contain a secret, so only its host is shown.
       </p>
+      {former.map(({ host, until }) => (
+        <p class="block-end">
+          <b>The former address at {host} receives changes to backups until {exactTime(until)},</b>
+          {" "}
+          so that nobody can alter a backup unnoticed.
+        </p>
+      ))}
       {own !== undefined && (
         <p class="block-end">
           <b>{frame.node.name} was started with an address of its own, and posts to {own}.</b>{" "}
@@ -123,7 +146,7 @@ function Notifications({ view: { pool, own, isDaily }, frame }: PageProps<Settin
   );
 }
 
-function Storage({ view: { settings }, frame }: PageProps<SettingsView>) {
+function Storage({ view: { settings, lockedBy }, frame }: PageProps<SettingsView>) {
   return (
     <Section id="storage" title="Retention, copies and timeouts">
       <p>
@@ -131,13 +154,30 @@ function Storage({ view: { settings }, frame }: PageProps<SettingsView>) {
         or the default. To change the copies of existing files, set a{" "}
         <a href="/ui/policies">storage policy</a>.
       </p>
-      {settings.map((one) => <Setting view={one} frame={frame} />)}
+      {settings.map((one) => <Setting view={{ ...one, lockedBy }} frame={frame} />)}
     </Section>
   );
 }
 
-function Setting({ view, frame }: PageProps<PoolSetting>) {
+function Setting({ view, frame }: PageProps<PoolSetting & Pick<SettingsView, "lockedBy">>) {
   const { name: flag, value, source, differing } = view;
+  const lockedBy = lockSensitiveFlags.includes(flag) ? view.lockedBy : undefined;
+  // Object lock still allows the failure timeouts that suit machines that sleep.
+  if (lockedBy !== undefined && flag !== "grace") {
+    return (
+      <div class="setting">
+        <div>
+          <p>{settingHelp[flag]}.</p>
+          <p class="caption said">
+            <code>{flag}</code>: {frozenWords(lockedBy)}.
+          </p>
+        </div>
+        <p>
+          {settingLabels[flag]}: <b>{spellSettingText(flag, value)}</b>
+        </p>
+      </div>
+    );
+  }
   const shown = settingValues({ flag, value });
   const form = bindForm(frame, poolSettingForm, { subject: { flag }, shown });
   return (
@@ -148,6 +188,12 @@ function Setting({ view, frame }: PageProps<PoolSetting>) {
           <code>{flag}</code>
           {(source !== "node" || differing.length > 0) && `: ${describeSource(view)}.`}
         </p>
+        {lockedBy !== undefined && (
+          <p class="caption said">
+            The object lock of bucket {lockedBy} allows only {sleepGraceDays.min} to{" "}
+            {sleepGraceDays.max} days, and no lower value than a chosen one.
+          </p>
+        )}
       </div>
       <SettingField flag={flag} form={form} />
       <span class="acts">
