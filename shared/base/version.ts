@@ -48,7 +48,7 @@ export const privatePastFeature = "private-past";
 /** The feature of records with checksums. A node of 0.10.0 would change a row and keep its sum. */
 export const checksumsFeature = "checksums";
 
-/** The feature of a chosen maintenance time. A node of 0.10.0 would expire tombstones at another. */
+/** The feature of the maintenance time. A node of 0.10.0 expires tombstones at 03:00 UTC. */
 export const maintenanceTimeFeature = "maintenance-time";
 
 /**

@@ -23,7 +23,7 @@ export const checklistActions: Readonly<Record<ChecklistItem, string>> = {
 
 const kinds = { "link": "link to", "access-key": "S3 key", "user-key": "key" } as const;
 
-/** A link or key in a few words, such as "link to photos/ (anna)". Its date tells it from others. */
+/** A link or key in a few words, such as "link to photos/ (anna)". It ends with its date. */
 export function describeCredential({ kind, label, owner, createdAt }: CredentialRow): string {
   const date = createdAt
     ? `, created ${isoTime(createdAt).slice(0, 19).replace("T", " ")} UTC`

@@ -119,8 +119,7 @@ Deno.test("commands that no test runs have verbs and flags that exist", async ()
 /** The commands that are written out in the source of the dashboard's pages. */
 function dashboardCommands(): { path: string; lines: string[] }[] {
   const folder = join(root, "web/pages");
-  const shown =
-    /(?:(?:<code>|text=\{?["'`]|asInstalled\(["`])(?:sudo )?(?:skyring|deno task cli) |cliCommand\(")([^"'`<]+)/g;
+  const shown = /(?:(?:<code>|["`])(?:sudo )?(?:skyring|deno task cli) |cliCommand\(")([^"`<]+)/g;
   const found = readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter((path) => /\.tsx?$/.test(path)).map((path) => {
       const matches = Deno.readTextFileSync(join(folder, path)).matchAll(shown);

@@ -64,7 +64,7 @@ async function untouchedForms(pool: LocalPool): Promise<void> {
   const shown = (forms: URLSearchParams[]) =>
     forms.map((form) => `${form.get("value")} ${form.get("unit") ?? ""}`.trim());
   const defaults = ["30 days", "off", "3", "days", "7 days"];
-  assert.deepEqual(shown(await formsAt("/ui/settings", storage)), defaults);
+  assert.deepEqual(shown(await formsAt("/ui/settings", storage)), [...defaults, "03:00 UTC"]);
   assert.deepEqual(
     shown(await formsAt(ownPage, own)).sort(),
     [...defaults.with(1, ""), "1 days", "", "false", "info"].sort(),

@@ -1,4 +1,4 @@
-// The pages of keys: the list, one key with its value, and the forms that create, change or delete it.
+// The pages of keys: the list, one key with its value, and their forms.
 
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { deleteKeyForm, keyForm, KeyPage, keyValues } from "../../../../web/pages/data/key.tsx";
