@@ -30,6 +30,7 @@ const known = {
     v.description("Identifies the file across overwrites, renames, deletion and restore"),
   ),
   ...content,
+  type: v.pipe(v.optional(text), v.description("The media type, if one was stored with the file")),
   modifiedAt: time,
   writtenAt: v.pipe(
     v.optional(time),
@@ -65,6 +66,9 @@ export const fileListAnswer = answer(
   "FileList",
   v.object({
     ...listOf(fileAnswer).entries,
+    folders: v.optional(
+      v.pipe(texts, v.description("With `delimiter`: this page's folders, each with its slash")),
+    ),
     unknown: v.optional(
       v.pipe(texts, v.description("Files whose version at the requested time is unknown")),
     ),
@@ -161,6 +165,16 @@ export const versionsShape = v.object({
     v.pipe(v.array(text), v.description("Each `operation` whose file has moved to another name")),
   ),
 });
+
+/** The answer of a file with ?view=blocks. */
+export const blockMapShape = listOf(v.object({
+  index: count,
+  cid,
+  size: bytes,
+  owners: texts,
+  holders: texts,
+  state: v.picklist(["off", "wanted", "held"]),
+}));
 
 /** What every answer about an operation on a folder says. */
 export const operationFields = {

@@ -5,6 +5,7 @@ import { needMax } from "../base/code_limits.ts";
 import { chunkBytesDefault, chunkBytesLarge, replicasMax } from "../base/limits.ts";
 import { timeMax } from "../base/times.ts";
 import { modeMax } from "../files/file_attributes.ts";
+import { isMediaType } from "../files/stored_types.ts";
 import { text, whole } from "./fields.ts";
 import { operationId, optional } from "./parameters.ts";
 
@@ -35,6 +36,12 @@ export const mtimeParameter = optional(
   "The file's modification time, in ms since the epoch",
 );
 
+/** The media type to store with a file. */
+export const typeParameter = optional(
+  v.pipe(text, v.check(isMediaType, "expected a media type such as image/png")),
+  "The file's media type. By default, the Content-Type of a PUT",
+);
+
 /** The query of an upload. Clients send all of it with both the first and the last request. */
 export const uploadParameters = {
   ...formParameters,
@@ -46,6 +53,7 @@ export const uploadParameters = {
     "The size of the file's blocks",
   ),
   mtime: mtimeParameter,
+  type: typeParameter,
   mode: optional(
     v.pipe(
       text,

@@ -22,13 +22,24 @@ const ownTypes: ReadonlyMap<string, string> = new Map([
 const sources = "default-src 'none'; style-src 'unsafe-inline'; " +
   "img-src 'self' data:; media-src 'self'";
 
+/** The Content-Type of a file: the stored one, or else that of its name. @throws never */
+export function typeOfFile({ name, type }: {
+  readonly name: string;
+  readonly type?: string | undefined;
+}): string {
+  return type === undefined ? typeOfName(name) : withCharset(type);
+}
+
 /** Content-Type by the ending of a name, else application/octet-stream. @throws never */
 export function typeOfName(name: string): string {
   const base = name.slice(name.lastIndexOf("/") + 1);
   const dot = base.lastIndexOf(".");
   const ending = dot < 0 ? "" : base.slice(dot + 1).toLowerCase();
-  const type = ownTypes.get(ending) ?? mime.getType(ending) ?? "application/octet-stream";
-  return type.startsWith("text/") ? `${type}; charset=utf-8` : type;
+  return withCharset(ownTypes.get(ending) ?? mime.getType(ending) ?? "application/octet-stream");
+}
+
+function withCharset(type: string): string {
+  return type.startsWith("text/") && !type.includes(";") ? `${type}; charset=utf-8` : type;
 }
 
 /** Types that may run a script when opened: the browser must download them. @throws never */

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { needing } from "../gate/needs.ts";
 import { withClientPackage } from "../client/client_package.ts";
 import { withClientServer } from "../client/client_server.ts";
+import { withTeam } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { identity, recipient } from "../client/encryption_cases.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
@@ -27,6 +28,65 @@ Deno.test({
         });
       }, folder)
     ),
+});
+
+/** Runs in the page. It returns the text of each response, or "blocked". */
+async function attempts({ url, token, open, locked }) {
+  const read = (path, init) => fetch(url + path, init).then((got) => got.text(), () => "blocked");
+  const show = (path) =>
+    Object.assign(new Image(), { src: url + path }).decode().then(() => "shown", () => "blocked");
+  const [headers, credentials] = [{ authorization: `Bearer ${token}` }, "include"];
+  await read("/api/files/new", { method: "PUT", headers, body: "sent" });
+  return {
+    token: await read("/api/files/new", { headers: { ...headers, range: "bytes=1-" } }),
+    error: JSON.parse(await read("/api/files/new")).code,
+    link: await show(open),
+    session: await read("/api/files/new", { credentials }),
+    sessionWrite: await read("/api/files/forged", { method: "PUT", credentials, body: "x" }),
+    sessionImage: await show("/api/files/a.svg"),
+    password: await read(locked, { credentials }),
+    passwordImage: await show(locked),
+    address: await read("/health", { headers: { "x-forwarded-for": "192.0.2.1" } }),
+  };
+}
+
+Deno.test({
+  ...needing(["chromium"], "a page of another origin uses a token and a link, but no login"),
+  fn: () =>
+    withTeam(async ({ endpoint: url, admin }) => {
+      const body = '<svg xmlns="http://www.w3.org/2000/svg" width="1" height="1"/>';
+      await admin("PUT /api/files/a.svg?type=image/svg%2Bxml", { body });
+      const [open, locked] = await Promise.all(
+        [{}, { password: "a password" }].map(async (more) => {
+          const wish = { name: "a.svg", expires: Date.now() + 600_000, ...more };
+          return (await admin("POST /api/links", { body: wish })).json.url;
+        }),
+      );
+      // Browsers send cookies to other ports of the same host.
+      await using other = Deno.serve(
+        { hostname: "127.0.0.1", port: 0, onListen() {} },
+        () => new Response("<!doctype html>", { headers: { "content-type": "text/html" } }),
+      );
+      await withBrowser(async (browser) => {
+        const page = await (await browser.newContext()).newPage();
+        await page.request.post(`${url}/login`, { form: { token: testToken }, maxRedirects: 0 });
+        await page.request.post(url + locked, { form: { password: "a password" } });
+        await page.goto(`${url}/health`);
+        for (const path of ["/api/files/a.svg", locked]) {
+          assert.equal(await page.evaluate(async (path) => (await fetch(path)).text(), path), body);
+        }
+        await page.goto(`http://127.0.0.1:${other.addr.port}/`);
+        const { token, error, link, ...ambient } = await page.evaluate(attempts, {
+          url,
+          token: testToken,
+          open,
+          locked,
+        });
+        assert.deepEqual([token, error, link], ["ent", "unauthorized", "shown"]);
+        for (const [name, result] of Object.entries(ambient)) assert.equal(result, "blocked", name);
+        assert.equal((await admin("GET /api/files/forged")).status, 404);
+      });
+    }),
 });
 
 Deno.test({

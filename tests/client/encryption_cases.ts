@@ -77,6 +77,10 @@ export const encryptionCases: readonly ClientTest[] = [
       const found: string[] = [];
       for await (const { name } of files.list("private/dí", { words: "LETTER" })) found.push(name);
       same(found, ["private/día/letter.txt"]);
+      const level: string[] = [];
+      for await (const { name } of files.entries("private/")) level.push(name);
+      same(level, ["private/día/", "private/other"]);
+      same((await files.put("private/other", new Blob(["x"], { type: "a/b" }))).type, undefined);
       same(await (await files.get("private/día/letter.txt")).text(), "Dear");
       same((await files.move("private/día/", "private/noche/")).files, 1);
       same(await (await files.get("private/noche/letter.txt")).text(), "Dear");

@@ -26,6 +26,35 @@ export const fileCases: readonly ClientTest[] = [
     },
   },
   {
+    name: "client takes every kind of body, stores its type, and lists one level",
+    run: async (bench) => {
+      const { files } = clientOf(bench, "");
+      const bytes = new TextEncoder().encode("-body-");
+      const [type, blob] = ["image/png", new Blob(["body"], { type: "image/png" })];
+      async function* pieces() {
+        yield* ["bo", bytes.slice(3, 5).buffer];
+      }
+      const plain = [bytes.slice(1, 5).buffer, new DataView(bytes.buffer, 1, 4), blob.stream()];
+      const typed = [blob, new Response("body", { headers: { "content-type": type } })];
+      for (const content of [...plain, pieces(), ...typed]) {
+        const stored = await files.put("kinds/a", content);
+        const file = await files.get("kinds/a");
+        const isTyped = typed.some((one) => one === content);
+        same([await file.text(), stored.type === type], ["body", isTyped]);
+        same(file.type, isTyped ? type : "application/octet-stream");
+      }
+      for (const wrong of [{}, 5, null, new Response("gone", { status: 404 })]) {
+        same(await codeOf(files.put("kinds/a", wrong as string)), "bad_request");
+      }
+      const large = madeBytes(2 ** 20 + 1);
+      same((await files.put("kinds/b/c", large, { type, partBytes: 2 ** 20 })).type, type);
+      const entries: string[] = [];
+      for await (const { kind, name } of files.entries("kinds/")) entries.push(`${kind} ${name}`);
+      same(entries, ["folder kinds/b/", "file kinds/a"]);
+      for (const name of ["kinds/a", "kinds/b/c"]) await files.delete(name);
+    },
+  },
+  {
     name: "client sends a large file in parts",
     run: async (bench) => {
       const [bytes, partBytes] = [madeBytes(2_500_000), 2 ** 20];

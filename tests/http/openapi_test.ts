@@ -290,6 +290,8 @@ Deno.test("each reference in the description leads to a schema, and no schema is
   assert.deepEqual(names.filter((name) => !(name in schemas)), []);
   assert.deepEqual(Object.keys(schemas).filter((name) => !names.includes(name)), []);
   assert.doesNotMatch(text, /"schema":\{\}/);
+  const { content } = JSON.parse(text).paths["/api/files/{name}"].get.responses[200];
+  assert.deepEqual(content["application/json"].schema.anyOf[0].$ref, "#/components/schemas/File");
 });
 
 Deno.test("/api/docs shows every operation with its fields", async () => {

@@ -48,7 +48,8 @@ export function uploadBlob(
     request.upload.onprogress = ({ loaded }) => onProgress({ done: loaded, total: blob.size });
     request.onload = () => resolve(answerOf(request));
     if (signal.aborted) reject(signal.reason);
-    else request.send(blob);
+    // A slice has no type. The browser's guess would otherwise be stored as the file's type.
+    else request.send(blob.slice());
   });
 }
 

@@ -29,7 +29,7 @@ const overloadPatienceMs = 10 * 60_000;
 
 /** Where requests go, and how long to try. */
 export interface ConnectionOptions extends NodeListOptions {
-  /** The admin token of the pool. Nodes on this machine ask for none. */
+  /** The secret of a user's key, or the admin token. */
   readonly token?: string | undefined;
   /** The tokens of nodes that have their own, by URL without a slash at the end. */
   readonly tokens?: Readonly<Record<string, string | undefined>> | undefined;

@@ -17,6 +17,7 @@ const knownShape = v.object({
     "by",
     "mtime",
     "mode",
+    "type",
     "need",
   ]).entries,
   cid: checkedCid,

@@ -46,6 +46,8 @@ export interface GetOptions extends CallOptions {
 /** An opened file. Read its `body`, or all of it with one of the methods, but only once. */
 export interface FileContent extends Doubts, Part {
   readonly cid: string;
+  /** The stored media type, or else that of the name. */
+  readonly type: string;
   readonly body: ReadableStream<Uint8Array>;
   bytes(): Promise<Uint8Array>;
   text(): Promise<string>;
@@ -107,7 +109,8 @@ export async function openFile(
   const bytes = old
     ? changedDownload(connection, { ...download, old })
     : (verify ? checkedDownload : downloadedBytes)(connection, first, download);
-  return contentOf(streamOf(bytes), { ...part, cid: found, ...doubtsOf(answer.headers) });
+  const type = answer.headers.get("content-type") ?? "";
+  return contentOf(streamOf(bytes), { ...part, cid: found, type, ...doubtsOf(answer.headers) });
 }
 
 async function openDecrypted(
@@ -140,8 +143,8 @@ async function openDecrypted(
     });
   const total = part.end - part.start;
   const plain = counted(sealed.decrypt(source, part), (done) => onProgress?.({ done, total }));
-  const { stale, copiesUnknown } = file;
-  return contentOf(streamOf(plain), { ...part, cid: file.cid, stale, copiesUnknown });
+  const { type, stale, copiesUnknown } = file;
+  return contentOf(streamOf(plain), { ...part, cid: file.cid, type, stale, copiesUnknown });
 }
 
 /** The requested bytes of a file. @throws {SkyringError} range_unsatisfiable */

@@ -41,6 +41,8 @@ export interface LinkOptions extends WriteOptions {
 export interface PutOptions extends WriteOptions {
   /** The length of a stream, if known. A full node then refuses before the bytes come. */
   readonly size?: number | undefined;
+  /** The media type with which the file is served. Default: that of a Blob, or of the name. */
+  readonly type?: string | undefined;
   readonly chunkSize?: string | undefined;
   readonly onProgress?: Progress | undefined;
   /** Encrypts the content here, in the age format. Nodes never see a key. */
@@ -62,9 +64,9 @@ export interface PutOptions extends WriteOptions {
 }
 
 /** What one write sends, besides its options. */
-export interface Write extends Pick<PutOptions, "beforeCommit"> {
+export interface Write extends Pick<PutOptions, "beforeCommit">, Pick<Ask, "needs"> {
   readonly query:
-    | { readonly "chunk-size": string | undefined }
+    | { readonly "chunk-size": string | undefined; readonly type: string | undefined }
     | Pick<LinkOptions, "formerly" | "like" | "move"> & { readonly from: string };
   readonly sent?: Pick<LargeUpload, "body" | "onProgress" | "partBytes" | "key" | "usesBase">;
   /** The content, if it may share a request. */
@@ -88,14 +90,14 @@ export class FileWrites {
     name: string,
     { replicas, need, onlyIf, signal, patienceMs, onWait, mtime, mode, operation, ...unless }:
       WriteOptions,
-    { sent, batched, beforeCommit, ...write }: Write,
+    { sent, batched, beforeCommit, needs, ...write }: Write,
   ): Promise<unknown> {
     const attributes = { mtime: mtime?.toString(), mode: mode?.toString(8) };
     const query = { ...write.query, ...attributes, replicas, need, operation };
     const headers = { ...renameHeaders(unless.unlessRenamed), ...lockHeaders(unless.unlessLocked) };
     if (onlyIf === "absent") headers["if-none-match"] = "*";
     else if (onlyIf !== undefined) headers["if-match"] = `"${onlyIf.cid}"`;
-    const [call, params] = [{ signal, patienceMs, onWait }, { name }];
+    const [call, params] = [{ signal, patienceMs, onWait, needs }, { name }];
     const sendAlone = async (more: Omit<Ask, "json">) => {
       beforeCommit?.();
       const ask = { ...sent && { body: sent.body, onSent: sent.onProgress }, ...call, ...more };

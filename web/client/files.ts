@@ -2,10 +2,12 @@
 // the memory. When a node fails, another one continues.
 
 import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
+import { texts } from "../../shared/api/fields.ts";
 import { namesAtOnceMax } from "../../shared/base/limits.ts";
 import { allowed, checkMark, checkName, checkOldName } from "../../shared/base/name.ts";
 import { dateOf, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
 import { foldForSearch } from "../../shared/names/search_fold.ts";
+import { readShape } from "./answer_shape.ts";
 import { callApi, pathFor, requestFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import {
@@ -29,7 +31,7 @@ import type { NameCipher } from "./hidden_names.ts";
 import { KeptVersions } from "./kept_versions.ts";
 import { pagesOf } from "./pages.ts";
 import { type PastVersions, readVersions } from "./past_files.ts";
-import { bodyOf, type Content } from "./sent_body.ts";
+import { bodyOf, bytesOfPiece, type Content, typeOfContent } from "./sent_body.ts";
 import { Trash } from "./trash.ts";
 import { Undo } from "./undo.ts";
 import { batchedBytesMax } from "./upload_batches.ts";
@@ -58,6 +60,17 @@ export interface ListOptions extends CallOptions {
   /** Called for each page with what the node did not know for sure. */
   readonly onDoubts?: ((doubts: Doubts) => void) | undefined;
 }
+
+/** How to list one level. */
+export type EntryOptions = CallOptions & Pick<ListOptions, "copies" | "onDoubts">;
+
+/** A file or a folder in one level. `name` is the whole name, and a folder's ends with a slash. */
+export type Entry =
+  | FileInfo & { readonly kind: "file" }
+  | { readonly kind: "folder"; readonly name: string };
+
+const levelNeed = { release: "0.11.0", action: "list one level" } as const;
+const typeNeed = { release: "0.11.0", action: "store a media type" } as const;
 
 /** The files of a pool. All methods throw SkyringError, or the reason of an abort. */
 export class Files {
@@ -97,17 +110,22 @@ export class Files {
     const body = encrypt === undefined
       ? plain
       : await (await import("./encryption.ts")).encryptedBody(plain, encrypt);
-    const isBatched = options.batch && content instanceof Uint8Array &&
-      content.length <= batchedBytesMax && encrypt === undefined && options.signal === undefined;
+    // A Blob's type would reveal what encryption hides. An older node ignores it.
+    const isOpen = encrypt === undefined && this.#nameSecret === undefined;
+    const type = options.type ?? (isOpen ? typeOfContent(content) : undefined);
+    const needs = options.type === undefined ? undefined : typeNeed;
+    const bytes = options.batch && !encrypt && !needs && !options.signal && bytesOfPiece(content);
+    const batched = bytes && bytes.length <= batchedBytesMax ? bytes : undefined;
     const key = resume && !encrypt ? `at ${mtime}` : undefined;
     const answer = await this.#write(name, options, {
-      query: { "chunk-size": chunkSize },
+      query: { "chunk-size": chunkSize, type },
       sent: { body, onProgress, partBytes, key, usesBase: encrypt === undefined },
-      batched: isBatched ? content : undefined,
+      batched,
+      needs,
       beforeCommit: options.beforeCommit,
     });
     const info = await this.#infoOf(answer);
-    if (isBatched) onProgress?.({ done: content.length, total: content.length });
+    if (batched) onProgress?.({ done: batched.length, total: batched.length });
     return info;
   }
 
@@ -196,10 +214,9 @@ export class Files {
   async *list(prefix = "", options: ListOptions = {}): AsyncGenerator<FileInfo> {
     const { words = "", copies = true, onDoubts, at, onUnknown, onWithheld, ...call } = options;
     const names = await this.#cipher();
-    const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
     const query = names === undefined
       ? { prefix, words, copies: copies ? undefined : "0" as const }
-      : { prefix: folder === "" ? "" : `${names.hide(folder.slice(0, -1))}/` };
+      : { prefix: hiddenFolderOf(prefix, names) };
     const path = pathFor(fileApi.listFiles, { query: { ...query, at } });
     for await (const page of pagesOf(this.#connection, path, call)) {
       onDoubts?.(doubtsOf(page.headers));
@@ -215,6 +232,34 @@ export class Files {
         if (names === undefined || isFound(name, { prefix, words })) {
           yield { ...file, name, ...at !== undefined && { at } };
         }
+      }
+    }
+  }
+
+  /**
+   * The files and folders directly below `prefix`, such as "photos/". Each page of 1,000 has its
+   * folders first. The cost does not depend on what the folders contain.
+   */
+  async *entries(prefix = "", options: EntryOptions = {}): AsyncGenerator<Entry> {
+    const { copies = true, onDoubts, ...call } = options;
+    const names = await this.#cipher();
+    const path = pathFor(fileApi.listFiles, {
+      query: {
+        prefix: names === undefined ? prefix : hiddenFolderOf(prefix, names),
+        delimiter: "/",
+        copies: copies ? undefined : "0",
+      },
+    });
+    for await (const page of pagesOf(this.#connection, path, { ...call, needs: levelNeed })) {
+      onDoubts?.(doubtsOf(page.headers));
+      const entries: Entry[] = [
+        ...readShape(texts, page.folders).map((name) => ({ kind: "folder", name } as const)),
+        ...page.items.map((item) => ({ kind: "file", ...readFileInfo(item) } as const)),
+      ];
+      for (const entry of entries) {
+        const name = names?.show(entry.name);
+        if (names === undefined) yield entry;
+        else if (name?.startsWith(prefix)) yield { ...entry, name };
       }
     }
   }
@@ -320,6 +365,11 @@ export class Files {
     const names = await this.#cipher();
     return { ...info, name: names?.show(info.name) ?? info.name };
   }
+}
+
+/** Only whole segments can be hidden, so nodes list the whole folder that contains a prefix. */
+function hiddenFolderOf(prefix: string, names: NameCipher): string {
+  return names.hide(prefix.slice(0, prefix.lastIndexOf("/") + 1));
 }
 
 function isFound(

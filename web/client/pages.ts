@@ -11,6 +11,8 @@ export const pageSize = 1_000;
 export interface Page {
   readonly items: readonly unknown[];
   readonly headers: Headers;
+  /** In a list of one level. */
+  readonly folders?: unknown;
   /** In a list of an earlier time: the names that it cannot tell. */
   readonly unknown?: unknown;
   readonly withheld?: unknown;
@@ -28,10 +30,11 @@ export async function* pagesOf(
     const search = new URLSearchParams({ limit: String(pageSize), ...asked });
     if (cursor !== undefined) search.set("cursor", cursor);
     const { value, headers } = await connection.askJson("GET", `${route}?${search}`, call);
-    const { items, next, unknown, withheld } = value;
+    const { items, next, folders, unknown, withheld } = value;
     if (!Array.isArray(items)) {
       throw new SkyringError("bad_message", "Cannot read the response: it is not a list");
     }
-    return { items, headers, unknown, withheld, next: typeof next === "string" ? next : null };
+    const following = typeof next === "string" ? next : null;
+    return { items, headers, folders, unknown, withheld, next: following };
   });
 }

@@ -86,7 +86,7 @@ interface PartSending extends CallOptions {
 }
 
 /** One file. `query` and `headers` are those of its single request. */
-export interface LargeUpload extends CallOptions {
+export interface LargeUpload extends CallOptions, Pick<Ask, "needs"> {
   readonly name: string;
   readonly query: Readonly<Record<string, string>>;
   readonly headers: Readonly<Record<string, string>>;
@@ -205,10 +205,17 @@ export class PartUploads {
 
   /** @returns undefined if the node asks for the file in a single request */
   async #begin(upload: LargeUpload): Promise<Begun | undefined> {
-    const { name, body: { size }, partBytes, query, headers, partsPath } = upload;
+    const { name, body: { size }, partBytes, query, headers, needs, partsPath } = upload;
     const key = upload.key ?? toHex(crypto.getRandomValues(new Uint8Array(16)));
     const { signal, patienceMs, onWait } = upload;
-    const ask = { json: { name, size, partBytes, key }, headers, signal, patienceMs, onWait };
+    const ask = {
+      json: { name, size, partBytes, key },
+      headers,
+      needs,
+      signal,
+      patienceMs,
+      onWait,
+    };
     try {
       const path = `${partsPath}?${new URLSearchParams(query)}`;
       const request = { ...ask, quietMs: completeQuietMs.least, isRepeatable: true };
@@ -358,6 +365,7 @@ export class PartUploads {
     const path = `${begun.path}?${new URLSearchParams(upload.query)}`;
     const request = {
       json: { parts: cids },
+      needs: upload.needs,
       headers: { ...upload.headers, ...newRequestKey() },
       quietMs: completeQuietMs.least + cids.length * completeQuietMs.perPart,
       isRepeatable: true,
@@ -481,11 +489,12 @@ function hasOptions(file: FileInfo, query: LargeUpload["query"]): boolean {
   const stored: Record<string, string | undefined> = {
     mtime: file.mtime?.toString(),
     mode: file.mode?.toString(8),
+    type: file.type,
     replicas: `${file.replicas.wanted}`,
     need: `${file.need ?? 1}`,
     "chunk-size": file.chunkBytes === 256 * KiB ? "256KiB" : "1MiB",
   };
-  const asked = Object.entries({ mtime: undefined, ...query });
+  const asked = Object.entries({ mtime: undefined, type: undefined, ...query });
   return asked.every(([name, value]) => name === "operation" || stored[name] === value);
 }
 

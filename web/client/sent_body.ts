@@ -10,10 +10,20 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { isBrowser, uploadBlob } from "./browser_upload.ts";
 import { blobStream } from "./blob_stream.ts";
 import { redirect } from "./fetch_rules.ts";
+import { labelsOfType, storedTypeOf } from "../../shared/files/stored_types.ts";
 import { withFixedLength } from "../../shared/peer/byte_stream.ts";
 
-/** Anything with bytes: a text, bytes, a Blob or File, a stream, or an object like a Blob. */
-export type Content = string | Uint8Array | AsyncIterable<Uint8Array> | BlobLike;
+/** Anything with bytes: a text, bytes, a Blob or File, a stream, or the body of a Response. */
+export type Content =
+  | Piece
+  | BlobLike
+  | ReadableStream<Piece>
+  | AsyncIterable<Piece>
+  | Response
+  | Request;
+
+/** Text is encoded as UTF-8. */
+type Piece = string | ArrayBuffer | ArrayBufferView;
 
 /** Bytes that can be read more than once, as those of a file on disk. */
 export interface BlobLike {
@@ -46,19 +56,61 @@ export interface SentBody {
   end(): void;
 }
 
-/** Prepares a body. `size` may tell the length of a stream. @throws never */
+/** Prepares a body. `size` may tell the length of a stream. @throws {SkyringError} bad_request */
 export function bodyOf(content: Content, size?: number): SentBody {
-  if (typeof content === "string") return bodyOf(new TextEncoder().encode(content));
   const whole = { isSpent: false, end: () => undefined };
-  if (content instanceof Uint8Array) {
-    return { ...whole, size: content.length, open: () => slicesOf(content) };
-  }
-  if ("stream" in content) {
+  const bytes = bytesOfPiece(content);
+  if (bytes !== undefined) return { ...whole, size: bytes.length, open: () => slicesOf(bytes) };
+  if (typeof content !== "object" || content === null) throw notContent();
+  if ("bodyUsed" in content) return bodyOf(streamOfMessage(content), size);
+  if ("stream" in content && "size" in content) {
     const blob = content instanceof Blob && { blob: content };
     const open = () => isBrowser && blob ? blobStream(blob.blob) : content.stream();
     return { ...whole, ...blob, size: content.size, open };
   }
-  return new StreamBody(content, size);
+  if ("getReader" in content) return new StreamBody(piecesIn(content), size);
+  if (Symbol.asyncIterator in content) return new StreamBody(content[Symbol.asyncIterator](), size);
+  throw notContent();
+}
+
+/** The bytes of a text, a buffer or a view; undefined for any other value. */
+export function bytesOfPiece(value: unknown): Uint8Array | undefined {
+  if (typeof value === "string") return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) {
+    return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  }
+  // instanceof fails for a buffer of another frame, or in a test runner's sandbox.
+  const isBuffer = Object.prototype.toString.call(value) === "[object ArrayBuffer]";
+  return isBuffer ? new Uint8Array(value as ArrayBuffer) : undefined;
+}
+
+/** The media type that a Blob, Response or Request has, if it is worth storing. */
+export function typeOfContent(content: Content): string | undefined {
+  const isMessage = content instanceof Response || content instanceof Request;
+  const given = isMessage ? content.headers.get("content-type") : undefined;
+  return storedTypeOf(labelsOfType(content instanceof Blob ? content.type : given));
+}
+
+/** An error page, or the rest of a body that was read, must not replace a file. */
+function streamOfMessage(message: Response | Request): Content {
+  const hasFailed = "ok" in message && !message.ok;
+  if (!hasFailed && !message.bodyUsed) return message.body ?? "";
+  const why = hasFailed ? `the response has status ${message.status}` : "it was already read";
+  throw new SkyringError("bad_request", `Cannot store the body: ${why}`);
+}
+
+/** Safari cannot iterate over a stream. */
+function piecesIn(stream: ReadableStream<Piece>): AsyncIterator<Piece, unknown> {
+  const reader = stream.getReader();
+  return {
+    next: () => reader.read() as Promise<IteratorResult<Piece>>,
+    return: async () => ({ done: true, value: await reader.cancel() }),
+  };
+}
+
+function notContent(): SkyringError {
+  const text = "Cannot read the content: expected text, bytes, a Blob, a stream or a Response";
+  return new SkyringError("bad_request", text);
 }
 
 /** A node that refuses an upload has taken a few MiB by then, because the system buffers them. */
@@ -67,7 +119,7 @@ const keptBytesMax = 8 * 1024 * 1024;
 /** A body that can be read once. It keeps its beginning, so that a refusing node costs nothing. */
 class StreamBody implements SentBody {
   readonly size: number | undefined;
-  readonly #source: AsyncIterator<Uint8Array>;
+  readonly #source: AsyncIterator<Piece>;
   /** Pieces by their number. */
   readonly #kept = new Map<number, Uint8Array>();
   #keptBytes = 0;
@@ -75,9 +127,9 @@ class StreamBody implements SentBody {
   #ended = false;
   #reading: Promise<void> | undefined;
 
-  constructor(content: AsyncIterable<Uint8Array>, size: number | undefined) {
+  constructor(source: AsyncIterator<Piece>, size: number | undefined) {
     this.size = size;
-    this.#source = content[Symbol.asyncIterator]();
+    this.#source = source;
   }
 
   get isSpent(): boolean {
@@ -118,8 +170,10 @@ class StreamBody implements SentBody {
   }
 
   async #read(): Promise<void> {
-    const { done, value } = await this.#source.next();
+    const { done, value: piece } = await this.#source.next();
+    const value = bytesOfPiece(piece);
     if (done) this.#ended = true;
+    else if (value === undefined) throw notContent();
     else if (value.length > 0) {
       // The source may fill the same buffer again, and a kept piece may be sent much later.
       this.#kept.set(this.#count++, this.isSpent ? value : new Uint8Array(value));

@@ -1,6 +1,6 @@
 // The client library of Skyring, for browsers, Node.js and Deno.
 //
-//   const skyring = new SkyringClient("http://127.0.0.1:8000");
+//   const skyring = new SkyringClient("http://127.0.0.1:8000", { token });
 //   await skyring.files.put("notes/today.txt", "Hello");
 //   console.log(await (await skyring.files.get("notes/today.txt")).text());
 
@@ -28,7 +28,7 @@ export { SkyringError } from "../../shared/base/errors.ts";
 export type { DecryptWith, EncryptFor } from "./encryption.ts";
 export type { FileContent, GetOptions } from "./file_reads.ts";
 export type { PutOptions } from "./file_writes.ts";
-export type { Files } from "./files.ts";
+export type { Entry, Files } from "./files.ts";
 export type { OldCopy } from "./changed_leaves.ts";
 export type { ChangeOptions, ChangePage } from "./changes.ts";
 export type { Copied, CopyOptions } from "./copy.ts";
@@ -50,6 +50,7 @@ export type { NodeInfo, Nodes, NodeStatus } from "./nodes.ts";
 export type { Policies, PolicyChange, PolicyInfo, PolicyOptions } from "./policies.ts";
 export { fileStore } from "./file_store.ts";
 export { browserStore, memoryStore, type SetRoot, type SetStore } from "./set_store.ts";
+export type { Content } from "./sent_body.ts";
 export type { SetInfo, Sets } from "./sets.ts";
 export type { Hold, PlanAuthor, PlanOptions, RestoreOptions, RestorePlan, Undo } from "./undo.ts";
 export type { SkyringEvent };

@@ -41,9 +41,9 @@ export function routeLinkParts(
   });
   serve(app, partApi.completeLinkUpload, async (asked) => {
     const link = await open(asked);
-    const { params: { id }, query: { mtime }, request } = asked;
+    const { params: { id }, query, request } = asked;
     const { parts: cids } = await readJson(request, partsList, partsListBytesMax);
-    const done = await uploads.complete(link, { id, cids, signal: request.signal, mtime });
+    const done = await uploads.complete(link, { id, cids, signal: request.signal, ...query });
     return jsonResponse(done, { status: 201 });
   });
   serve(

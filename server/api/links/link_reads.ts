@@ -21,7 +21,7 @@ import {
   openLinkedFile,
 } from "../../engine/access/links/linked_folder.ts";
 import { lastPart, type PickedFile } from "../../engine/access/links/picked_files.ts";
-import { contentHeaders } from "../../../shared/files/media_types.ts";
+import { contentHeaders, typeOfFile } from "../../../shared/files/media_types.ts";
 import { parseParameters } from "../http/parameter_values.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { previewKind } from "../http/previews.ts";
@@ -69,7 +69,8 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
     return await sendBlockList(file, { page: query.page, pool: visit.services.pool });
   }
   if (!isLinkVisit(request)) {
-    const headers = contentHeaders(name, { download: query.download });
+    const type = typeOfFile({ name, type: link.record?.type ?? file.info.type });
+    const headers = contentHeaders(name, { download: query.download, type });
     return await sendFile({ ...file, info: { ...file.info, name } }, { request, headers });
   }
   const { size, cid } = file.info;

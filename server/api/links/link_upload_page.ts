@@ -21,11 +21,17 @@ export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Prom
   const { request, link, name } = visit;
   const { method, signal, headers } = request;
   if (method === "PUT") {
-    const { mtime } = parseParameters(
+    const { mtime, type = headers.get("content-type") } = parseParameters(
       visitApi.uploadThroughLink.query,
       urlOf(request).searchParams,
     );
-    const file = { name, mtime, bytes: chunksOf(request), contentLength: contentLength(headers) };
+    const file = {
+      name,
+      mtime,
+      type,
+      bytes: chunksOf(request),
+      contentLength: contentLength(headers),
+    };
     return jsonResponse({ size: await uploads.store({ link, signal, ...file }) }, { status: 201 });
   }
   if (name !== "") {

@@ -9,6 +9,7 @@ import { decodeCurrent, type FileEntry } from "../../../shared/files/file_entry.
 import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { contentAuthorOf, type FileRecord } from "../../../shared/files/file_record.ts";
+import { storedTypeOf } from "../../../shared/files/stored_types.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import { type Formed, nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
 import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
@@ -124,5 +125,7 @@ export function knownOf(
   if (file.mode !== undefined) known.mode = file.mode;
   if (file.etag !== undefined) known.etag = file.etag;
   if (file.headers !== undefined) known.headers = file.headers;
+  const type = storedTypeOf(file);
+  if (type !== undefined) known.type = type;
   return known;
 }

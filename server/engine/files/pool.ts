@@ -52,6 +52,8 @@ export interface FileInfo extends FileAttributes, VersionLock {
   readonly by?: string | undefined;
   /** True when the answer came without a quorum. The API shows `Skyring-Stale: 1`. */
   readonly stale: boolean;
+  /** The media type that was stored with it. */
+  readonly type?: string | undefined;
   /** As FileLabels. */
   readonly etag?: string;
   readonly headers?: Readonly<Record<string, string>>;

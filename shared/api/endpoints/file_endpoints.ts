@@ -10,8 +10,14 @@ import {
 } from "../../base/limits.ts";
 import { blockListView } from "../edge_protocol.ts";
 import { bytesType, declareApi } from "../endpoint.ts";
-import { text, whole } from "../fields.ts";
-import { fileAnswer, fileListAnswer, foundFilesAnswer } from "../file_answers.ts";
+import { answer, text, whole } from "../fields.ts";
+import {
+  blockMapShape,
+  fileAnswer,
+  fileListAnswer,
+  foundFilesAnswer,
+  versionsShape,
+} from "../file_answers.ts";
 import {
   onOff,
   operationId,
@@ -71,6 +77,10 @@ export const fileApi = declareApi("Files", {
     access: "member",
     query: {
       prefix: withDefault(text, "", "Selects the names that begin with this"),
+      delimiter: optional(
+        v.literal("/", "expected /"),
+        "Lists one level: names with another slash after the prefix appear only as `folders`",
+      ),
       words: withDefault(text, "", "Selects the names that contain all of these words"),
       copies,
       at: atParameter,
@@ -111,6 +121,7 @@ export const fileApi = declareApi("Files", {
     params,
     query: downloadQuery,
     answers: bytesType,
+    views: [fileAnswer, answer("FileVersions", versionsShape), answer("BlockMap", blockMapShape)],
     statuses: [200, 206, 304],
     head: true,
   },

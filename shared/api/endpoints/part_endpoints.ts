@@ -14,7 +14,7 @@ import {
   partsWish,
   partUploadAnswer,
 } from "../part_answers.ts";
-import { mtimeParameter, uploadParameters } from "../upload_parameters.ts";
+import { mtimeParameter, typeParameter, uploadParameters } from "../upload_parameters.ts";
 
 const params = { id: required(text, "The upload's ID") };
 const partParams = { ...params, number: required(whole(1, partsMax), "The part's number") };
@@ -87,7 +87,7 @@ export const partApi = declareApi("Uploads in parts", {
     summary: "Starts a multipart upload through an upload link; the size is required",
     access: "public",
     params: { grant },
-    query: { mtime: mtimeParameter },
+    query: { mtime: mtimeParameter, type: typeParameter },
     body: partsWish,
     bodyBytesMax: httpJsonBytesMax,
     takes,
@@ -115,7 +115,7 @@ export const partApi = declareApi("Uploads in parts", {
     summary: "Completes an upload through an upload link",
     access: "public",
     params: { grant, ...params },
-    query: { mtime: mtimeParameter },
+    query: { mtime: mtimeParameter, type: typeParameter },
     body: partsList,
     bodyBytesMax: partsListBytesMax,
     takes,

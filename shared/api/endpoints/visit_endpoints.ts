@@ -8,7 +8,7 @@ import { text, whole } from "../fields.ts";
 import { linkUploadAnswer } from "../link_answers.ts";
 import { optional, required, withDefault } from "../parameters.ts";
 import { blockListParameters, downloadParameter, thumbnailParameters } from "../read_parameters.ts";
-import { mtimeParameter } from "../upload_parameters.ts";
+import { mtimeParameter, typeParameter } from "../upload_parameters.ts";
 
 const params = {
   grant: required(text, "The part of the link's URL after /s/"),
@@ -45,7 +45,7 @@ export const visitApi = declareApi("Link visits", {
     access: "public",
     isUnparsed: true,
     params,
-    query: { mtime: mtimeParameter },
+    query: { mtime: mtimeParameter, type: typeParameter },
     takes: bytesType,
     gives: linkUploadAnswer,
     statuses: [201],

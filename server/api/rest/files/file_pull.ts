@@ -24,7 +24,8 @@ import {
   type VersionDates,
 } from "../../http/conditions.ts";
 import { knownDigest } from "../../http/digests.ts";
-import { contentHeaders } from "../../../../shared/files/media_types.ts";
+import { contentHeaders, typeOfFile } from "../../../../shared/files/media_types.ts";
+import { storedTypeOf } from "../../../../shared/files/stored_types.ts";
 import { problemResponse } from "../../http/problems.ts";
 import { chooseRange } from "../../../../shared/files/byte_ranges.ts";
 import { httpDate } from "../../../../shared/base/times.ts";
@@ -54,7 +55,7 @@ export async function pullFile(
     request,
     dates: datesOf(file, ({ modifiedAt }) => modifiedAt),
     headers: {
-      ...contentHeaders(file.info.name, { download }),
+      ...contentHeaders(file.info.name, { download, type: typeOfFile(file.info) }),
       ...at !== undefined && { [atHeader]: String(at) },
     },
   });
@@ -80,24 +81,22 @@ async function openVersion(
     readonly signal: AbortSignal;
   },
 ): Promise<OpenFile> {
-  const modifiedAt = await requireVisibleVersion(name, { pool, cid });
+  const version = await requireVisibleVersion(name, { pool, cid });
   const file = await pool.openCid(cid, signal);
-  return { ...file, info: { ...file.info, name, modifiedAt } };
+  return { ...file, info: { ...file.info, name, ...version } };
 }
 
 /**
  * Checks that a version has not expired, and that the caller may see it.
- * @returns when it was written @throws {SkyringError} not_found
+ * @returns when it was written, and its type @throws {SkyringError} not_found
  */
 export async function requireVisibleVersion(
   name: string,
   { pool, cid }: { readonly pool: Pool; readonly cid: Cid },
-): Promise<number> {
+): Promise<Pick<FileInfo, "modifiedAt" | "type">> {
   const versions = await pool.versions(name, { stale: true });
-  const writtenAt = versions.cid === cid
-    ? versions.writtenAt
-    : [...versions.items, ...versions.deleted ?? []].find((version) => version.cid === cid)
-      ?.writtenAt;
+  const earlier = [...versions.items, ...versions.deleted ?? []].find((one) => one.cid === cid);
+  const writtenAt = versions.cid === cid ? versions.writtenAt : earlier?.writtenAt;
   if (writtenAt === undefined || writtenAt === null) {
     // Only a quorum can say that a version does not exist.
     requireCurrent({ name, stale: versions.stale });
@@ -105,7 +104,8 @@ export async function requireVisibleVersion(
       data: { name, cid },
     });
   }
-  return writtenAt;
+  const labeled = versions.cid === cid ? await pool.peek(name) : earlier;
+  return { modifiedAt: writtenAt, type: labeled?.cid === cid ? storedTypeOf(labeled) : undefined };
 }
 
 /** What an answer needs of a file. */

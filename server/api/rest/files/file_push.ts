@@ -8,6 +8,7 @@ import type { Cid } from "../../../../shared/base/ids.ts";
 import { checkMark, checkName, encodeName } from "../../../../shared/base/name.ts";
 import { openIfThere } from "../../../engine/files/pool_reads.ts";
 import { type FileAttributes, kindOf } from "../../../../shared/files/file_attributes.ts";
+import { labelsOfType } from "../../../../shared/files/stored_types.ts";
 import type { FileInfo, NameOptions, Pool, PushResult } from "../../../engine/files/pool.ts";
 import type { Asked } from "../../app/serve.ts";
 import { etagOf } from "../../http/conditions.ts";
@@ -49,6 +50,9 @@ async function store(
         "Cannot use a request body together with the 'from' parameter",
       );
     }
+    if (query.type !== undefined) {
+      throw new SkyringError("bad_request", "Cannot use 'type' together with the 'from' parameter");
+    }
     const cid = parseCid(from);
     const { moved, ...result } = await nameContent(pool, { cid, query, options, isFree });
     return pushAnswer({ ...result, info: { ...result.info, ...moved && { moved } } });
@@ -61,6 +65,7 @@ async function store(
   }
   const result = await pool.push(chunksOf(request), {
     ...options,
+    labels: () => labelsOfType(query.type ?? request.headers.get("content-type")),
     contentLength: length,
     digests: requestDigests(request.headers),
   });

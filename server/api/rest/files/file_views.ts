@@ -5,10 +5,14 @@ import type { fileApi } from "../../../../shared/api/endpoints/file_endpoints.ts
 import { switchValue } from "../../../../shared/api/parameters.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { nameBytesMax } from "../../../../shared/base/limits.ts";
-import type { fileListAnswer, versionsShape } from "../../../../shared/api/file_answers.ts";
+import type {
+  blockMapShape,
+  fileListAnswer,
+  versionsShape,
+} from "../../../../shared/api/file_answers.ts";
 import { atHeader } from "../../../../shared/api/undo_answers.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
-import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
+import type { EntryQuery, FileInfo, FilePage, Pool } from "../../../engine/files/pool.ts";
 import { etagOf } from "../../http/conditions.ts";
 import { requireVisibleVersion } from "./file_pull.ts";
 import { checkedPrefix, encodeCursor, pageIn, parseCid } from "../../http/requests.ts";
@@ -36,11 +40,36 @@ export async function listFiles(
   // Only the first page waits for other nodes; later pages continue the same list.
   const counted = switchValue(query.copies ?? null) !== false;
   const fresh = after === undefined;
-  const page = await pool.list({ prefix, words, after, limit, fresh, counted });
-  const body = { items: page.items, next: encodeCursor(page.next) };
+  const range = { prefix, after, limit, fresh, counted };
+  if (words.length > 0) refuseDelimiter(query, "words");
+  const page = query.delimiter === undefined
+    ? { ...await pool.list({ ...range, words }), folders: undefined }
+    : await listLevel(pool, range);
+  const body = { items: page.items, folders: page.folders, next: encodeCursor(page.next) };
   const stale = page.stale || may(caller, "list", prefix) && await isSplit(own, [prefix]);
   const isCertain = counted && !page.items.some(({ replicas }) => replicas.uncertain);
   return jsonResponse(body, { headers: doubtHeaders({ stale, known: known && isCertain }) });
+}
+
+/** A page of the files and folders directly below a prefix. It reads nothing inside the folders. */
+async function listLevel(
+  pool: Pool,
+  { counted, ...range }: EntryQuery & { readonly counted: boolean },
+): Promise<FilePage & { readonly folders: readonly string[] }> {
+  const { items: entries, next, stale } = await pool.entries({ ...range, delimiter: "/" });
+  const folders = entries.flatMap((entry) => entry.kind === "prefix" ? entry.prefix : []);
+  // A folder's own marker is not one of its files.
+  const names = entries.flatMap((entry) => entry.kind === "file" ? entry.info.name : [])
+    .filter((name) => !name.endsWith("/"));
+  // Entries have no counts of copies.
+  const { items } = await pool.list({ ...range, after: undefined, fresh: false, names, counted });
+  return { items, folders, next, stale };
+}
+
+/** @throws {SkyringError} bad_setting */
+function refuseDelimiter({ delimiter }: ListQuery, other: string): void {
+  if (delimiter === undefined) return;
+  throw new SkyringError("bad_setting", `Cannot list one level together with '${other}'`);
 }
 
 /** GET /api/files?at=... @throws {SkyringError} bad_setting, bad_request */
@@ -54,6 +83,7 @@ export async function listPast(
       "Cannot search a past state of a folder: omit 'at' or the search words",
     );
   }
+  refuseDelimiter(query, "at");
   const { prefix } = query;
   const { items, unknown, withheld, next, stale } = await past.list({ prefix, ...pageIn(query) });
   const headers = { ...doubtHeaders({ stale, known: false }), [atHeader]: String(at) };
@@ -97,7 +127,8 @@ export async function viewFile(
   }
   const page = await pool.blocks(name, { after: start, limit });
   const next = page.next === null ? null : encodeCursor(String(page.next));
-  return jsonResponse({ items: page.items, next }, { headers: staleHeader(page) });
+  const map: Shaped<typeof blockMapShape> = { items: page.items, next };
+  return jsonResponse(map, { headers: staleHeader(page) });
 }
 
 function infoResponse(info: FileInfo, known: boolean): Response {

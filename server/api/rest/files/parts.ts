@@ -5,6 +5,7 @@ import type { Parsed } from "../../../../shared/api/endpoint.ts";
 import { partApi } from "../../../../shared/api/endpoints/part_endpoints.ts";
 import { keptRangesMax } from "../../../../shared/api/part_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { labelsOfType } from "../../../../shared/files/stored_types.ts";
 import {
   type PartSlice,
   PartUploads,
@@ -40,7 +41,7 @@ export function routeParts(app: App, services: Services): void {
   routePartContent(app, uploads);
   serve(app, partApi.completeUpload, async ({ params, query, body, request }) => {
     const attributes = attributesOf(query);
-    const asked = { ...callerOf(request), ...attributes };
+    const asked = { ...callerOf(request), ...attributes, labels: () => labelsOfType(query.type) };
     const { operation } = query;
     const finalCheck = renameCondition(request, services);
     return pushAnswer(

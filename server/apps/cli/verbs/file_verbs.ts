@@ -30,6 +30,7 @@ import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const lsFlags = {
+  "--one-level": "lists subfolders instead of the files in them",
   "--words WORDS": "finds the names that contain all of these words",
   "--stale": "accepts a list that may be incomplete if too few nodes respond",
 };
@@ -38,9 +39,9 @@ type LsFlags = FlagsOf<typeof lsFlags>;
 /** The verb `ls`. */
 export const lsVerb: Verb<typeof lsFlags> = {
   group: "Files",
-  usage: "ls [--words WORDS] [PREFIX] | ls FOLDER/@TIME",
+  usage: "ls [--one-level | --words WORDS] [PREFIX] | ls FOLDER/@TIME",
   help: "lists or finds files",
-  examples: ["ls Pictures/", 'ls --words "summer lake"', "ls Pictures/@2h"],
+  examples: ["ls Pictures/", "ls --one-level", 'ls --words "summer lake"', "ls Pictures/@2h"],
   operands: [0, 1],
   flags: lsFlags,
   run: withStaleFlag(ls),
@@ -66,7 +67,17 @@ async function ls(command: Command<LsFlags>): Promise<void> {
     at: past?.at,
     ...onHoles,
   };
-  for await (const file of client.files.list(prefix, options)) files.push(file);
+  const isOneLevel = args.flags.has("one-level");
+  if (isOneLevel && (words ?? past) !== undefined) {
+    throw misuse("Cannot use --one-level together with --words or a time");
+  }
+  const folders: string[] = [];
+  if (isOneLevel) {
+    for await (const entry of client.files.entries(prefix, { onDoubts })) {
+      if (entry.kind === "folder") folders.push(entry.name);
+      else files.push(entry);
+    }
+  } else for await (const file of client.files.list(prefix, options)) files.push(file);
   const rows = files.map((file) => [
     formatSize(file.size),
     `${doubts.copiesUnknown ? "?" : holdersOfFile(file).least}/${holdersOfFile(file).wanted}` +
@@ -85,8 +96,9 @@ async function ls(command: Command<LsFlags>): Promise<void> {
     if (gap === undefined) return;
     throw new CliFailure(exitCodes.failed, `Cannot list all files: ${gap}`);
   }
-  terminal.table(rows, { items: files, next: null });
-  if (files.length === 0 && prefix !== "" && !doubts.stale) {
+  const all = [...folders.map((name) => ["", "", "", name]), ...rows];
+  terminal.table(all, { items: files, ...isOneLevel && { folders }, next: null });
+  if (all.length === 0 && prefix !== "" && !doubts.stale) {
     terminal.remark(`no name begins with ${prefix}${pastFolderHint(prefix)}`);
   }
   const isEstimated = files.some(({ replicas }) => replicas.estimated);

@@ -12,6 +12,7 @@ import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../../share
 import { allowed, checkName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
+import { labelsOfType } from "../../../../shared/files/stored_types.ts";
 import {
   noUpload,
   type PartSlice,
@@ -32,6 +33,7 @@ export interface LinkUpload {
   readonly bytes: AsyncIterable<Uint8Array>;
   readonly contentLength: number | undefined;
   readonly mtime?: number | undefined;
+  readonly type?: string | null | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -73,12 +75,13 @@ export class LinkUploads {
    */
   async store(upload: LinkUpload): Promise<number> {
     const { link, contentLength, mtime, signal } = upload;
+    const labels = () => labelsOfType(upload.type);
     const record = await this.#withRoom(link, contentLength ?? 0);
     const size = { arrived: 0, isCounted: false };
     try {
       await this.#named(link, { wanted: record.folder + plainName(upload.name), size }, (file) => {
         const bytes = this.#counted(upload, { record, size });
-        return link.maker.pool.push(bytes, { ...file, contentLength, mtime, signal });
+        return link.maker.pool.push(bytes, { ...file, contentLength, mtime, labels, signal });
       });
       return size.arrived;
     } finally {
@@ -136,11 +139,9 @@ export class LinkUploads {
   /** Makes the parts a file. @throws as store(), and as PartUploads.complete() */
   async complete(
     link: OpenLink,
-    { id, cids, mtime, signal }: {
+    { id, cids, mtime, type, signal }: Pick<LinkUpload, "mtime" | "type" | "signal"> & {
       readonly id: string;
       readonly cids: readonly string[];
-      readonly mtime?: number | undefined;
-      readonly signal: AbortSignal;
     },
   ): Promise<{ readonly size: number }> {
     const result = await this.#partsOf(link).complete(id, {
@@ -151,7 +152,8 @@ export class LinkUploads {
         const size = { arrived, isCounted: false, upload: id };
         await this.#named(link, { wanted, size }, async (file) => {
           await this.#count(link, size);
-          await link.maker.pool.join(parts, { ...file, mtime, signal });
+          const labels = () => labelsOfType(type);
+          await link.maker.pool.join(parts, { ...file, mtime, labels, signal });
         });
         return { size: arrived };
       },
