@@ -21,16 +21,18 @@ export function readPassphrase(): string {
 /** Who can read the pushed files; undefined without --encrypt. @throws {CliFailure} usage */
 export function encryptionOf(
   { args: { flags }, userFolder }: Pick<
-    Command<{ encrypt: true; to: string }>,
+    Command<{ encrypt: true; "key-pair": true; to: string }>,
     "args" | "userFolder"
   >,
 ): EncryptFor | undefined {
   const to = flags.get("to");
+  const keyPair = flags.has("key-pair");
+  if (keyPair && to !== undefined) throw misuse("Cannot use --key-pair: --to names other keys");
   if (!flags.has("encrypt")) {
-    if (to === undefined) return undefined;
-    throw misuse("Cannot use --to: it requires --encrypt");
+    if (to === undefined && !keyPair) return undefined;
+    throw misuse(`Cannot use ${keyPair ? "--key-pair" : "--to"}: it requires --encrypt`);
   }
-  if (to === undefined) return { passphrase: readPassphrase() };
+  if (to === undefined) return { passphrase: readPassphrase(), keyPair };
   const recipients = to.startsWith("age1")
     ? to.split(",").map((key) => key.trim())
     : linesOf(to, userFolder);

@@ -25,6 +25,7 @@ export const pushFlags = {
   "--chunk-size SIZE": "block size, 256KiB or 1MiB; this changes the files' CIDs",
   ...partSizeFlags,
   "--encrypt": "encrypts with a passphrase before the upload",
+  "--key-pair": "with --encrypt: uses a key pair that the passphrase protects; fast for many files",
   "--to KEYS": "encrypts to these age public keys instead of a passphrase",
   ...excludeFlags,
   "--include-trash": "also uploads recycle bins and snapshots, such as #recycle/",

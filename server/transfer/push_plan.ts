@@ -2,6 +2,7 @@
 // it. It asks before it replaces a different file.
 
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
+import { kindOf } from "../../shared/files/file_attributes.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
@@ -33,6 +34,8 @@ export interface PushPlan {
   readonly same: number;
   /** Files that stay as they are in the pool, although the local ones differ. */
   readonly kept: readonly string[];
+  /** Of the files that the pool has under these names, the one that was stored last. */
+  readonly newest: KnownFile | undefined;
 }
 
 const hashedAtOnce = 4;
@@ -90,6 +93,10 @@ export async function planPush(
     tasks: sources.flatMap((source) => tasks.get(source) ?? []),
     same,
     kept: replaces ? [] : others.map(({ name }) => name),
+    newest: found.filter((file) => kindOf(file) === "file").reduce<KnownFile | undefined>(
+      (newest, file) => newest && newest.modifiedAt > file.modifiedAt ? newest : file,
+      undefined,
+    ),
   };
 }
 

@@ -4,6 +4,10 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { inflateSync } from "node:zlib";
+import { Decrypter } from "age-encryption";
+import { nativePrimitives } from "../../server/command/native_primitives.ts";
+import { Keyring } from "../../web/client/keyring.ts";
+import { portablePrimitives } from "../../web/client/primitives.ts";
 import { needing } from "../gate/needs.ts";
 import {
   type DecryptWith,
@@ -16,10 +20,14 @@ import { run } from "./client_package.ts";
 import { identity, recipient } from "./encryption_cases.ts";
 import { madeBytes } from "./test_case.ts";
 
-async function decrypted(bytes: Uint8Array, keys: DecryptWith): Promise<Uint8Array> {
+async function decrypted(
+  bytes: Uint8Array,
+  keys: DecryptWith,
+  keyring = new Keyring(),
+): Promise<Uint8Array> {
   const header = headerLength(bytes);
   if (header === undefined) throw new Error("the header has no end");
-  const sealed = await openSealed(bytes, { header, size: bytes.length, keys });
+  const sealed = await openSealed(bytes, { header, size: bytes.length, keys, keyring });
   const whole = { start: 0, end: sealed.size };
   const { start, end } = sealed.chunksOf(whole);
   const chunks = ReadableStream.from([bytes.subarray(start, end)]);
@@ -43,12 +51,14 @@ Deno.test({
       const bytes = field("compressed") === "zlib" ? new Uint8Array(inflateSync(rest)) : rest;
       const identities = fields.filter(([key]) => key === "identity").map(([, value]) => value);
       const keys = { identities, passphrase: field("passphrase") };
-      const found = await decrypted(bytes, keys).then(
-        (plain) => createHash("sha256").update(plain).digest("hex"),
-        () => "refused",
-      );
-      const wanted = field("expect") === "success" ? field("payload") : "refused";
-      assert.equal(found, wanted, name);
+      for (const primitives of [portablePrimitives, nativePrimitives]) {
+        const found = await decrypted(bytes, keys, new Keyring(primitives)).then(
+          (plain) => createHash("sha256").update(plain).digest("hex"),
+          () => "refused",
+        );
+        const wanted = field("expect") === "success" ? field("payload") : "refused";
+        assert.equal(found, wanted, name);
+      }
       count++;
     }
     assert.ok(count > 100, `${count} vectors`);
@@ -61,7 +71,7 @@ Deno.test({
     const folder = await Deno.makeTempDir({ prefix: "skyring-age-" });
     try {
       const plain = madeBytes(200_000);
-      const body = await encryptedBody(bodyOf(plain), { recipients: [recipient] });
+      const body = await encryptedBody(bodyOf(plain), { to: { recipients: [recipient] } });
       await Deno.writeFile(join(folder, "ours.age"), await bytesIn(body.open()));
       await Deno.writeTextFile(join(folder, "key"), identity);
       await run(folder, ["-d", "-i", "key", "-o", "ours", "ours.age"], "age");
@@ -69,6 +79,33 @@ Deno.test({
       await run(folder, ["-r", recipient, "-o", "theirs.age", "ours"], "age");
       const theirs = await Deno.readFile(join(folder, "theirs.age"));
       assert.deepEqual(await decrypted(theirs, { identities: [identity] }), plain);
+    } finally {
+      await Deno.remove(folder, { recursive: true });
+    }
+  },
+});
+
+Deno.test({
+  ...needing(["age"], "the age program reads a key pair's file with the manual's command"),
+  async fn() {
+    const folder = await Deno.makeTempDir({ prefix: "skyring-age-" });
+    try {
+      const plain = madeBytes(70_000);
+      const to = { passphrase: "correct horse", keyPair: true };
+      const body = await encryptedBody(bodyOf(plain), {
+        to,
+        keyring: new Keyring(nativePrimitives),
+      });
+      await Deno.writeFile(join(folder, "photo.jpg"), await bytesIn(body.open()));
+      const manual = await Deno.readTextFile(new URL("../../docs/files.md", import.meta.url));
+      await run(folder, ["-ec", /^sed .* > key\.age$/m.exec(manual)?.[0] ?? "false"], "sh");
+      // The program reads a passphrase only from a terminal, so its library unlocks the key.
+      const decrypter = new Decrypter();
+      decrypter.addPassphrase(to.passphrase);
+      const key = await decrypter.decrypt(await Deno.readFile(join(folder, "key.age")));
+      await Deno.writeFile(join(folder, "key"), key);
+      await run(folder, ["-d", "-i", "key", "-o", "plain", "photo.jpg"], "age");
+      assert.deepEqual(await Deno.readFile(join(folder, "plain")), plain);
     } finally {
       await Deno.remove(folder, { recursive: true });
     }

@@ -26,6 +26,7 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   // Loaded by the client library when a program encrypts.
   "web/client/encryption.ts",
   "web/client/hidden_names.ts",
+  "web/client/keyring.ts",
   // Bundled for edge runtimes.
   "web/edge/edge.ts",
   // Bundled for browsers.

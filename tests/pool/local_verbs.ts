@@ -7,6 +7,7 @@ import { failureOf } from "../../server/command/cli_failure.ts";
 import type { Verb } from "../../server/command/command.ts";
 import { tableLines, type Terminal } from "../../server/command/terminal.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
+import type { Primitives } from "../../web/client/primitives.ts";
 import { type FollowOptions, SkyringClient } from "../../web/client/skyring_client.ts";
 
 interface VerbOptions {
@@ -23,6 +24,7 @@ interface VerbOptions {
   readonly folder: string;
   /** Ends the command, as Ctrl-C does. */
   readonly stop?: AbortController;
+  readonly primitives?: Primitives;
   /** Runs in place of the command that the words name. */
   readonly verb?: Verb;
   /** Lets `sync` check its saved login and settings periodically, as a real process does. */
@@ -46,6 +48,7 @@ export async function runVerb(
     follow,
     answer,
     nameSecret,
+    primitives,
   }: VerbOptions,
 ): Promise<{ readonly code: number; readonly text: string }> {
   let text = "";
@@ -63,6 +66,7 @@ export async function runVerb(
       signal,
       patienceMs: 30_000,
       nameSecret,
+      primitives,
       follow,
     });
     const code = await verb.run({

@@ -8,11 +8,12 @@
 // it is the last, so a file that was cut off is noticed.
 // Source: C2SP, age-encryption.org/v1, "Payload"
 
-import { chacha20poly1305 } from "@noble/ciphers/chacha.js";
 import { hkdf } from "@noble/hashes/hkdf.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { Decrypter, Encrypter } from "age-encryption";
 import { messageOf, SkyringError } from "../../shared/base/errors.ts";
+import { isUnmatched, Keyring } from "./keyring.ts";
+import type { Primitives } from "./primitives.ts";
 import type { SentBody } from "./sent_body.ts";
 
 const chunkBytes = 64 * 1024;
@@ -22,7 +23,15 @@ const nonceBytes = 16;
 
 /** Who can read a file: whoever knows a passphrase, or has a key (`age1...`) of its own. */
 export type EncryptFor =
-  | { readonly passphrase: string }
+  | {
+    readonly passphrase: string;
+    /**
+     * Encrypts to a key pair, which is stored in the file and protected by the passphrase. The
+     * passphrase then takes its second once, instead of for each file. A client reuses the first
+     * key pair that it has created or unlocked.
+     */
+    readonly keyPair?: boolean | undefined;
+  }
   | { readonly recipients: readonly string[] };
 
 /** What opens a file: a passphrase, or secret keys (`AGE-SECRET-KEY-1...`). All are tried. */
@@ -32,14 +41,21 @@ export interface DecryptWith {
 }
 
 /** An encrypted body. @throws {SkyringError} bad_setting, for a bad recipient */
-export async function encryptedBody(body: SentBody, to: EncryptFor): Promise<SentBody> {
+export async function encryptedBody(
+  body: SentBody,
+  { to, keyring = new Keyring() }: { readonly to: EncryptFor; readonly keyring?: Keyring },
+): Promise<SentBody> {
   const encrypter = new Encrypter();
   try {
     if ("passphrase" in to ? to.passphrase === undefined : to.recipients.length === 0) {
       throw new Error("no key was given, so nobody could read the file");
     }
-    if ("passphrase" in to) encrypter.setPassphrase(to.passphrase);
-    else for (const recipient of to.recipients) encrypter.addRecipient(recipient);
+    const recipients = !("passphrase" in to)
+      ? to.recipients
+      : to.keyPair
+      ? await keyring.keyPairOf(to.passphrase)
+      : [keyring.recipientOf(to.passphrase)];
+    for (const recipient of recipients) encrypter.addRecipient(recipient);
   } catch (cause) {
     throw new SkyringError("bad_setting", `Cannot encrypt: ${messageOf(cause)}`, { cause });
   }
@@ -107,13 +123,15 @@ export function headerLength(bytes: Uint8Array): number | undefined {
  */
 export async function openSealed(
   beginning: Uint8Array,
-  { header, size, keys }: {
+  { header, size, keys, keyring = new Keyring() }: {
     readonly header: number;
     readonly size: number;
     readonly keys: DecryptWith;
+    readonly keyring?: Keyring;
   },
 ): Promise<SealedFile> {
-  const fileKey = await fileKeyOf(beginning.subarray(0, header), keys);
+  const fileKey = await fileKeyOf(beginning.subarray(0, header), { keys, keyring });
+  const { primitives } = keyring;
   const first = header + nonceBytes;
   const key = hkdf(
     sha256,
@@ -136,7 +154,7 @@ export async function openSealed(
     async *decrypt(chunks, { start, end }) {
       let index = Math.floor(start / chunkBytes);
       for await (const chunk of rowsOf(chunks)) {
-        const plain = openChunk(chunk, { key, index, isLast: index === count - 1 });
+        const plain = openChunk(chunk, { key, index, isLast: index === count - 1, primitives });
         const from = index * chunkBytes;
         const part = plain.subarray(Math.max(0, start - from), Math.max(0, end - from));
         if (part.length > 0) yield part;
@@ -146,21 +164,28 @@ export async function openSealed(
   };
 }
 
-async function fileKeyOf(header: Uint8Array, keys: DecryptWith): Promise<Uint8Array> {
+async function fileKeyOf(
+  header: Uint8Array,
+  { keys: { passphrase, identities = [] }, keyring }: {
+    readonly keys: DecryptWith;
+    readonly keyring: Keyring;
+  },
+): Promise<Uint8Array> {
   const decrypter = new Decrypter();
   try {
-    if (keys.passphrase !== undefined) decrypter.addPassphrase(keys.passphrase);
-    for (const identity of keys.identities ?? []) decrypter.addIdentity(identity);
+    const derived = passphrase === undefined ? [] : await keyring.identitiesOf(passphrase, header);
+    for (const identity of [...derived, ...identities]) decrypter.addIdentity(identity);
     return await decrypter.decryptHeader(header);
   } catch (cause) {
-    const text = `Cannot decrypt: ${messageOf(cause)}`;
-    throw new SkyringError("cannot_decrypt", text, { cause });
+    const why = isUnmatched(cause) ? "wrong passphrase or key" : messageOf(cause);
+    throw new SkyringError("cannot_decrypt", `Cannot decrypt: ${why}`, { cause });
   }
 }
 
 function openChunk(
   chunk: Uint8Array,
-  { key, index, isLast }: {
+  { key, index, isLast, primitives }: {
+    readonly primitives: Primitives;
     readonly key: Uint8Array;
     readonly index: number;
     readonly isLast: boolean;
@@ -171,7 +196,7 @@ function openChunk(
   new DataView(nonce.buffer).setBigUint64(3, BigInt(index));
   nonce[11] = isLast ? 1 : 0;
   try {
-    return chacha20poly1305(key, nonce).decrypt(chunk);
+    return primitives.decrypt(chunk, { key, nonce });
   } catch (cause) {
     throw damaged(cause);
   }

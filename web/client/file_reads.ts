@@ -11,6 +11,7 @@ import { checkedDownload, verifiedSize } from "./checked_download.ts";
 import { downloadedBytes, type DownloadPace, type Part } from "./download.ts";
 import type { DecryptWith } from "./encryption.ts";
 import { type Doubts, doubtsOf } from "./file_info.ts";
+import type { Keyring } from "./keyring.ts";
 import { bytesIn, type Progress } from "./sent_body.ts";
 
 /** A header for some hundred recipients fits. Small files come whole with it. */
@@ -57,7 +58,7 @@ export interface FileContent extends Doubts, Part {
 export async function openFile(
   connection: Connection,
   name: string,
-  options: GetOptions = {},
+  options: Omit<GetOptions, "decrypt"> = {},
 ): Promise<FileContent> {
   const {
     start = 0,
@@ -65,21 +66,12 @@ export async function openFile(
     cid,
     onProgress,
     verify = true,
-    decrypt,
     versionId,
     at,
     old,
     pace,
     ...call
   } = options;
-  if (decrypt !== undefined) {
-    return await openDecrypted(connection, name, {
-      ...options,
-      decrypt,
-      old: undefined,
-      pace: undefined,
-    });
-  }
   // A proxy that compresses would change the length.
   const headers: Record<string, string> = { "accept-encoding": "identity" };
   const usesRanges = old !== undefined || pace !== undefined;
@@ -113,11 +105,13 @@ export async function openFile(
   return contentOf(streamOf(bytes), { ...part, cid: found, type, ...doubtsOf(answer.headers) });
 }
 
-async function openDecrypted(
+/** The same for an encrypted file. Its ranges and sizes are those of the plain content. */
+export async function openDecrypted(
   connection: Connection,
   name: string,
-  { decrypt, start, end, cid, onProgress, ...call }: GetOptions & {
+  { decrypt, keyring, start, end, cid, onProgress, old: _old, pace: _pace, ...call }: GetOptions & {
     readonly decrypt: DecryptWith;
+    readonly keyring: Keyring;
   },
 ): Promise<FileContent> {
   const { headerLength, openSealed } = await import("./encryption.ts");
@@ -128,7 +122,7 @@ async function openDecrypted(
   if (header === undefined) {
     throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file's header is incomplete");
   }
-  const sealed = await openSealed(head, { header, size: file.size, keys: decrypt });
+  const sealed = await openSealed(head, { header, size: file.size, keys: decrypt, keyring });
   const { size } = sealed;
   const isOther = cid !== undefined && cid !== file.cid;
   const part = partIn(size, isOther ? {} : { start, end });

@@ -18,7 +18,7 @@ import {
   readFileInfo,
   readKnownFile,
 } from "./file_info.ts";
-import { type FileContent, type GetOptions, openFile } from "./file_reads.ts";
+import { type FileContent, type GetOptions, openDecrypted, openFile } from "./file_reads.ts";
 import {
   FileWrites,
   type LinkOptions,
@@ -29,8 +29,10 @@ import {
 import { moveAtNode, type Moved, moveEach, type MoveOptions } from "./folder_moves.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { KeptVersions } from "./kept_versions.ts";
+import type { Keyring } from "./keyring.ts";
 import { pagesOf } from "./pages.ts";
 import { type PastVersions, readVersions } from "./past_files.ts";
+import type { Primitives } from "./primitives.ts";
 import { bodyOf, bytesOfPiece, type Content, typeOfContent } from "./sent_body.ts";
 import { Trash } from "./trash.ts";
 import { Undo } from "./undo.ts";
@@ -83,10 +85,13 @@ export class Files {
   readonly kept: KeptVersions;
   /** Mass changes, and the restore of a folder as it was. */
   readonly undo: Undo;
+  readonly #primitives: Primitives | undefined;
   #names: Promise<NameCipher> | undefined;
+  #keyring: Promise<Keyring> | undefined;
 
   /** With a secret, nodes see encrypted names only. */
-  constructor(connection: Connection, nameSecret?: string) {
+  constructor(connection: Connection, nameSecret?: string, primitives?: Primitives) {
+    this.#primitives = primitives;
     this.#connection = connection;
     this.#nameSecret = nameSecret;
     this.#writes = new FileWrites(connection);
@@ -109,7 +114,10 @@ export class Files {
     const plain = bodyOf(content, size);
     const body = encrypt === undefined
       ? plain
-      : await (await import("./encryption.ts")).encryptedBody(plain, encrypt);
+      : await (await import("./encryption.ts")).encryptedBody(plain, {
+        to: encrypt,
+        keyring: await this.#keys(),
+      });
     // A Blob's type would reveal what encryption hides. An older node ignores it.
     const isOpen = encrypt === undefined && this.#nameSecret === undefined;
     const type = options.type ?? (isOpen ? typeOfContent(content) : undefined);
@@ -146,7 +154,10 @@ export class Files {
 
   /** Opens a file and resolves before its content has come. */
   async get(name: string, options: GetOptions = {}): Promise<FileContent> {
-    return await openFile(this.#connection, await this.#hidden(name, checkOldName), options);
+    const [stored, { decrypt }] = [await this.#hidden(name, checkOldName), options];
+    if (decrypt === undefined) return await openFile(this.#connection, stored, options);
+    const keyring = await this.#keys();
+    return await openDecrypted(this.#connection, stored, { ...options, decrypt, keyring });
   }
 
   /**
@@ -342,10 +353,18 @@ export class Files {
     return await this.#writes.write(await this.#hidden(name, rules), options, write);
   }
 
+  #keys(): Promise<Keyring> {
+    return this.#keyring ??= import("./keyring.ts").then(({ Keyring }) =>
+      new Keyring(this.#primitives)
+    );
+  }
+
   async #cipher(): Promise<NameCipher | undefined> {
     if (this.#nameSecret === undefined) return undefined;
     const secret = this.#nameSecret;
-    this.#names ??= import("./hidden_names.ts").then((names) => names.createNameCipher(secret));
+    this.#names ??= import("./hidden_names.ts").then((names) =>
+      names.createNameCipher(secret, this.#primitives)
+    );
     return await this.#names;
   }
 

@@ -4,11 +4,10 @@
 // Source: RFC 5297 (AES-SIV); RFC 7914 (scrypt), as strong as age uses it for passphrases
 
 import { aessiv } from "@noble/ciphers/aes.js";
-import { scryptAsync } from "@noble/hashes/scrypt.js";
 import { fromString } from "uint8arrays/from-string";
 import { toString } from "uint8arrays/to-string";
+import { portablePrimitives, type Primitives } from "./primitives.ts";
 
-const work = { N: 2 ** 18, r: 8, p: 1, dkLen: 64 } as const;
 /** Names are filled up to a multiple of this, to hide their length. Bytes. */
 const stepBytes = 16;
 
@@ -21,8 +20,12 @@ export interface NameCipher {
 }
 
 /** A cipher for names. It takes about a second, on purpose. @throws never */
-export async function createNameCipher(secret: string): Promise<NameCipher> {
-  const key = await scryptAsync(secret.normalize("NFC"), "skyring hidden names v1", work);
+export async function createNameCipher(
+  secret: string,
+  primitives: Primitives = portablePrimitives,
+): Promise<NameCipher> {
+  const salt = fromString("skyring hidden names v1");
+  const key = await primitives.scrypt(secret.normalize("NFC"), { salt, N: 2 ** 18, keyBytes: 64 });
   /** The folder goes into the cipher, so equal names in two folders look different. */
   const cipherIn = (folder: string) => aessiv(key, fromString(folder, "utf8"));
   return {

@@ -22,6 +22,7 @@ import { readPoolTime } from "./pool_clock.ts";
 import { pagesOf } from "./pages.ts";
 import { Policies } from "./policies.ts";
 import { memoryStore, type SetStore } from "./set_store.ts";
+import type { Primitives } from "./primitives.ts";
 import { Sets } from "./sets.ts";
 
 export { SkyringError } from "../../shared/base/errors.ts";
@@ -61,6 +62,8 @@ export interface ClientOptions extends ConnectionOptions {
   readonly store?: SetStore;
   /** Encrypts the names of files with this secret, so that nodes cannot read them. */
   readonly nameSecret?: string | undefined;
+  /** Faster implementations of the algorithms for encrypted files. */
+  readonly primitives?: Primitives | undefined;
 }
 
 /** A pool. All methods throw SkyringError with the node's `code`, or the reason of an abort. */
@@ -81,12 +84,14 @@ export class SkyringClient {
     this.#nodeList = urls instanceof NodeList ? urls : new NodeList([urls].flat(), options);
     this.#options = options;
     this.#connection = connect(this.#nodeList, options);
-    this.files = new Files(this.#connection, options.nameSecret);
-    const { nameSecret } = options;
+    this.files = new Files(this.#connection, options.nameSecret, options.primitives);
+    const { nameSecret, primitives } = options;
     const hideName = nameSecret === undefined
       ? undefined
       : async (name: string) =>
-        (await (await import("./hidden_names.ts")).createNameCipher(nameSecret)).hide(name);
+        (await (await import("./hidden_names.ts")).createNameCipher(nameSecret, primitives)).hide(
+          name,
+        );
     this.folders = new Folders(this.#connection, hideName);
     this.keys = new Keys(this.#connection);
     this.sets = new Sets(this.#connection, options.store ?? memoryStore());

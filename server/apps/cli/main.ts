@@ -17,6 +17,7 @@ import { readLogin, savedCaPath } from "../../command/login_file.ts";
 import { followLogin, verifyLogin } from "../../command/login_proofs.ts";
 import { answeringFirst, chooseNode, waitForNode, withAdvice } from "./base/node_choice.ts";
 import { loadCommand } from "./command_loader.ts";
+import { nativePrimitives } from "../../command/native_primitives.ts";
 import { readPassphrase } from "../../command/secrets.ts";
 import { createTerminal, ReaderGone } from "../../command/terminal.ts";
 import { withPriority } from "../../platform/work/journal.ts";
@@ -125,6 +126,7 @@ async function connect(
     signal,
     patienceMs,
     nameSecret: flags.has("hide-names") ? readPassphrase() : undefined,
+    primitives: nativePrimitives,
   });
   return { ...chosen, client };
 }

@@ -12,4 +12,5 @@ export const lazyModules = [
   "otpauth",
   "../../../web/client/encryption.ts",
   "../../../web/client/hidden_names.ts",
+  "../../../web/client/keyring.ts",
 ];

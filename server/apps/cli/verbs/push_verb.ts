@@ -32,6 +32,7 @@ import { entryOf, infoAt, reasonOf } from "../../../transfer/local/local_entry.t
 import { addIgnoreFile, readTree, rejectIfMisnamed } from "../../../transfer/local/local_tree.ts";
 import { whyUnsent } from "../../../transfer/local/unsent_list.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
+import { preparePassphrase } from "../../../transfer/passphrase_upload.ts";
 import { pushLatest, type PushOptions, statLocal } from "../../../transfer/push_file.ts";
 import { planPush, type PushPlan, type Source, type Task } from "../../../transfer/push_plan.ts";
 import { someOf } from "../../../command/question.ts";
@@ -43,7 +44,7 @@ import { type PushFlags, pushFlags } from "../../../transfer/push_flags.ts";
 /** The verb `upload`. */
 export const pushVerb: Verb<typeof pushFlags> = {
   group: "Files",
-  usage: "upload [-r] [--encrypt [--to KEYS]] FILE... | upload FILE NAME",
+  usage: "upload [-r] [--encrypt] FILE... | upload FILE NAME",
   help: "uploads files, or folders with -r, to the pool",
   aliases: ["push"],
   examples: ["upload photo.jpg", "upload -r Pictures", "upload notes.txt letters/monday.txt"],
@@ -61,6 +62,7 @@ async function push(command: Command<PushFlags>): Promise<void> {
   const encrypt = encryptionOf(command);
   const plan = await planPush(command, { sources, isGuess });
   const { tasks } = plan;
+  if (encrypt !== undefined) await preparePassphrase(command, { encrypt, plan });
   const total = sources.some(({ local }) => local === undefined)
     ? undefined
     : tasks.reduce((sum, { source }) => sum + sizeOf(source), 0);

@@ -50,5 +50,8 @@ Deno.test("push --encrypt stores nothing for a file without keys, and obeys new 
 });
 
 Deno.test("the client library refuses to encrypt for an empty list of keys", async () => {
-  await assert.rejects(encryptedBody(bodyOf("text"), { recipients: [] }), /no key was given/);
+  await assert.rejects(
+    encryptedBody(bodyOf("text"), { to: { recipients: [] } }),
+    /no key was given/,
+  );
 });

@@ -1,0 +1,72 @@
+// A passphrase with a key pair is derived once per command, however many files and uploads it has.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { portablePrimitives } from "../../web/client/primitives.ts";
+import { SkyringClient } from "../../web/client/skyring_client.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { LocalPool } from "./local_pool.ts";
+import { runVerb } from "./local_verbs.ts";
+
+simulatedTest(
+  "a folder with a key pair costs one derivation, even on another computer",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 1 });
+    const { folder } = pool;
+    const calls = { all: 0, running: 0 };
+    const primitives = {
+      ...portablePrimitives,
+      async scrypt(passphrase, derivation) {
+        calls.all++;
+        assert.equal(++calls.running, 1, "derivations run one at a time");
+        await Promise.resolve();
+        calls.running--;
+        return portablePrimitives.scrypt(passphrase, { ...derivation, N: 2 });
+      },
+    };
+    const run = async (line: string) => {
+      calls.all = 0;
+      const options = { url: pool.node(0).url, token: testToken, folder, primitives };
+      return { ...await runVerb(line.split(" "), options), derivations: calls.all };
+    };
+    const cost = async (line: string) => {
+      const { code, text, derivations } = await run(line);
+      assert.equal(code, 0, text);
+      return derivations;
+    };
+    const write = (from: number, to: number) => {
+      for (let at = from; at < to; at++) {
+        Deno.writeTextFileSync(
+          join(folder, `in/${at}`),
+          `file ${at}`,
+        );
+      }
+    };
+    Deno.env.set("SKYRING_PASSPHRASE", "correct horse");
+    try {
+      Deno.mkdirSync(join(folder, "in"));
+      write(0, 10);
+      assert.equal(await cost("upload -r --encrypt --key-pair in"), 1);
+      write(10, 20);
+      assert.equal(await cost("upload -r --encrypt --key-pair in"), 1);
+      assert.equal(await cost("download -r --decrypt in out"), 1);
+      for (let at = 0; at < 20; at++) {
+        assert.equal(Deno.readTextFileSync(join(folder, `out/${at}`)), `file ${at}`);
+      }
+      const client = new SkyringClient(pool.node(0).url, { token: testToken, primitives });
+      await assert.rejects(
+        client.files.get("in/0", { decrypt: { passphrase: "wrong" } }),
+        /wrong passphrase or key/,
+      );
+
+      const slow = await run("upload -r --encrypt --as slow in");
+      assert.match(slow.text, /adds about 14 s .* with --key-pair/);
+      assert.equal(slow.derivations, 20);
+      assert.equal(await cost("download -r --decrypt slow slow"), 20);
+      assert.match((await run("upload -r --key-pair in")).text, /requires --encrypt/);
+    } finally {
+      Deno.env.delete("SKYRING_PASSPHRASE");
+    }
+  },
+);

@@ -1,0 +1,150 @@
+// Turns a passphrase into age recipients and identities, in two ways:
+//
+//   -> scrypt SALT 18     Standard. Each file has its own salt, and so costs a second.
+//
+//   -> X25519 SHARE       A key pair, which many files share, and which is unlocked only once.
+//   -> skyring/key        Its private key, as an age file with a scrypt stanza.
+//
+// Every file contains its protected key, so no copy of a file can outlive that key. Other age
+// programs skip the unknown stanza. A salt is never reused, because age has a fixed nonce.
+// Source: C2SP, age-encryption.org/v1, "The scrypt recipient type"
+
+import { chacha20poly1305 } from "@noble/ciphers/chacha.js";
+import {
+  Decrypter,
+  Encrypter,
+  generateX25519Identity,
+  type Identity,
+  identityToRecipient,
+  type Recipient,
+  Stanza,
+} from "age-encryption";
+import { concat } from "uint8arrays/concat";
+import { fromString } from "uint8arrays/from-string";
+import { toString } from "uint8arrays/to-string";
+import { portablePrimitives, type Primitives } from "./primitives.ts";
+
+const keyStanza = "skyring/key";
+/** With this line, the stanza's base64 needs no padding, so `base64 -d` reads it. */
+const keyComment = "# skyring\n";
+/** The logarithm of scrypt's N. The highest needs 1 GiB. */
+const workFactor = { usual: 18, highest: 20 } as const;
+const [saltBytes, wrappedKeyBytes] = [16, 32];
+
+interface KeyPair {
+  readonly identity: string;
+  readonly protectedKey: Uint8Array;
+}
+
+/** The passphrases' key pairs that one client has created or unlocked. */
+export class Keyring {
+  readonly primitives: Primitives;
+  /** The key pair for new files, by passphrase. */
+  readonly #current = new Map<string, Promise<KeyPair>>();
+  /** Identities by protected key and passphrase; undefined for a wrong passphrase. */
+  readonly #unlocked = new Map<string, Promise<string | undefined>>();
+  #lastDerivation: Promise<unknown> = Promise.resolve();
+
+  constructor(primitives: Primitives = portablePrimitives) {
+    this.primitives = primitives;
+  }
+
+  /** The recipient that protects one file directly. It must be the file's only one. */
+  recipientOf(passphrase: string): Recipient {
+    return {
+      wrapFileKey: async (fileKey) => {
+        const salt = crypto.getRandomValues(new Uint8Array(saltBytes));
+        const key = await this.#derive(passphrase, { salt, logN: workFactor.usual });
+        const body = chacha20poly1305(key, new Uint8Array(12)).encrypt(fileKey);
+        return [new Stanza(["scrypt", toString(salt, "base64"), `${workFactor.usual}`], body)];
+      },
+    };
+  }
+
+  /** The recipients for a passphrase's key pair: the first one unlocked, or else a new one. */
+  async keyPairOf(passphrase: string): Promise<[string, Recipient]> {
+    const pair = this.#current.get(passphrase) ?? this.#create(passphrase);
+    this.#current.set(passphrase, pair);
+    const { identity, protectedKey } = await pair;
+    const carrier = { wrapFileKey: () => [new Stanza([keyStanza], protectedKey)] };
+    return [await identityToRecipient(identity), carrier];
+  }
+
+  /** The identities with which a passphrase may open the file that has this header. */
+  async identitiesOf(passphrase: string, header: Uint8Array): Promise<(Identity | string)[]> {
+    const body = new RegExp(`\n-> ${keyStanza}\n([^-]*)`).exec(toString(header, "ascii"))?.[1];
+    if (body === undefined) return [this.#identityOf(passphrase)];
+    const id = `${body}-${passphrase}`;
+    const unlocking = this.#unlocked.get(id) ??
+      this.#unlock(fromString(body.replaceAll("\n", ""), "base64"), passphrase);
+    this.#unlocked.set(id, unlocking);
+    const identity = await unlocking;
+    return identity === undefined ? [] : [identity];
+  }
+
+  async #create(passphrase: string): Promise<KeyPair> {
+    const identity = await generateX25519Identity();
+    const encrypter = new Encrypter();
+    encrypter.addRecipient(this.recipientOf(passphrase));
+    return { identity, protectedKey: await encrypter.encrypt(`${keyComment}${identity}\n`) };
+  }
+
+  async #unlock(protectedKey: Uint8Array, passphrase: string): Promise<string | undefined> {
+    const decrypter = new Decrypter();
+    decrypter.addIdentity(this.#identityOf(passphrase));
+    try {
+      const identity = (await decrypter.decrypt(protectedKey, "text")).replace(keyComment, "")
+        .trim();
+      if (!this.#current.has(passphrase)) {
+        this.#current.set(passphrase, Promise.resolve({ identity, protectedKey }));
+      }
+      return identity;
+    } catch (error) {
+      if (isUnmatched(error)) return undefined;
+      throw error;
+    }
+  }
+
+  #identityOf(passphrase: string): Identity {
+    return {
+      unwrapFileKey: async (stanzas) => {
+        const stanza = stanzas.find(({ args }) => args[0] === "scrypt");
+        if (stanza === undefined) return null;
+        if (stanzas.length > 1) throw new Error("a passphrase is not the file's only recipient");
+        const key = await this.#derive(passphrase, costOf(stanza));
+        try {
+          return chacha20poly1305(key, new Uint8Array(12)).decrypt(stanza.body);
+        } catch {
+          return null; // A wrong tag means a wrong passphrase.
+        }
+      },
+    };
+  }
+
+  /** Derivations run one at a time, because each needs 256 MiB. */
+  #derive(passphrase: string, { salt, logN }: Cost): Promise<Uint8Array> {
+    const labelled = concat([fromString("age-encryption.org/v1/scrypt"), salt]);
+    const derivation = { salt: labelled, N: 2 ** logN, keyBytes: 32 };
+    const derive = () => this.primitives.scrypt(passphrase, derivation);
+    return this.#lastDerivation = this.#lastDerivation.then(derive, derive);
+  }
+}
+
+/** Whether the age library found no key for a file. It has no error codes. */
+export function isUnmatched(error: unknown): boolean {
+  return error instanceof Error && error.message.startsWith("no identity matched");
+}
+
+interface Cost {
+  readonly salt: Uint8Array;
+  readonly logN: number;
+}
+
+function costOf({ args, body }: Stanza): Cost {
+  const [, salt = "", logN = ""] = args;
+  const isValid = args.length === 3 && /^[A-Za-z0-9+/]{21}[AQgw]$/.test(salt) &&
+    /^[1-9]\d*$/.test(logN) && body.length === wrappedKeyBytes;
+  if (!isValid) throw new Error("its scrypt stanza is invalid");
+  if (Number(logN) > workFactor.highest) throw new Error("its scrypt work factor is too high");
+  return { salt: fromString(salt, "base64"), logN: Number(logN) };
+}
