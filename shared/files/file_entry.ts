@@ -9,7 +9,7 @@
 import { encode } from "cborg";
 import { decodeCbor, isWhole } from "../base/cbor.ts";
 import { fileVersionsMax } from "../base/limits.ts";
-import { RecentMap } from "../base/recent_map.ts";
+import { DecodeCache } from "../base/decode_cache.ts";
 import { hasVersions, type Written } from "../cluster/consensus/value.ts";
 import {
   expiringOfWire,
@@ -69,10 +69,10 @@ const fieldsMax = 23;
 const overflowOrder = ["rr", "co", "sa", "f", "d", "y", "x", "z", "q", "lu"];
 
 /**
- * A change passes several checks and listeners, and each decodes the same immutable bytes. The
- * limit, in bytes, covers one batch of changes, so most results die in the young generation.
+ * A change passes several checks and listeners, and each decodes a copy of the same bytes. The
+ * limit covers the records of one batch of a folder job.
  */
-const recentBodies = new RecentMap<Uint8Array, DecodedBody>(48 * 1024);
+const recentBodies = new DecodeCache(decodeBody, 256 * 1024);
 
 /** The entry of a name that was never used. */
 export const noEntry: FileEntry = {
@@ -88,7 +88,7 @@ export function decodeEntry(
   value: Pick<Written, "body"> & Partial<Pick<Written, "deleted" | "stamp">> | undefined,
 ): FileEntry {
   if (value === undefined) return noEntry;
-  const { file, objectVersions, expiring, timeline, mark, receipt } = decodeBody(value.body);
+  const { file, objectVersions, expiring, timeline, mark, receipt } = recentBodies.get(value.body);
   return {
     current: value.deleted ? undefined : file,
     gone: value.deleted ? file : undefined,
@@ -102,11 +102,9 @@ export function decodeEntry(
 }
 
 function decodeBody(body: Uint8Array): DecodedBody {
-  const known = recentBodies.get(body);
-  if (known !== undefined) return known;
   const wire = fieldsOf(body);
   const { o, p, q, v, z, lu, rr, "#": mark } = wire;
-  const decoded: DecodedBody = {
+  return {
     file: fileOfWire(wire),
     objectVersions: Array.isArray(v) && hasVersions(body) ? v.flatMap(itemOfWire) : [],
     expiring: Array.isArray(o)
@@ -116,8 +114,6 @@ function decodeBody(body: Uint8Array): DecodedBody {
     mark: mark === undefined ? undefined : markOfWire(mark),
     receipt: Array.isArray(rr) ? receiptOfWire(rr) : undefined,
   };
-  recentBodies.set(body, decoded, body.length);
-  return decoded;
 }
 
 /**
@@ -145,7 +141,7 @@ export function decodeCurrent(body: Uint8Array): FileRecord | undefined {
 /** Returns the rename mark in a record's body. Bodies without one are not decoded. */
 export function markIn(body: Uint8Array): RenameMark | undefined {
   // The first key's character is at offset 2. The key "#" is first, or follows "!" and its value.
-  return body[body[2] === 0x21 ? 5 : 2] === 0x23 ? decodeBody(body).mark : undefined;
+  return body[body[2] === 0x21 ? 5 : 2] === 0x23 ? recentBodies.get(body).mark : undefined;
 }
 
 function fieldsOf(body: Uint8Array): Fields {

@@ -59,6 +59,7 @@ import {
 } from "./catalog_table.ts";
 import { isIntactEntry } from "../cluster/consensus/row_sums.ts";
 import {
+  damagedKeyOf,
   hasVersionOf,
   mayReplace,
   outvotedSum,
@@ -504,12 +505,23 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   async #merge(entries: readonly CatalogEntry[]): Promise<readonly CatalogChange[]> {
     await this.preload(entries.values().map(({ key }) => key));
+    const changes = unlessDamaged(() => this.#newerOf(entries));
+    return await (changes === undefined ? this.#mergeOverDamage(entries) : this.#apply(changes));
+  }
+
+  /** Replaces the damaged rows that these entries prove to be no newer, and skips the others. */
+  async #mergeOverDamage(entries: readonly CatalogEntry[]): Promise<readonly CatalogChange[]> {
     const isReadable = ({ key }: CatalogEntry) => unlessDamaged(() => [this.getAny(key)]);
     const restored: CatalogChange[] = [];
-    const damaged = entries.filter((entry) => !isReadable(entry));
-    for (const entry of damaged) restored.push(...[await this.#restore(entry, false) ?? []].flat());
-    const changes = this.#newerOf(damaged.length > 0 ? entries.filter(isReadable) : entries);
-    if (changes.length === 0) return restored;
+    for (const entry of entries.filter((entry) => !isReadable(entry))) {
+      const change = await this.#restore(entry, false);
+      if (change !== undefined) restored.push(change);
+    }
+    return [...restored, ...await this.#apply(this.#newerOf(entries.filter(isReadable)))];
+  }
+
+  async #apply(changes: readonly CatalogChange[]): Promise<readonly CatalogChange[]> {
+    if (changes.length === 0) return changes;
     for (const { entry } of changes) this.#known.add(registerKey(entry.key));
     const rows = changes.flatMap(rowChangesOf);
     await this.#write(changes, rows);
@@ -524,12 +536,18 @@ export class Catalog extends CatalogRows implements CatalogView {
     }
     this.index.record(files.map(({ entry, mark }) => indexedRecord(entry, mark)));
     this.#tell(changes);
-    return restored.length > 0 ? [...restored, ...changes] : changes;
+    return changes;
   }
 
   /** A listener that reads a damaged row must not keep the changes from the others. */
   #tell(changes: readonly CatalogChange[]): void {
-    for (const listener of this.#listeners) unlessDamaged(() => listener(changes));
+    for (const listener of this.#listeners) {
+      try {
+        listener(changes);
+      } catch (error) {
+        if (damagedKeyOf(error) === undefined) throw error;
+      }
+    }
   }
 
   async #write(changes: readonly CatalogChange[], rows: readonly SummaryChange[]): Promise<void> {

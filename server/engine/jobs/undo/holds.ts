@@ -12,7 +12,7 @@ import {
   bucketRecords,
   type BucketSettings,
 } from "../../../../shared/files/buckets/bucket_settings.ts";
-import { decodeCurrent, decodeEntry, lastAuthor } from "../../../../shared/files/file_entry.ts";
+import { decodeEntry, lastAuthor } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import { topFolderOf } from "../../../../shared/base/name.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
@@ -304,7 +304,7 @@ export class Holds implements HoldRules {
     if (known !== undefined) known.hasWrites ||= current !== undefined;
     const by = state?.by ?? lastAuthor(entry) ?? null;
     const old = before?.value.deleted === false
-      ? decodeCurrent(before.value.body)
+      ? decodeEntry(before.value).current
       : expiring[0] ?? gone ?? (earlier && { cid: undefined, size: 0 });
     const isLoss = old !== undefined && old.cid !== current?.cid;
     if (!isLoss && !this.#awaitsCopies(folder, by)) return;

@@ -312,7 +312,9 @@ export class FileIndex {
     if (this.#pending.length === 0) return;
     const changes = this.#pending.splice(0);
     const bytes = bytesOf(changes);
-    this.#callIn(session)("apply", changes).catch(alreadyReported)
+    // Only the last change of a name counts. A rename changes its old name twice.
+    const latest = new Map(changes.map((one) => [typeof one === "string" ? one : one.name, one]));
+    this.#callIn(session)("apply", [...latest.values()]).catch(alreadyReported)
       .finally(() => this.#backlogBytes -= bytes);
   }
 

@@ -380,9 +380,11 @@ export class ReferenceFeed {
     const { references: { rows }, store, clock } = this.#ports;
     // A root that is not whole may still get uses from this work.
     if (unneeded.length > 0) await this.#commit(work);
+    const pageOf = ({ root }: Root, after?: Cid) =>
+      rows.blocksOfRoot(root, after, statementsAtOnce);
+    await rows.preload(unneeded, pageOf);
     for (const root of unneeded) {
-      const pageAfter = (cid: Cid | undefined) =>
-        rows.whenCached(() => rows.blocksOfRoot(root.root, cid, statementsAtOnce));
+      const pageAfter = (cid: Cid | undefined) => rows.whenCached(() => pageOf(root, cid));
       let page = await pageAfter(undefined);
       // Without its uses, a root must not resume a walk. Nor may a later root with its number.
       if (!root.isWhole) work.statements.push(resetWalk(root));

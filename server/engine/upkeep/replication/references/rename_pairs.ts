@@ -4,7 +4,7 @@
 import type { Cid } from "../../../../../shared/base/ids.ts";
 import { largeRenameBlocksMin } from "../../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../../shared/base/recent_map.ts";
-import { decodeCurrent, decodeEntry } from "../../../../../shared/files/file_entry.ts";
+import { decodeEntry } from "../../../../../shared/files/file_entry.ts";
 import type { CatalogChange } from "../../../names/catalog.ts";
 
 /** The time of the latest change of one rename. Both of its records share this object. */
@@ -23,9 +23,7 @@ export class RenamePairs {
   /** Returns the pair of a change that may be a part of such a rename. */
   note({ entry: { key, value }, before }: CatalogChange, now: number): RenamePair | undefined {
     const live = value.deleted ? before?.value : value;
-    const file = key.kind === "file" && live?.deleted === false
-      ? decodeCurrent(live.body)
-      : undefined;
+    const file = key.kind === "file" ? decodeEntry(live).current : undefined;
     if (file === undefined || file.blocks < largeRenameBlocksMin) return undefined;
     if (!value.deleted && decodeEntry(value).receipt === undefined) return undefined;
     const pair = this.#pairs.getOrCreate(file.cid, () => ({ changedAt: now }));
