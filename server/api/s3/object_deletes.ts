@@ -25,7 +25,8 @@ import { noKey, S3Error } from "./s3_error.ts";
 import { callerOf, checkedKey, nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
 
-const deletedAtOnce = 16;
+/** Deletions that wait at the same time share their messages and commits. */
+const deletedAtOnce = 128;
 const deletedMax = 1_000;
 const sizeHeader = "x-amz-if-match-size";
 const timeHeader = "x-amz-if-match-last-modified-time";

@@ -4,16 +4,21 @@
 import { Buffer } from "node:buffer";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
+import { KiB } from "../../../shared/base/limits.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
 import { needPossible } from "../../../shared/upkeep/replication/push_rule.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
+import { Semaphore } from "../../platform/work/semaphore.ts";
 import { hashBlock } from "./block_hash.ts";
 import { shardTakers } from "./place.ts";
 import type { PushPorts } from "./push.ts";
 import { SentCopies } from "./send_copies.ts";
 
-/** Blocks of at most 2 MiB that are sent at the same time. */
-const sentAtOnce = 8;
+/** Blocks that are sent at the same time share their fsyncs. */
+const sentAtOnce = 64;
+/** Of those, only so many may be large, or still on their way with an unknown size. */
+const largeAtOnce = 8;
+const smallBytesMax = 32 * KiB;
 
 /** A block as somebody else names it. */
 export interface GivenBlock {
@@ -38,21 +43,21 @@ export async function storeBlocks(
   const possible = needPossible({ need, replicas }, shardTakers(ports.ring).roomy);
   const copies = new SentCopies(ports, { replicas, need: possible, signal });
   const iterator = blocks[Symbol.asyncIterator]();
+  const large = new Semaphore(() => largeAtOnce);
   const sendSome = async () => {
     for (;;) {
-      const next = await orAborted(iterator.next(), copies.signal);
-      if (next.done) return;
-      const { cid, bytes } = next.value;
-      if (Buffer.compare(hashBlock(bytes), digestOf(cid)) !== 0) {
-        throw new SkyringError(
-          "bad_block",
-          `Cannot store ${cid}: its content does not match its CID`,
-          {
-            data: { cid },
-          },
-        );
+      const leave = await large.take();
+      try {
+        copies.signal.throwIfAborted();
+        const next = await orAborted(iterator.next(), copies.signal);
+        if (next.done) return;
+        const { cid, bytes } = next.value;
+        assertMatches(next.value);
+        if (bytes.length <= smallBytesMax) leave();
+        await copies.send(copies.add(cid), bytes);
+      } finally {
+        leave();
       }
-      await copies.send(copies.add(cid), bytes);
     }
   };
   const lanes = Array.from({ length: sentAtOnce }, sendSome);
@@ -63,4 +68,10 @@ export async function storeBlocks(
     await copies.stop();
     await Promise.allSettled(lanes);
   }
+}
+
+function assertMatches({ cid, bytes }: GivenBlock): void {
+  if (Buffer.compare(hashBlock(bytes), digestOf(cid)) === 0) return;
+  const text = `Cannot store ${cid}: its content does not match its CID`;
+  throw new SkyringError("bad_block", text, { data: { cid } });
 }

@@ -138,6 +138,7 @@ export function createFileWrites(ports: FilePorts, pool: Pick<Pool, "open" | "pe
     return link(ports, { cid: source.cid, fields, like, origin, provenance }, options);
   };
   const pushFile: Pool["push"] = (body, options) => trimmed(push(ports, body, options));
+  const markPool = { ...pool, push: pushFile };
   const unlessClashing = clashGuard(ports.catalog);
   return {
     push: pushFile,
@@ -149,10 +150,7 @@ export function createFileWrites(ports: FilePorts, pool: Pick<Pool, "open" | "pe
       const written = attemptRename(ports, { ...options, from, to }, async (rename) => {
         const content = await renamed(ports, { ...source, rename }, options);
         if (rename.source && !options.keepsCopy) {
-          await keepBucket(ports, { ...pool, push: pushFile }, {
-            name: from,
-            value: rename.source,
-          });
+          await keepBucket(ports, markPool, { name: from, value: rename.source });
         }
         return await link(ports, content, { ...options, skipsEarlyRead: true });
       });

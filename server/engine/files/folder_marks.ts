@@ -16,6 +16,20 @@ import type { Pool } from "./pool.ts";
 /** The mode of marks. */
 export const folderMode = modeOf("folder", 0o755);
 
+type MarkPool = Pick<Pool, "peek" | "push">;
+
+interface MarkLabels {
+  readonly implied?: boolean;
+  /** Further headers of an implied mark. */
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/**
+ * All deletions of a batch ask for the same mark at once. They share one write, because rivals for
+ * a name are decided one after another, each with its own fsync.
+ */
+const marksInProgress = new WeakMap<MarkPool, Map<string, Promise<boolean>>>();
+
 /** Whether a live record of the catalog is an implied mark. */
 export function isImpliedRecord({ name, body }: { name: string; body: Uint8Array }): boolean {
   return name.endsWith("/") && isImplied(decodeCurrent(body));
@@ -27,15 +41,24 @@ export function isImpliedRecord({ name, body }: { name: string; body: Uint8Array
  */
 export async function keepFolder(
   folder: string,
-  pool: Pick<Pool, "peek" | "push">,
-  { implied = false, headers }: {
-    readonly implied?: boolean;
-    /** Further headers of an implied mark. */
-    readonly headers?: Readonly<Record<string, string>>;
-  } = {},
+  pool: MarkPool,
+  labels: MarkLabels = {},
 ): Promise<boolean> {
   const name = `${folder}/`;
   if (folder === "" || await pool.peek(name) !== undefined) return false;
+  const running = marksInProgress.get(pool) ?? new Map<string, Promise<boolean>>();
+  const earlier = running.get(name);
+  if (earlier !== undefined) return await earlier.then(() => false);
+  const written = writeMark(name, pool, labels).finally(() => running.delete(name));
+  marksInProgress.set(pool, running.set(name, written));
+  return await written;
+}
+
+async function writeMark(
+  name: string,
+  pool: MarkPool,
+  { implied = false, headers }: MarkLabels,
+): Promise<boolean> {
   try {
     await pool.push(nothing(), {
       name,

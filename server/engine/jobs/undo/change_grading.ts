@@ -10,6 +10,7 @@ import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { decodeCurrent, decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
+import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
 import {
   type Evidence,
   evidenceOf,
@@ -92,6 +93,9 @@ export async function sampleFile(ports: PullPorts, file: StoredFile): Promise<Sa
   }
 }
 
+/** The first page of each prefix, shared by changes that are examined at the same moment. */
+type Listings = Map<string, readonly CatalogEntry[]>;
+
 /** Grades changes. It remembers results, since a change in progress is graded repeatedly. */
 export class Grader {
   readonly #ports: GradingPorts;
@@ -111,9 +115,7 @@ export class Grader {
       ...newestRanges.map((count) => changes.slice(-count)),
     ];
     const picks = new Set(ranges.flatMap((range) => evenSample(range, samplesPerRange)));
-    const findings = await Promise.all(
-      changes.filter((change) => picks.has(change)).map((change) => this.examine(change)),
-    );
+    const findings = await this.examineAll(changes.filter((change) => picks.has(change)));
     const isPartial = findings.some(({ evidence }) => evidence === "unread");
     const encrypted = findings.filter(({ evidence }) => evidence === "encrypted");
     const [first] = encrypted;
@@ -128,7 +130,7 @@ export class Grader {
       const preceding = changes.slice(0, changes.indexOf(change))
         .filter(({ at, keyId }) => keyId === first.change.keyId && change.at - at <= pauseMs);
       const samples = [change, ...preceding.slice(-precedingSamples)];
-      return (await Promise.all(samples.map((one) => this.examine(one)))).every(isHarmless);
+      return (await this.examineAll(samples)).every(isHarmless);
     };
     let start = 0;
     for (
@@ -156,7 +158,7 @@ export class Grader {
       other.at - one.at
     );
     for (const change of evenSample(changes, samplesPerRange)) {
-      if ((await this.examine(change)).evidence === "encrypted") return true;
+      if ((await this.#examine(change)).evidence === "encrypted") return true;
     }
     return false;
   }
@@ -180,16 +182,22 @@ export class Grader {
     // An ordinary edit in the middle of the attack may have misled the bisection.
     for (let at = start - 1; at >= Math.max(0, start - samplesPerRange); at--) {
       const change = changes[at];
-      if (change && (await this.examine(change)).evidence === "encrypted") start = at;
+      if (change && (await this.#examine(change)).evidence === "encrypted") start = at;
     }
     return start;
+  }
+
+  /** Examines changes at once, and lists each of their folders only once. */
+  examineAll(changes: readonly Overwrite[]): Promise<Finding[]> {
+    const listings: Listings = new Map();
+    return Promise.all(changes.map((change) => this.#examine(change, listings)));
   }
 
   /**
    * Checks a change for signs of encryption, by comparing the file's old content with its
    * replacement. The replacement may be stored under a different name.
    */
-  async examine(change: Overwrite): Promise<Finding> {
+  async #examine(change: Overwrite, listings: Listings = new Map()): Promise<Finding> {
     const { name, renamedTo } = change;
     const before = change.before && { ...change.before, name };
     try {
@@ -205,7 +213,7 @@ export class Grader {
         };
       }
       let mayBeEncrypted = false;
-      for (const copy of this.#successorsOf(change, before)) {
+      for (const copy of this.#successorsOf({ ...change, size: before.size }, listings)) {
         const evidence = await this.#compare(before, copy, { isGuess: true });
         if (evidence === "encrypted") return { change, evidence, copy };
         mayBeEncrypted ||= evidence === "opaque";
@@ -235,11 +243,20 @@ export class Grader {
   }
 
   /** The most likely encrypted copies of a deleted file: recent, beside it, and similar to it. */
-  #successorsOf({ name, at, by }: Overwrite, { size }: StoredFile): Successor[] {
+  #successorsOf(
+    { name, at, by, size }: Overwrite & Pick<StoredFile, "size">,
+    listings: Listings,
+  ): Successor[] {
     const folder = name.slice(0, name.lastIndexOf("/") + 1);
     const stem = name.slice(0, name.length - extensionOf(name).length);
+    const list = (prefix: string) => {
+      const entries = listings.get(prefix) ??
+        readRange(this.#ports.catalog, { kind: "file", prefix }).entries;
+      listings.set(prefix, entries);
+      return entries;
+    };
     const filesAt = (prefix: string): Successor[] =>
-      readRange(this.#ports.catalog, { kind: "file", prefix }).entries.flatMap(({ key, value }) => {
+      list(prefix).flatMap(({ key, value }) => {
         const isNear = !value.deleted && value.stamp[0] > at - copiesApartMs &&
           !key.name.includes("/", folder.length);
         const entry = isNear ? decodeEntry(value) : undefined;

@@ -280,14 +280,15 @@ async function examine(
   { holds: { grader } }: UndoPorts,
   changes: readonly Loss[],
 ): Promise<Finding[]> {
-  const read = (batch: readonly Loss[]) => Promise.all(batch.map((one) => grader.examine(one)));
   const findings: Finding[] = [];
   const hasDamage = (batch: readonly Finding[]) =>
     batch.some(({ evidence }) => evidence === "encrypted");
   for (;;) {
-    const batch = await read(changes.slice(findings.length, findings.length + batchFiles));
+    const batch = await grader.examineAll(
+      changes.slice(findings.length, findings.length + batchFiles),
+    );
     if (findings.push(...batch) < examinedMax && hasDamage(batch)) continue;
-    const rest = await read(evenSample(changes.slice(findings.length), batchFiles));
+    const rest = await grader.examineAll(evenSample(changes.slice(findings.length), batchFiles));
     if (findings.length >= examinedMax || !hasDamage(rest)) return [...findings, ...rest];
   }
 }
@@ -301,7 +302,7 @@ async function examineUntilDamage(
   const findings: Finding[] = [];
   while (pending.length > 0 && !findings.some(({ evidence }) => evidence === "encrypted")) {
     const batch = pending.splice(0, batchFiles);
-    findings.push(...await Promise.all(batch.map((one) => grader.examine(one))));
+    findings.push(...await grader.examineAll(batch));
   }
   return findings;
 }

@@ -113,7 +113,8 @@ export interface PoolRecords {
   restore(records: readonly SavedRecord[], options: RestoreOptions): Promise<readonly Restored[]>;
 }
 
-const recordsAtOnce = 16;
+/** Records that wait at the same time share their messages and commits. */
+const recordsAtOnce = 64;
 
 /** The records of a node's pool. */
 export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
