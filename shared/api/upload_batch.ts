@@ -14,6 +14,9 @@ export const batchFilesMax = 64;
 /** A node reads a whole batch before it stores any file of it. */
 export const batchBytesMax = 4 * MiB;
 
+/** With this header, an upload's name must not be blank, nor pair a file with a folder. */
+export const plainNameHeader = "skyring-plain-name";
+
 const fields = v.optional(v.record(v.string(), v.string()), {});
 
 /** The first line. `query` and `headers` are those of PUT /api/files/{name}. */

@@ -74,6 +74,11 @@ export function allowed(check: NameCheck): string {
   throw new SkyringError("bad_name", check.message, { data: { fault: check.fault } });
 }
 
+/** Refuses a name that a list would show as nothing. @throws {SkyringError} bad_name */
+export function assertNotBlank(segment: string): void {
+  if (segment.trim() === "") allowed(refuse("empty", "Cannot use name: it has only spaces"));
+}
+
 function refuse(fault: NameFault, message: string): NameCheck {
   return { ok: false, fault, message };
 }
@@ -118,6 +123,13 @@ export function topFolderOf(name: string): string | undefined {
 /** The part of a name after its last slash. @throws never */
 export function lastSegment(name: string): string {
   return name.slice(name.lastIndexOf("/") + 1);
+}
+
+/** A name such as "a (2).jpg", for a file whose own name is taken. @throws never */
+export function numberedName(name: string, number: number | string): string {
+  const dot = name.lastIndexOf(".");
+  const cut = dot > name.lastIndexOf("/") + 1 ? dot : name.length;
+  return `${name.slice(0, cut)} (${number})${name.slice(cut)}`;
 }
 
 /** A name as a URL path: each segment percent-encoded, `/` kept. @throws never */

@@ -131,10 +131,10 @@ Deno.test("Undo restores an empty folder, but is not offered once its shares are
   withOffice(async ({ anna }) => {
     await send(anna, "files/folder", "folder=anna/&name=d");
     const undo = undoOn(await send(anna, "files/delete", "pick=anna/d/"));
-    assert.match(await send(anna, "files/undo", undo), /The empty folder was restored\.</);
+    assert.match(await send(anna, "files/undo", undo), /1 empty folder was restored\.</);
     await share(anna, "anna/d/");
     const detached = await send(anna, "files/detach", "folder=anna/d/");
-    assert.match(detached, /The empty folder was deleted/);
+    assert.match(detached, /1 empty folder was deleted/);
     assert.equal(undoOn(detached), "");
   }));
 

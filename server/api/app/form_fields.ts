@@ -2,7 +2,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { httpJsonBytesMax } from "../../../shared/base/limits.ts";
-import { allowed, checkOldName } from "../../../shared/base/name.ts";
+import { allowed, assertNotBlank, checkOldName } from "../../../shared/base/name.ts";
 import { readSmall, typeOf } from "../http/requests.ts";
 
 /** Fields of a form. @throws {SkyringError} bad_request, too_large */
@@ -22,10 +22,11 @@ export function nameIn(fields: URLSearchParams, field: string): string {
 }
 
 /**
- * Rejects a typed name with a slash, which would silently create a folder.
+ * Rejects a typed name that is blank, or has a slash, which would silently create a folder.
  * @throws {SkyringError} bad_name
  */
 export function requireNoSlash(name: string): string {
+  assertNotBlank(name);
   if (!name.includes("/")) return name;
   throw new SkyringError("bad_name", `Cannot use the name ${name}: a name cannot contain a slash`);
 }

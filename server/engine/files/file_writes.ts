@@ -166,7 +166,8 @@ export function createFileWrites(ports: FilePorts, pool: Pick<Pool, "open" | "pe
       // The plan of an undo has checked its names.
       if ("file" in version) return await restorePast(ports, version, options);
       const source = await earlierVersion(ports, version.cid, options);
-      return await unlessClashing(name, () => link(ports, source, options));
+      const restore = () => link(ports, source, options);
+      return await (version.isUndo ? restore() : unlessClashing(name, restore));
     },
 
     adopt(cid, options) {

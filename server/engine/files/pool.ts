@@ -498,7 +498,11 @@ export interface Pool extends IndexedReads, TrashViews {
   /** Makes a version that a name keeps, also in the trash, its present file again. */
   restore(
     name: string,
-    version: { readonly cid: Cid } | { readonly versionId: string } | PastVersion,
+    version:
+      /** The undo of a deletion brings back even names that clash, since they stood together. */
+      | { readonly cid: Cid; readonly isUndo?: boolean }
+      | { readonly versionId: string }
+      | PastVersion,
     options?: Omit<NameOptions, "name">,
   ): Promise<PushResult>;
   /** Names content by its CID. If the name had that content before, its labels come back. */

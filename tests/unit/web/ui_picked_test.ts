@@ -54,7 +54,7 @@ Deno.test("a folder is not moved into itself", async () => {
   for (const into of ["a", "a/b", "/a/"]) {
     assert.equal((await order(fixture, "move", ["a/"], { into })).status, 400, into);
   }
-  assert.equal((await order(fixture, "move", ["a/"], { into: "", as: "a/b" })).status, 400);
+  assert.equal((await order(fixture, "move", ["a/"], { into: "", as: "a/b" })).status, 422);
   assert.deepEqual(namesOf(fixture), ["a/1", "ab/1"]);
   assert.equal((await order(fixture, "move", ["a/"], { into: "ab" })).status, 200);
   assert.deepEqual(namesOf(fixture), ["ab/1", "ab/a/1"]);
@@ -109,7 +109,7 @@ Deno.test("a folder is made empty, is named like its parent's row, moves, and go
   assert.deepEqual(namesOf(fixture), ["a/1", "old/"]);
   assert.match(
     await (await order(fixture, "delete", ["old/"])).text(),
-    /The empty folder was deleted/,
+    /1 empty folder was deleted/,
   );
   assert.deepEqual(namesOf(fixture), ["a/1"]);
 });

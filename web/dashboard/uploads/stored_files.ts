@@ -11,6 +11,7 @@ import { blockOf } from "../../client/checked_download.ts";
 import type { Connection } from "../../client/connection.ts";
 import { doubtsOf, readFileInfo } from "../../client/file_info.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
+import { numberedName } from "../../../shared/base/name.ts";
 
 const namesPerLookup = 500;
 /** How many numbered names, from "a (2).jpg" on, are looked up at first. */
@@ -104,7 +105,7 @@ export class StoredFiles {
   ): AsyncGenerator<{ readonly name: string; readonly stored: StoredFile | undefined }[]> {
     for (let first = 2, count = firstCandidates;; first += count, count *= 2) {
       yield await Promise.all(Array.from({ length: count }, async (_, index) => {
-        const name = numbered(original, first + index);
+        const name = numberedName(original, first + index);
         return { name, stored: await this.#find(name) };
       }));
     }
@@ -166,10 +167,4 @@ export class StoredFiles {
     });
     return new Map(items.map((file) => [file.name, file]));
   }
-}
-
-function numbered(name: string, number: number): string {
-  const dot = name.lastIndexOf(".");
-  const cut = dot > name.lastIndexOf("/") + 1 ? dot : name.length;
-  return `${name.slice(0, cut)} (${number})${name.slice(cut)}`;
 }

@@ -4,6 +4,7 @@
 import { homeOf, sees } from "../../../../shared/access/people/rights.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
 import { hasTopFolder } from "../../../engine/files/buckets/buckets.ts";
+import { assertNoTwin } from "../../../engine/files/twin_names.ts";
 import { hasFolder } from "../../../engine/jobs/bulk/work.ts";
 import type { Services } from "../../app/services.ts";
 import { checkedFolder } from "../../rest/folders/folders.ts";
@@ -48,6 +49,7 @@ export async function typedFolder(
   if (!sees(services.caller, folder)) return folder;
   if (await unlessRefused(folderExists(services, folder)) ?? true) return folder;
   if (confirm === undefined) throw fieldError(field, `Cannot find folder ${folder}`, "not_found");
+  await atField(field, assertNoTwin(services, folder));
   confirm(`The folder ${folder} does not exist yet. Check its spelling, or use this name anyway.`);
   return folder;
 }

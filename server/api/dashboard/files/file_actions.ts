@@ -13,6 +13,7 @@ import {
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { copiesShown } from "../../../../web/pages/files/file_sheets.tsx";
 import { shareFileForm } from "../../../../web/pages/files/share_box.tsx";
+import { assertNoTwin } from "../../../engine/files/twin_names.ts";
 import { transferFile } from "../../../engine/jobs/bulk/file_transfer.ts";
 import { newOperationId } from "../../../engine/jobs/bulk/job_ids.ts";
 import { requireNoSlash } from "../../app/form_fields.ts";
@@ -22,6 +23,7 @@ import { linkByForm, linksToDeleted } from "../access/links.ts";
 import { atField } from "../base/form_values.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
+import { keepParents } from "./kept_parents.ts";
 import { undoFields } from "./undo_offers.ts";
 
 /** What all forms of a file share. If the file has gone, its folder shows the refusal. */
@@ -75,7 +77,7 @@ export function routeFileActions(app: App, ui: Ui): void {
 
 /** @returns the new name */
 async function transfer(
-  { services: { pool } }: Ui,
+  { services, services: { pool } }: Ui,
   { kind, subject, values, request: { signal } }: FormInput<typeof renameFileForm> & {
     readonly kind: "move" | "copy";
   },
@@ -87,6 +89,7 @@ async function transfer(
   if (to === from) {
     throw new SkyringError("bad_name", "Cannot use that name: it is the file's current name");
   }
+  await assertNoTwin(services, to);
   const condition = { kind: "matches", cids: [parseCid(values.cid)] } as const;
   await transferFile(pool, { kind, from, to, replaces: false, condition, signal });
   return to;
@@ -96,6 +99,7 @@ async function remove(ui: Ui, { subject, request: { signal } }: FormInput<typeof
   const name = allowed(checkOldName(subject.name));
   const [since, operation] = [ui.services.now(), newOperationId()];
   const condition = { kind: "matches", cids: [parseCid(subject.cid)] } as const;
+  await keepParents(ui.services, [name]);
   await ui.services.pool.remove(name, { condition, operation, signal });
   const offer = { operation, since, deleted: [name], isExact: true };
   const result = {

@@ -1,7 +1,7 @@
 // The forms that add to a folder: a new folder, a new text, and the upload without scripts.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { allowed, checkName } from "../../../../shared/base/name.ts";
+import { allowed, assertNotBlank, checkName, lastSegment } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../web/pages/base/words.ts";
 import { editHref, newTextName } from "../../../../web/pages/files/edit.tsx";
 import { newFolderForm, newTextForm, uploadForm } from "../../../../web/pages/files/list_forms.ts";
@@ -9,6 +9,7 @@ import { pickerPath } from "../../../../web/pages/files/transfer.tsx";
 import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
 import { openIfThere } from "../../../engine/files/pool_reads.ts";
+import { assertNoTwin } from "../../../engine/files/twin_names.ts";
 import { requireNoSlash } from "../../app/form_fields.ts";
 import type { App } from "../../app/routes.ts";
 import { atField } from "../base/form_values.ts";
@@ -28,6 +29,7 @@ export function routeNewItems(app: App, ui: Ui): void {
     access: "member",
     async run({ subject: { folder }, values, page }) {
       const name = await atField("name", nameIn(folder, values.name.replace(/^\/|\/$/g, "")));
+      await atField("name", assertNoTwin(ui.services, `${name}/`));
       const existed = await unlessRefused(folderExists(ui.services, `${name}/`));
       await atField("name", keepFolder(name, pool));
       // Both pages open the new folder. The list keeps its order and its view.
@@ -47,6 +49,7 @@ export function routeNewItems(app: App, ui: Ui): void {
   });
   async function openEditor(name: string) {
     assertMay(caller, "create", name);
+    await assertNoTwin(ui.services, name);
     if (await openIfThere(name, pool) === undefined) return { next: `${editHref(name)}&new=1` };
     throw new SkyringError("exists", `Cannot create ${name}: a file with that name already exists`);
   }
@@ -60,6 +63,8 @@ async function upload(ui: Ui, { subject, files }: FormInput<typeof uploadForm>) 
   for await (const { filename = "", bytes } of files) {
     if (filename === "") break;
     const name = allowed(checkName(folder + filename));
+    assertNotBlank(lastSegment(name));
+    await assertNoTwin(ui.services, name);
     const push = ui.services.pool.push(bytes, { name, condition: { kind: "absent" } });
     if (await undefinedIf("precondition_failed", push) === undefined) {
       const text = `Cannot upload ${name}: a file with that name already exists` +

@@ -2,15 +2,21 @@
 
 import { holderLine } from "../../../../shared/jobs/folders/attachment.ts";
 import { counted } from "../../../../web/pages/base/words.ts";
+import { isFolder } from "../../../engine/jobs/bulk/work.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
 
 /** The folder's page lists all that has moved with it. */
 const linesTold = 5;
 
 /** How many files were changed, such as "3 files were moved.", and which were not. */
-export function changeWords(change: Outcome, verb: string): string {
+export function changeWords(change: Outcome, verb: string, picks: readonly string[]): string {
   const isEmpty = change.files === 0 && change.stayed.length === 0;
-  const what = isEmpty ? "The empty folder was" : counted(change.files, "file", "was");
+  const folders = picks.filter(isFolder).length;
+  const what = !isEmpty
+    ? counted(change.files, "file", "was")
+    : folders === 0
+    ? "Nothing was"
+    : counted(folders, "empty folder", "was");
   return `${what} ${verb}.${restWords(change, verb)}`;
 }
 

@@ -24,6 +24,7 @@ import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
 import { mayBeOutdated } from "../views/file_views.ts";
 import { runOrShowJob } from "./jobs.ts";
+import { keepParents } from "./kept_parents.ts";
 import { changeWords, sentence } from "./outcome_words.ts";
 import { listAfter, type OrderDone, picksOf } from "./selections.ts";
 import { exactUndo } from "./undo_offers.ts";
@@ -83,7 +84,7 @@ async function remove(ui: Ui, { names, folder, next, offersUndo }: {
       ? "Nothing was deleted: the selection had already been deleted or renamed."
       : isOne
       ? `${baseOf(first)} was deleted.`
-      : changeWords(change, "deleted");
+      : changeWords(change, "deleted", names);
     const hasChanged = files > 0 || failed === 0 && hadFolder;
     const result = {
       row: first,
@@ -96,6 +97,7 @@ async function remove(ui: Ui, { names, folder, next, offersUndo }: {
     };
     return { next, result };
   };
+  await keepParents(ui.services, names);
   return await runOrShowJob(ui, { kind: "delete", names }, { folder, answer });
 }
 

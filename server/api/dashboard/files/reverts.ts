@@ -40,7 +40,7 @@ async function revert(ui: Ui, input: Input): Promise<OrderDone> {
     const isEmptyFolder = missing <= 0 && job === undefined && picks.some(isFolder);
     const done = change.files + change.failed === 0 && !isEmptyFolder
       ? `Nothing was ${verb}.`
-      : changeWords(change, verb);
+      : changeWords(change, verb, picks);
     const result = {
       row: to[0] ?? picks[0],
       told: done + missingWords(missing, { isMove }) + stillPausedWords(change) +

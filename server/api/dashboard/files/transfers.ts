@@ -7,6 +7,7 @@ import { baseOf } from "../../../../web/pages/base/words.ts";
 import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
 import { copyForm, moveForm, renameForm } from "../../../../web/pages/files/list_forms.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
+import { assertNoTwin } from "../../../engine/files/twin_names.ts";
 import { hasFolder, isFolder, type Pair } from "../../../engine/jobs/bulk/work.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { requireNoSlash } from "../../app/form_fields.ts";
@@ -15,6 +16,7 @@ import { atField } from "../base/form_values.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
 import { askingConsent, runOrShowJob } from "./jobs.ts";
+import { keepParents } from "./kept_parents.ts";
 import { changeWords, sentence } from "./outcome_words.ts";
 import { listAfter, type OrderDone, picksOf } from "./selections.ts";
 import { exactUndo } from "./undo_offers.ts";
@@ -47,16 +49,21 @@ async function transfer(
   // "Select all" does not cover a target that was created in the picker.
   const picks = (await picksOf(values, pool))
     .filter((pick) => values.all === undefined || !isFolder(pick) || !target.startsWith(pick));
-  const as = picks.length === 1 ? values.as : undefined;
+  const as = picks.length === 1 && values.as !== undefined ? requireNoSlash(values.as) : undefined;
   const wanted = picks.map((from) => ({ from, to: target + (as ?? baseOf(from)) }));
   const next = listAfter(page, target);
   if (wanted.every((pair) => kind === "move" && isInPlace(pair))) {
     return { next, result: { told: "Nothing was changed: the selection is already there." } };
   }
+  await assertNoTwin(ui.services, target);
   const pairs = kind === "copy" ? await withFreeNames(wanted, pool) : wanted;
+  if (kind === "move") {
+    for (const pair of pairs) await assertNoTwin(ui.services, newNameOf(pair));
+    await keepParents(ui.services, picks);
+  }
   const newNames = pairs.filter(({ to }, at) => to !== wanted[at]?.to).map(({ to }) => baseOf(to));
   const answer = (change: Outcome): OrderDone => {
-    const told = changeWords(change, kind === "copy" ? "copied" : "moved") +
+    const told = changeWords(change, kind === "copy" ? "copied" : "moved", picks) +
       sentence(newNames.length === 1 ? "New name" : "New names", newNames);
     const isElsewhere = target !== (new URL(next, page).searchParams.get("prefix") ?? "");
     const result = resultOf(change, { told, folder, pair: pairs[0] });
@@ -74,10 +81,11 @@ async function rename(
   const pair = { from, to: parentOf(from.replace(/\/?$/, "/")) + requireNoSlash(as) };
   const next = listAfter(page, folder);
   if (isInPlace(pair)) return { next };
+  await assertNoTwin(ui.services, newNameOf(pair));
   const answer = (change: Outcome): OrderDone => {
     const [failure] = change.stayed;
     if (change.files === 0 && failure) throw new SkyringError("conflict", failure.detail);
-    const told = failure ? changeWords(change, "renamed") : `${baseOf(from)} was renamed to ${as}.`;
+    const told = failure ? changeWords(change, "renamed", [from]) : `${baseOf(from)} was renamed to ${as}.`;
     return { next, result: resultOf(change, { told, folder, pair }) };
   };
   // A rename refuses a taken folder name, because the user would not expect a merge.
@@ -90,6 +98,11 @@ function isInPlace({ from, to }: Pair): boolean {
   return from.replace(/\/$/, "") === to;
 }
 
+/** The target of a pair, with a slash if it is a folder. */
+function newNameOf({ from, to }: Pair): string {
+  return to + (isFolder(from) ? "/" : "");
+}
+
 function resultOf(change: Outcome, { told, folder, pair }: {
   readonly told: string;
   readonly folder: string;
@@ -97,7 +110,7 @@ function resultOf(change: Outcome, { told, folder, pair }: {
 }) {
   return {
     told: told + sentence("Also moved", change.carried) + sentence("Removed", change.ended),
-    row: pair && pair.to + (isFolder(pair.from) ? "/" : ""),
+    row: pair && newNameOf(pair),
     isIncomplete: change.failed > 0,
     undo: change.failed === 0 ? exactUndo(change, folder) : undefined,
   };
@@ -108,7 +121,7 @@ async function withFreeNames(wanted: readonly Pair[], pool: Pool): Promise<Pair[
   const [names, used] = [new Map<Pair, string>(), new Set<string>()];
   for (let number = 0; names.size < wanted.length; number++) {
     const tries = wanted.filter((pair) => !names.has(pair)).map((pair) => {
-      const name = pair.to + (isFolder(pair.from) ? "/" : "");
+      const name = newNameOf(pair);
       return { pair, to: number === 0 ? pair.to : copyName(name, number).replace(/\/$/, "") };
     });
     // If a lookup is refused, the copy itself explains why. It never replaces a file.
@@ -119,9 +132,10 @@ async function withFreeNames(wanted: readonly Pair[], pool: Pool): Promise<Pair[
     for (const { pair, to } of tries) {
       if (used.has(to)) continue;
       used.add(to);
-      if (!isFolder(pair.from) || !await unlessRefused(hasFolder(pool, `${to}/`))) {
-        names.set(pair, to);
-      }
+      const below = await unlessRefused(pool.entries({ prefix: `${to}/`, limit: 1 }));
+      const isTaken = below?.items.length ||
+        isFolder(pair.from) && await unlessRefused(hasFolder(pool, `${to}/`));
+      if (!isTaken) names.set(pair, to);
     }
   }
   return wanted.map((pair) => ({ ...pair, to: names.get(pair) ?? pair.to }));

@@ -4,6 +4,8 @@ import { streamOf } from "../../../../shared/peer/byte_stream.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import type { PickedFile } from "../../../engine/access/links/picked_files.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
+import { numberedName } from "../../../../shared/base/name.ts";
+import { foldersOf } from "../../../../shared/files/lineage.ts";
 import { shareOf } from "../../http/plain_request.ts";
 import { zipLength, zipOf } from "./zip.ts";
 
@@ -12,7 +14,7 @@ const listedFileBytes = 300;
 
 /** Answers with an archive of these versions, whatever their names hold now. */
 export function archiveOf(
-  files: readonly PickedFile[],
+  picked: readonly PickedFile[],
   { pool, name, request }: {
     readonly pool: Pick<Pool, "openCid">;
     readonly name: string;
@@ -20,6 +22,7 @@ export function archiveOf(
   },
 ): Response {
   const { signal } = request;
+  const files = withoutTwins(picked);
   const listBytes = files.reduce((sum, file) => sum + listedFileBytes + 2 * file.name.length, 0);
   shareOf(request)?.retain(listBytes);
   async function* read({ cid, size }: PickedFile) {
@@ -32,5 +35,22 @@ export function archiveOf(
       "content-length": String(zipLength(files)),
       "content-disposition": dispositionOf("attachment", `${name}.zip`),
     },
+  });
+}
+
+/** Numbers each file that has the name of a folder, because no disk could unpack both. */
+function withoutTwins(files: readonly PickedFile[]): readonly PickedFile[] {
+  const folders = new Set<string>();
+  for (const { name } of files) foldersOf(name).forEach((folder) => folders.add(folder));
+  if (!files.some(({ name }) => folders.has(`${name}/`))) return files;
+  const used = new Set(files.map(({ name }) => name));
+  return files.map((file) => {
+    if (!folders.has(`${file.name}/`)) return file;
+    for (let number = 2;; number++) {
+      const name = numberedName(file.name, number);
+      if (used.has(name) || folders.has(`${name}/`)) continue;
+      used.add(name);
+      return { ...file, name };
+    }
   });
 }

@@ -18,6 +18,7 @@ import { chunksOf } from "../../http/plain_request.ts";
 import { type JsonResponse, jsonResponse } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
 import { type LockGuard, unlessLocked } from "./lock_condition.ts";
+import { checkPlainName } from "./name_condition.ts";
 import { renameCondition } from "./rename_condition.ts";
 import { notFound } from "../../../../shared/files/entry_changes.ts";
 
@@ -41,6 +42,7 @@ async function store(
     ...guard,
     finalCheck: renameCondition(request, services),
   };
+  await checkPlainName(services, { request, name: options.name });
   const { from } = query;
   const length = contentLength(request.headers);
   if (from !== undefined) {

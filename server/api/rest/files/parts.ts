@@ -20,6 +20,7 @@ import { callerOf, checkedName, contentLength } from "../../http/requests.ts";
 import { jsonResponse } from "../../http/responses.ts";
 import { attributesOf, formOf, pushAnswer } from "./file_push.ts";
 import { unlessLocked } from "./lock_condition.ts";
+import { checkPlainName } from "./name_condition.ts";
 import { renameCondition } from "./rename_condition.ts";
 
 /** Adds the routes. */
@@ -30,6 +31,7 @@ export function routeParts(app: App, services: Services): void {
     const { name, ...wish } = body;
     const form = formOf(query);
     const asked = { name: checkedName(name), ...wish, ...form, signal: request.signal };
+    await checkPlainName(services, { request, name: asked.name });
     return jsonResponse(
       await unlessLocked(
         { request, now: services.now },

@@ -9,7 +9,7 @@ import type { Shaped } from "../../../../shared/api/fields.ts";
 import type { partAnswer, partUploadAnswer } from "../../../../shared/api/part_answers.ts";
 import { assert } from "../../../../shared/base/assert.ts";
 import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { allowed, checkName } from "../../../../shared/base/name.ts";
+import { allowed, assertNotBlank, checkName, numberedName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { labelsOfType } from "../../../../shared/files/stored_types.ts";
@@ -261,7 +261,7 @@ export class LinkUploads {
     for (let number = 1;; number++) {
       const mark = number > numbersTried ? crypto.randomUUID().slice(0, 8) : number;
       const name = allowed(
-        checkName(number === 1 ? wanted : wanted.replace(/(\.[^./]+)?$/, ` (${mark})$1`)),
+        checkName(number === 1 ? wanted : numberedName(wanted, mark)),
       );
       if (await facts.isTaken(name)) continue;
       // In a folder that is being renamed, the file of this name may have moved already.
@@ -298,7 +298,9 @@ function partsOfLink(
 
 /** A name without folders. A leading dot would hide the file, or make it a program's settings. */
 function plainName(given: string): string {
-  return allowed(checkName((given.split(/[/\\]/).at(-1) ?? "").replace(/^\./, "_.")));
+  const name = allowed(checkName((given.split(/[/\\]/).at(-1) ?? "").replace(/^\./, "_.")));
+  assertNotBlank(name);
+  return name;
 }
 
 function recordOf({ record }: OpenLink): LinkRecord {

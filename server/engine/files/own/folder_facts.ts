@@ -3,6 +3,8 @@
 // learn that its bucket exists. No answer contains a CID, content or headers.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { kindOf } from "../../../../shared/files/file_attributes.ts";
+import { foldersOf } from "../../../../shared/files/lineage.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { isImplied, moveHeader } from "../../../../shared/files/file_labels.ts";
 import { isLocked } from "../../../../shared/files/object_lock.ts";
@@ -72,6 +74,22 @@ export class FolderFacts {
     const { items } = await this.#pool.find([name]);
     const below = await this.#pool.entries({ prefix: `${name}/`, limit: 1 });
     return items.length + below.items.length > 0;
+  }
+
+  /**
+   * The file that has the name of one of a name's new folders, or the folder that has the name of
+   * this new file. Reads only the local catalog.
+   */
+  async findTwin(name: string): Promise<string | undefined> {
+    const isUsed = async (prefix: string) =>
+      (await this.#pool.entries({ prefix, limit: 1 })).items.length > 0;
+    for (const folder of foldersOf(name)) {
+      const file = await this.#pool.peek(folder.slice(0, -1));
+      // Earlier releases stored an empty folder under its name without a slash.
+      if (file && kindOf(file) !== "folder" && !await isUsed(folder)) return file.name;
+    }
+    const isNewFile = !name.endsWith("/") && await this.#pool.peek(name) === undefined;
+    return isNewFile && await isUsed(`${name}/`) ? `${name}/` : undefined;
   }
 
   /** Whether the folder exists and has files. */

@@ -59,9 +59,10 @@ export async function changeTrashPage(
   const { kind, prefix, purger, includesHeld, after, onTaken, isLater, isWithheld } = change;
   const { pool, tally, signal, pageSize: limit } = work;
   const { items, next, stale = false } = await pool.deleted({ prefix, limit, after, fresh: true });
+  const isUndo = (change.by ?? change.operation) !== undefined;
   const restore = async ({ name, cid }: DeletedFile): Promise<boolean> => {
     try {
-      await pool.restore(name, { cid }, { condition: { kind: "absent" }, signal });
+      await pool.restore(name, { cid, isUndo }, { condition: { kind: "absent" }, signal });
       return true;
     } catch (error) {
       if (!hasCode(error, "exists", "precondition_failed")) throw error;
@@ -92,7 +93,7 @@ export async function changeTrashPage(
   const restoreAndCount = async (file: DeletedFile): Promise<void> => {
     if (await isWithheld?.(file) || !await restore(file)) return;
     // "Undo" compares its count with that of the deletion, which leaves out folder markers.
-    if ((change.by ?? change.operation) === undefined || isCounted(file)) tally.files++;
+    if (!isUndo || isCounted(file)) tally.files++;
     tally.bytes += file.size;
   };
   const restorePage = (): Promise<void> => changeEach(work, due, restoreAndCount);
