@@ -33,7 +33,6 @@ const absolute =
 
 /** In the order in which they are repaired: the outermost first. */
 const habits: readonly Habit[] = [
-  { sign: /\uFFFD/, advice: "it has characters that were corrupted when the file was saved" },
   { sign: /^\{\\rtf\d/, advice: "save the file as plain text" },
   {
     sign: /(?<!\[|Icon)\r/,

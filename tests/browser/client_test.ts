@@ -101,11 +101,13 @@ Deno.test({
           const sent: string[] = [];
           page.on("request", (asked) => sent.push(asked.url() + (asked.postData() ?? "")));
           await page.goto(`${url}/ui/file?name=notes%2Fwill.txt.age`);
-          await page.getByText("Decrypt it in this browser…").click();
           const secret = page.getByLabel("Passphrase or secret key");
           await secret.fill("AGE-SECRET-KEY-1WRONG");
           await page.getByRole("button", { name: "Decrypt and save" }).click();
           await page.getByText(/^Cannot decrypt: /).waitFor();
+          await secret.fill("a passphrase");
+          await page.getByRole("button", { name: "Decrypt and save" }).click();
+          await page.getByText("Cannot decrypt: wrong passphrase or key").waitFor();
           await secret.fill(identity);
           const saving = page.waitForEvent("download");
           await page.getByRole("button", { name: "Decrypt and save" }).click();

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import iconv from "iconv-lite";
 import { renderMarkdown } from "../../server/api/dashboard/views/markdown.ts";
 import { now } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";
@@ -160,12 +161,53 @@ Deno.test("a text is shown and edited in its own encoding", () =>
       await save(name, { text: "Müller;6 €\nJörg\n" });
       assert.deepEqual(await bytesOf(name), encode("Müller;6 €\r\nJörg\r\n"), name);
     }
-    const refused = await save("excel.csv", { text: "Łukasz" });
+    const refused = await save("excel.csv", { text: "Łukasz", encoding: "Windows-1252" });
     assert.match(refused.text, /cannot encode “Ł”.*Łukasz.*Save as UTF-8/s);
     await save("excel.csv", { text: "Łukasz", utf8: "" });
     assert.deepEqual(await bytesOf("excel.csv"), Buffer.from("\ufeffŁukasz"));
     await send("PUT /api/files/long.txt", { body: `a${"ü".repeat(200_000)}` });
     assert.match((await send("GET /ui/preview/long.txt")).text, /^aü+$/, "cut inside a character");
+  }));
+
+Deno.test("a guessed encoding is named, can be corrected, and survives an edit", () =>
+  withRealFixture(async ({ send, ask }) => {
+    const texts = [
+      ["Windows-1251", "Протокол собрания: решение принято единогласно.", "Спасибо"],
+      ["Windows-1250", "Zażółć gęślą jaźń, proszę pana.", "Dziękuję"],
+      ["GB18030", "全体成员出席了今天的会议，并且一致通过了明年的工作计划。", "谢谢"],
+      ["CP932", "すべてのメンバーが出席し、来年の計画を決めました。", "ありがとう"],
+    ];
+    const put = (body: Uint8Array) => ask("/api/files/a.txt", { method: "PUT", body });
+    const stored = async () => Buffer.from(await (await ask("/api/files/a.txt")).bytes());
+    const editor = { page: "/ui/edit?name=a.txt", action: "/ui/forms/file/save" };
+    for (const [encoding, text, word] of texts) {
+      await put(iconv.encode(text, encoding));
+      assert.equal((await send("GET /ui/preview/a.txt")).text, text);
+      const page = (await send("GET /ui/file?name=a.txt")).text;
+      assert.match(page, new RegExp(`shown as ${encoding} .*is a guess`));
+      await sendForm(send, { ...editor, edits: { text: text + word } });
+      assert.deepEqual(await stored(), iconv.encode(text + word, encoding));
+    }
+    await put(iconv.encode("Ключ", "koi8-r"));
+    const reopened = { ...editor, page: `${editor.page}&encoding=KOI8-R` };
+    await sendForm(send, { ...reopened, edits: { utf8: "on" } });
+    assert.equal(String(await stored()), "\ufeffКлюч");
+    assert.doesNotMatch((await send("GET /ui/file?name=a.txt")).text, /is a guess/);
+    await put(Buffer.from("Größe \x81 der Tür", "latin1"));
+    const invalid = { ...editor, page: `${editor.page}&encoding=Windows-1252` };
+    assert.match((await sendForm(send, { ...invalid, edits: { utf8: "on" } })).text, /not valid/);
+    assert.equal((await send(`GET ${editor.page}&encoding=hex`)).status, 400);
+  }));
+
+Deno.test("an open file page says that its content is outdated", () =>
+  withRealFixture(async ({ send }) => {
+    await send("PUT /api/files/a.txt", { body: "one" });
+    const [poll] = /\/ui\/part\/file\?[^"]*/.exec((await send("GET /ui/file?name=a.txt")).text);
+    const isWarned = async () =>
+      (await send(`GET ${poll.replaceAll("&amp;", "&")}`)).text.includes("This file has changed");
+    assert.equal(await isWarned(), false);
+    await send("PUT /api/files/a.txt", { body: "two" });
+    assert.equal(await isWarned(), true);
   }));
 
 Deno.test("a new text file exists once it is saved, also if the login ends in between", () =>

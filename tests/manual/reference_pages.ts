@@ -166,7 +166,7 @@ A flag without a value, such as \`--public\`, is a switch. A node reads its sett
 A month is 30 days and a year is 365. An empty variable counts as unset.
 
 \`skyring.json\` may contain \`//\` comments and trailing commas. It and the files that contain
-secrets may be UTF-8, UTF-16 or Windows-1252, with any line endings. Blank lines around a secret,
+secrets must be UTF-8, or UTF-16 with a byte order mark. Blank lines around a secret,
 and trailing spaces, are ignored.
 
 ## All settings

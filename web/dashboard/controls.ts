@@ -27,21 +27,23 @@ export function startControls(): void {
   document.addEventListener("toggle", ({ target: box }) => {
     if (!(box instanceof HTMLDetailsElement) || !box.open) return;
     if (box.matches(".confirm")) box.scrollIntoView({ block: "nearest" });
-    const source = box.dataset["script"];
-    if (!source) return;
-    delete box.dataset["script"];
-    void loadScript(source);
   }, true);
   document.addEventListener("change", (event) => {
     const input = closest<HTMLInputElement>(event, "input[data-file-field]");
     if (input !== null) void readFile(input);
   });
+  // Safari before 16.4 shows PDF files, but lacks this property.
+  document.documentElement.toggleAttribute("data-lacks-pdf", navigator.pdfViewerEnabled === false);
   onHtmx("after:swap", enable);
   enable();
 }
 
 function enable(): void {
   for (const each of all("button[data-copy], [data-heal], [data-script]")) each.hidden = false;
+  for (const box of all("[data-decrypt][data-script]")) {
+    void loadScript(box.dataset["script"] ?? "");
+    delete box.dataset["script"];
+  }
   // These are shown from the start, or the list below them would jump.
   for (const picker of all("[data-pick]")) picker.removeAttribute("disabled");
 }

@@ -1,4 +1,4 @@
-// The script of a file's page that decrypts the file. It comes when the user opens its box. The key
+// The script of a file's page that decrypts the file. Only encrypted files load it. The key
 // stays in this page: only encrypted bytes come from the node, and the plain file goes to the
 // user's downloads.
 

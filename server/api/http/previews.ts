@@ -5,7 +5,7 @@ import { endingOf, iconOf, isShownPicture } from "../../../shared/files/file_kin
 import type { PreviewKind } from "../../../web/pages/base/file_view.ts";
 import type { OpenFile } from "../../engine/files/pool.ts";
 import { isPlayedType, typeOfName } from "../../../shared/files/media_types.ts";
-import { decodeStored, type StoredText } from "./stored_text.ts";
+import { decodeStored, type Reading, type StoredText } from "./stored_text.ts";
 
 /** The longest text that is shown whole, or edited. */
 export const textBytesMax: number = 256 * 1_024;
@@ -17,6 +17,8 @@ const textEndings: ReadonlySet<string> = new Set((
   "cjs jsx ts tsx mts cts py rb rs go c h cc cpp hpp java kt swift sh bash zsh fish ps1 " +
   "sql lua php pl r tex diff patch srt vtt dot lock env properties gitignore"
 ).split(" "));
+
+type TextOptions = Pick<Reading, "encoding"> & { readonly signal?: AbortSignal };
 
 /** How a file is previewed, by its name. @throws never */
 export function previewKind(name: string, size: number): PreviewKind {
@@ -46,10 +48,19 @@ export async function readStart(file: OpenFile, signal?: AbortSignal): Promise<U
   return joined(end === 0 ? [] : await Array.fromAsync(file.read({ start: 0, end }, signal)));
 }
 
+/** The text at the start of a file; undefined if it is binary. */
+export async function readTextStart(
+  file: OpenFile,
+  { signal, encoding }: TextOptions = {},
+): Promise<StoredText | undefined> {
+  const bytes = await readStart(file, signal);
+  return await decodeStored(bytes, { isStart: file.info.size > bytes.length, encoding });
+}
+
 /** A whole small text; undefined if it is long or binary. */
 export async function readText(
   file: OpenFile,
-  signal?: AbortSignal,
+  options: TextOptions = {},
 ): Promise<StoredText | undefined> {
-  return file.info.size > textBytesMax ? undefined : decodeStored(await readStart(file, signal));
+  return file.info.size > textBytesMax ? undefined : await readTextStart(file, options);
 }

@@ -1,47 +1,66 @@
-// Stored texts in the encodings that people have them in: UTF-8, UTF-16 and Windows-1252. A text
-// that is decoded and encoded again has the same bytes, so an edit changes only what was edited.
+// Stored texts in any encoding. Unicode declares itself. For all else a library guesses, so every
+// page that shows such a text must name the guess.
 
 import { Buffer } from "node:buffer";
-import { wideEncodingOf } from "../../platform/disk/text_file.ts";
-
-export type TextEncoding = "utf-8" | "utf-16le" | "utf-16be" | "windows-1252";
+import { legacyEncodings } from "../../../shared/files/text_encodings.ts";
+import { unicodeEncodingOf } from "../../platform/disk/text_file.ts";
 
 /** A text with its byte order mark, if it has one. */
 export interface StoredText {
   readonly text: string;
-  readonly encoding: TextEncoding;
+  readonly encoding: string;
+  /** False if the bytes themselves prove the encoding. */
+  readonly isAssumed: boolean;
 }
 
-/** Control characters other than the bell, tabs, line ends, page breaks, Ctrl-Z and escape. */
-// deno-lint-ignore no-control-regex
-const binary = /[\x00-\x06\x0e-\x19\x1c-\x1f]/;
+/** How to read a text. */
+export interface Reading {
+  /** True if more bytes follow, so that the last character may be cut. */
+  readonly isStart?: boolean;
+  /** Replaces the guess. It does not apply to Unicode. */
+  readonly encoding?: string | undefined;
+}
 
-/** The text in these bytes; undefined if they are binary. With `isStart`, more bytes follow. */
-export function decodeStored(bytes: Uint8Array, { isStart = false } = {}): StoredText | undefined {
-  const wide = bytes.length > 1 ? wideEncodingOf(bytes) : undefined;
-  for (const encoding of wide ? [wide] : ["utf-8", "windows-1252"] as const) {
-    try {
-      const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
-      const text = decoder.decode(bytes, { stream: isStart });
-      // Exports of databases separate their fields by control characters, and are valid UTF-8.
-      return (encoding === "utf-8" ? text.includes("\0") : binary.test(text))
-        ? undefined
-        : { text, encoding };
-    } catch (error) {
-      if (!(error instanceof TypeError)) throw error;
-    }
+/** The text in these bytes; undefined if they are binary. */
+export async function decodeStored(
+  bytes: Uint8Array,
+  { isStart = false, encoding: chosen }: Reading = {},
+): Promise<StoredText | undefined> {
+  const declared = unicodeEncodingOf(bytes);
+  try {
+    const decoder = new TextDecoder(declared, { fatal: true, ignoreBOM: true });
+    const text = decoder.decode(bytes, { stream: isStart });
+    if (!text.includes("\0")) return { text, encoding: declared, isAssumed: false };
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
   }
-  return undefined;
+  const guess = await guessEncoding(bytes);
+  if (guess === undefined) return undefined;
+  const { default: iconv } = await import("iconv-lite");
+  const encoding = chosen ?? guess;
+  const text = iconv.decode(Buffer.from(bytes), encoding, { stripBOM: false });
+  return { text, encoding, isAssumed: true };
 }
 
 /** The bytes of a text, or the first character that its encoding does not have. */
-export function encodeStored({ text, encoding }: StoredText): Uint8Array | string {
-  if (encoding === "utf-8") return new TextEncoder().encode(text);
-  if (encoding === "utf-16le") return Buffer.from(text, "utf16le");
-  if (encoding === "utf-16be") return Buffer.from(text, "utf16le").swap16();
-  const all = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, at) => at));
-  const bytes = new Map([...all].map((character, byte) => [character, byte]));
-  const characters = [...text];
-  return characters.find((one) => !bytes.has(one)) ??
-    Uint8Array.from(characters, (one) => bytes.get(one) ?? 0);
+export async function encodeStored(
+  { text, encoding }: Pick<StoredText, "text" | "encoding">,
+): Promise<Uint8Array | string> {
+  if (encoding === "UTF-8") return new TextEncoder().encode(text);
+  const { default: iconv } = await import("iconv-lite");
+  const isKept = (part: string) =>
+    iconv.decode(iconv.encode(part, encoding), encoding, { stripBOM: false }) === part;
+  const lost = isKept(text) ? undefined : [...new Set(text)].find((one) => !isKept(one));
+  return lost ?? iconv.encode(text, encoding);
+}
+
+async function guessEncoding(bytes: Uint8Array): Promise<string | undefined> {
+  const { chardet } = await import("jschardet");
+  const detectEncodings = Object.keys(legacyEncodings);
+  const { encoding } = chardet.detect(bytes, {
+    includeEncodings: detectEncodings,
+    maxBytes: bytes.length,
+  });
+  const bare = (name: string) => name.toLowerCase().replaceAll("-", "");
+  return detectEncodings.find((name) => bare(name) === bare(encoding ?? ""));
 }

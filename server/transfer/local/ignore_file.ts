@@ -5,7 +5,7 @@
 import { resolve } from "node:path";
 import { printable } from "../../../shared/base/visible.ts";
 import { absoluteAdvice, type Slip, slipIn } from "../../../shared/sync/pattern_slips.ts";
-import { decodeLines } from "../../platform/disk/text_file.ts";
+import { decodeLines, isMisread } from "../../platform/disk/text_file.ts";
 
 /** One line that is neither empty nor a comment. */
 export interface PatternLine {
@@ -29,13 +29,6 @@ const patternLengthMax = 1024;
 const doubleStarsMax = 4;
 const shownLengthMax = 60;
 
-/** A file does not say which of these it is in. The wrong readings of a line match no real name. */
-// deno-fmt-ignore
-const legacyEncodings = [
-  "windows-1252", "windows-1250", "windows-1251", "windows-1253", "windows-1254", "windows-1257",
-  "iso-8859-2", "macintosh", "ibm866", "koi8-r", "shift_jis", "gbk", "big5", "euc-kr",
-];
-
 /** The lines of the ignore file `name`, which is in the local folder `path`. @throws never */
 export function patternLinesOf(
   bytes: Uint8Array,
@@ -46,7 +39,7 @@ export function patternLinesOf(
   const lines: PatternLine[] = [];
   for (const [at, line] of all.entries()) {
     const isCut = bytes.length > ignoreBytesMax && at === all.length - 1;
-    if (!isCut && /^(?:\s*#[^\r]*|\s*)$/.test(typeof line === "string" ? line : legacy(line))) {
+    if (!isCut && /^(?:\s*#[^\r]*|\s*)$/.test(line)) {
       continue;
     }
     const place = `${name}, line ${at + 1}`;
@@ -60,7 +53,7 @@ export function patternLinesOf(
 
 /** One line of an ignore file, or of --exclude. @throws never */
 export function patternLineOf(
-  line: string | Uint8Array,
+  text: string,
   place: string,
   relativeOf: (pattern: string) => string[] = () => [],
 ): PatternLine {
@@ -70,7 +63,6 @@ export function patternLineOf(
     if (inside.length === 0 || slip && !slip.meant) return slip;
     return { meant: [...new Set([...inside, ...slip?.meant ?? []])], advice: absoluteAdvice };
   };
-  const text = typeof line === "string" ? line : legacy(line);
   const isNegated = text.startsWith("!");
   // Without a `!` line, more files stay private, so its faults need only a warning.
   const unusable = (why: string): PatternLine =>
@@ -78,24 +70,17 @@ export function patternLineOf(
       ? { place, patterns: [], doubt: noMatch(text, why) }
       : { place, patterns: [], fault: why };
   if (text.length > patternLengthMax) return unusable("it is too long to match any name");
-  if (text.includes("\0")) return unusable("it is not text");
+  if (isMisread(text)) return unusable("it is not UTF-8 text; save the file as UTF-8");
   const slip = findSlip(text.replace(/^!/, ""));
   if (slip !== undefined && slip.meant === undefined) return unusable(slip.advice);
-  const written = typeof line === "string"
-    ? [line]
-    : legacyEncodings.map((encoding) => legacy(line, encoding));
-  const guessed = isNegated ? [] : written.flatMap((one) => findSlip(one)?.meant ?? []);
-  const all = [...written, ...guessed];
+  const guessed = isNegated ? [] : slip?.meant ?? [];
+  const all = [text, ...guessed];
   if (all.some((one) => one.split(/(?:\*{2,}\/)+/).length - 1 > doubleStarsMax)) {
     return unusable(`it has ** more than ${doubleStarsMax} times`);
   }
   // `Report [final].pdf` is a valid pattern, but does not match the file of that name.
   const literal = isNegated ? [] : all.map((one) => one.replace(/(?<!\\)[[\]]/g, "\\$&"));
   const patterns = [...new Set([...all, ...literal].map((one) => one.normalize("NFC")))];
-  if (typeof line !== "string") {
-    const doubt = "it is not UTF-8, so its encoding was guessed; save the file as UTF-8";
-    return { place, patterns, doubt };
-  }
   if (slip === undefined) return { place, patterns };
   if (guessed.length === 0) return { place, patterns, doubt: noMatch(text, slip.advice) };
   const doubt = `${shown(text)} is read as ${shown(guessed.join(", "))}: ${slip.advice}`;
@@ -138,8 +123,4 @@ function realPathOf(path: string): string | undefined {
 
 function shown(text: string): string {
   return printable(text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}…` : text);
-}
-
-function legacy(bytes: Uint8Array, encoding = "windows-1252"): string {
-  return new TextDecoder(encoding).decode(bytes);
 }

@@ -28,7 +28,7 @@ export function readUnsent(folder: string): string[] {
   const path = join(folder, unsentListName);
   if (infoAt(path)?.isFile !== true) return [];
   return decodeLines(readStart(path, Infinity)).flatMap((line) =>
-    typeof line === "string" && line.startsWith("/") ? [line.slice(1).normalize("NFC")] : []
+    line.startsWith("/") ? [line.slice(1).normalize("NFC")] : []
   );
 }
 

@@ -8,6 +8,8 @@ export const lazyModules = [
   "@zxcvbn-ts/core",
   "@zxcvbn-ts/language-common",
   "github-slugger",
+  "iconv-lite",
+  "jschardet",
   "markdown-it",
   "otpauth",
   "../../../web/client/encryption.ts",

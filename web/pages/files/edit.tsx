@@ -2,8 +2,11 @@
 
 import { folderOf } from "../../../shared/base/name.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
+import { encodingLabel, legacyEncodings } from "../../../shared/files/text_encodings.ts";
 import { filesHref, Folders } from "./file_list.tsx";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
+import { SelectField } from "../base/fields.tsx";
+import { TextNotice } from "../base/picture.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { baseOf, fileHref } from "../base/words.ts";
 import { bindForm, Form } from "../base/form.tsx";
@@ -14,6 +17,8 @@ export interface EditView {
   /** The version that saving replaces; "" if the file must not exist. */
   readonly cid: string;
   readonly text: string;
+  /** The guessed or chosen encoding of a text that is not Unicode. */
+  readonly encoding?: string | undefined;
   /** What somebody else has saved meanwhile. */
   readonly theirs?: string | undefined;
 }
@@ -28,11 +33,11 @@ export function editHref(name: string): string {
 
 /** The whole page. */
 export function EditPage({ view, frame }: PageProps<EditView>) {
-  const { name, cid, text, theirs } = view;
+  const { name, cid, text, theirs, encoding } = view;
   const form = bindForm(frame, saveTextForm, {
     subject: { name },
     shown: { text },
-    given: { cid },
+    given: { cid, ...encoding !== undefined && { encoding } },
   });
   return (
     <Page view={frame} title={`Edit ${name}`} page={pageOfName(name, frame)} look="order">
@@ -40,6 +45,7 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
         above={<Folders prefix={name} home={frame.user?.home} />}
         title={`${cid === "" ? "Write" : "Edit"} ${baseOf(name)}`}
       />
+      {encoding !== undefined && <EncodingChoice name={name} encoding={encoding} />}
       <Form {...form.props} look="stack">
         {/* Browsers drop the first line end of a text area. */}
         <textarea class="input editor" name="text" aria-label="Text" spellcheck={false}>
@@ -55,7 +61,7 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
           <button type="submit" class="btn btn-main">
             {theirs === undefined ? "Save" : "Replace it with my text"}
           </button>
-          {form.refused?.data["needsUtf8"] === true && (
+          {encoding !== undefined && (
             <button type="submit" class="btn" name="utf8">Save as UTF-8</button>
           )}
           <a class="btn" href={cid === "" ? filesHref({ prefix: folderOf(name) }) : fileHref(name)}>
@@ -64,6 +70,24 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
         </div>
       </Form>
     </Page>
+  );
+}
+
+function EncodingChoice({ name, encoding }: Readonly<Record<"name" | "encoding", string>>) {
+  const options = Object.keys(legacyEncodings).map((one) => [one, encodingLabel(one)] as const);
+  return (
+    <form method="get" action="/ui/edit" class="stack encoding-choice">
+      <TextNotice sign="looking" tone="wanted">
+        This file does not state its encoding. It is shown as{" "}
+        {encodingLabel(encoding)}. If the text looks garbled, choose another encoding before you
+        edit it.
+      </TextNotice>
+      <input type="hidden" name="name" value={name} />
+      <div class="tools">
+        <SelectField label="Encoding" name="encoding" value={encoding} options={options} />
+        <button type="submit" class="btn">Reopen</button>
+      </div>
+    </form>
   );
 }
 

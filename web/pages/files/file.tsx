@@ -6,6 +6,7 @@ import { folderOf } from "../../../shared/base/name.ts";
 import { formatBinarySize, formatSize } from "../../../shared/base/units.ts";
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
+import { encodingLabel } from "../../../shared/files/text_encodings.ts";
 import { dag, dagLevels } from "../../charts/dag.ts";
 import { type FrameView, Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { editHref } from "./edit.tsx";
@@ -44,6 +45,11 @@ import { pickerPath } from "./transfer.tsx";
 
 const fewBlocks = 200;
 
+interface PreviewProps extends Pick<FileView, "preview" | "markdown" | "assumedEncoding"> {
+  readonly name: string;
+  readonly query?: string;
+}
+
 /** The whole page. */
 export function FilePage({ view, frame }: PageProps<FileView>) {
   const { file, preview } = view;
@@ -63,6 +69,7 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
       <Live part={partOf(view)} seconds={5}>
         <FileHead view={view} />
       </Live>
+      {view.isEncrypted && <Encrypted view={view} />}
       {!isShownFirst(view) && blocks}
       <div class={`cols block ${preview === "none" ? "" : "cols-21"}`}>
         {(preview !== "none" || view.isEditable) && (
@@ -72,6 +79,7 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
               name={view.file.name}
               preview={view.preview}
               markdown={view.markdown}
+              assumedEncoding={view.assumedEncoding}
               query={view.file.stale ? "?stale=1" : ""}
             />
           </div>
@@ -87,9 +95,6 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
             )
             : <About view={view} />}
           {frame.assets.offline && <KeepInTab name={file.name} frame={frame} />}
-          {view.decryptScript !== null && (
-            <DecryptBox name={file.name} script={view.decryptScript} stale={view.file.stale} />
-          )}
         </div>
       </div>
       {isShownFirst(view) && blocks}
@@ -136,7 +141,18 @@ function KeepInTab({ name, frame }: { readonly name: string; readonly frame: Fra
   );
 }
 
-/** Its script comes when it is opened, and the key does not leave the browser. */
+function Encrypted({ view: { file, decryptScript } }: { readonly view: FileView }) {
+  return (
+    <div class="block-s stack">
+      <p>This file was encrypted before its upload, so it has no preview.</p>
+      {decryptScript !== null && (
+        <DecryptBox name={file.name} script={decryptScript} stale={file.stale} />
+      )}
+    </div>
+  );
+}
+
+/** It loads its own script, and the key does not leave the browser. */
 function DecryptBox(
   { name, script, stale }: {
     readonly name: string;
@@ -147,13 +163,14 @@ function DecryptBox(
   return (
     <details
       class="fact"
+      open
       data-decrypt={name}
       data-script={script}
       data-stale={stale ? "1" : undefined}
       hidden
     >
-      <summary>Decrypt it in this browser…</summary>
-      <p>For files that were encrypted before the upload. The key never leaves this browser.</p>
+      <summary>Decrypt it in this browser</summary>
+      <p>The key never leaves this browser.</p>
       <form class="acts">
         <input
           class="input"
@@ -172,14 +189,28 @@ function DecryptBox(
 }
 
 function partOf({ file, from }: FileView): string {
-  return `/ui/part/file?${new URLSearchParams({ name: file.name, from: String(from) })}`;
+  return `/ui/part/file?${new URLSearchParams({
+    name: file.name,
+    from: String(from),
+    shown: file.cid,
+  })}`;
 }
 
 /** The response to a poll. The preview between its two parts must keep playing. */
-export function FilePart({ view }: { readonly view: FileView }) {
+export function FilePart({ view, shown }: {
+  readonly view: FileView;
+  /** The CID of the version whose content the page shows. */
+  readonly shown?: string | undefined;
+}) {
   return (
     <>
       <FileHead view={view} />
+      {shown !== undefined && shown !== view.file.cid && (
+        <TextNotice sign="looking" tone="wanted">
+          <b>This file has changed.</b> The page below still shows the earlier version.{" "}
+          <a href={fileHref(view.file.name)}>Show the current version</a>
+        </TextNotice>
+      )}
       {view.home === undefined && (
         <div id="blocks" hx-swap-oob="innerMorph">
           <Blocks view={view} />
@@ -304,12 +335,21 @@ function ContentLinks({ view }: { readonly view: FileView }) {
 }
 
 /** The preview of a file. `query` chooses one of its versions. */
-export function Preview(
-  { name, preview, markdown, query = "" }:
-    & Pick<FileView, "preview">
-    & Partial<Pick<FileView, "markdown">>
-    & { readonly name: string; readonly query?: string },
-) {
+export function Preview({ assumedEncoding, ...content }: PreviewProps) {
+  return (
+    <>
+      {assumedEncoding !== undefined && (
+        <p class="caption">
+          This file does not state its encoding. It is shown as{" "}
+          {encodingLabel(assumedEncoding)}, which is a guess. A download has the original bytes.
+        </p>
+      )}
+      <Content {...content} />
+    </>
+  );
+}
+
+function Content({ name, preview, markdown, query = "" }: PreviewProps) {
   if (markdown) return <article class="preview prose">{raw(markdown)}</article>;
   const isText = preview === "text";
   const isFramed = isText || preview === "pdf";
@@ -329,6 +369,11 @@ export function Preview(
         {...(isText ? { sandbox: "" } : {})}
       >
       </iframe>
+      {!isText && (
+        <p class="caption no-viewer">
+          This browser cannot show PDF files. Download the file to read it.
+        </p>
+      )}
       <figcaption>
         {inTab}
         {isText && <span>Shows up to the first 256 KiB</span>}

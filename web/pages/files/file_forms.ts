@@ -51,9 +51,17 @@ export const restoreKeptForm = {
   fields: {},
 } as const satisfies FormSpec;
 
-/** The editor. `cid` is "" if the file must not exist. A missing text is not an empty one. */
+/**
+ * The editor. `cid` is "" if the file must not exist. A missing text is not an empty one.
+ * `encoding` is the one in which the page showed a text that is not Unicode.
+ */
 export const saveTextForm = {
   action: "/ui/forms/file/save",
   subject: ["name"],
-  fields: { cid: v.optional(v.string()), text: v.optional(v.string()), utf8: v.boolean() },
+  fields: {
+    cid: v.optional(v.string()),
+    text: v.optional(v.string()),
+    encoding: v.optional(v.string()),
+    utf8: v.boolean(),
+  },
 } as const satisfies FormSpec;

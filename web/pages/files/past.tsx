@@ -27,7 +27,11 @@ export interface PastView extends TimesView {
   /** See FilesView. */
   readonly stale: boolean;
   /** The file whose preview is open. */
-  readonly file: { readonly name: string; readonly preview: PreviewKind } | null;
+  readonly file: {
+    readonly name: string;
+    readonly preview: PreviewKind;
+    readonly assumedEncoding?: string | undefined;
+  } | null;
 }
 
 /** The whole page. */

@@ -5,6 +5,7 @@
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { formatBinarySize } from "../../../../shared/base/units.ts";
+import { legacyEncodings } from "../../../../shared/files/text_encodings.ts";
 import { EditPage, type EditView } from "../../../../web/pages/files/edit.tsx";
 import { baseOf, fileHref } from "../../../../web/pages/base/words.ts";
 import { openIfThere } from "../../../engine/files/pool_reads.ts";
@@ -44,10 +45,15 @@ async function editView(
   pool: Pool,
   { name, request }: { readonly name: string; readonly request: Request },
 ): Promise<EditView> {
-  const isNew = new URL(request.url).searchParams.has("new");
-  const file = isNew ? await openIfThere(name, pool) : await pool.open(name);
-  const text = file === undefined ? "" : (await readText(file, request.signal))?.text;
-  if (text !== undefined) return { name, cid: file?.info.cid ?? "", text: typedOf(text) };
+  const query = new URL(request.url).searchParams;
+  const file = query.has("new") ? await openIfThere(name, pool) : await pool.open(name);
+  if (file === undefined) return { name, cid: "", text: "" };
+  const chosen = checkedEncoding(query.get("encoding") ?? undefined);
+  const stored = await readText(file, { signal: request.signal, encoding: chosen });
+  if (stored !== undefined) {
+    const encoding = stored.isAssumed ? stored.encoding : undefined;
+    return { name, cid: file.info.cid, text: typedOf(stored.text), encoding };
+  }
   const limit = formatBinarySize(textBytesMax);
   const why = `Cannot edit ${name}: only text files of up to ${limit} can be edited`;
   throw new SkyringError("bad_request", why);
@@ -55,7 +61,9 @@ async function editView(
 
 async function saveText(
   ui: Ui,
-  { subject, values: { cid, text, utf8 }, request: { signal } }: FormInput<typeof saveTextForm>,
+  { subject, values: { cid, text, encoding, utf8 }, request: { signal } }: FormInput<
+    typeof saveTextForm
+  >,
 ): Promise<{ told: string; next: string }> {
   const { pool, caller } = ui.services;
   if (cid === undefined || text === undefined) {
@@ -65,7 +73,7 @@ async function saveText(
   assertMay(caller, cid === "" ? "create" : "write", name);
   const edit = { name, cid: cid === "" ? cid : parseCid(cid), text: typedOf(text) } as const;
   try {
-    await save(edit, { pool, signal, isUtf8: utf8 });
+    await save(edit, { pool, signal, isUtf8: utf8, shownAs: checkedEncoding(encoding) });
   } catch (error) {
     if (!hasCode(error, "precondition_failed", "exists", "not_found")) throw error;
     const why = await openIfThere(name, pool) === undefined
@@ -75,6 +83,11 @@ async function saveText(
     throw new SkyringError(error.code, `Not saved: ${why}`, { data: { changed: name } });
   }
   return { told: `${baseOf(name)} was saved.`, next: fileHref(name) };
+}
+
+function checkedEncoding(name: string | undefined): string | undefined {
+  if (name === undefined || Object.hasOwn(legacyEncodings, name)) return name;
+  throw new SkyringError("bad_request", `Cannot use the encoding ${name}: it is not supported`);
 }
 
 /** A save follows a rename of the file's folder, instead of recreating the old one. */
@@ -110,24 +123,34 @@ function withLineEnds(typed: string, before: string): string {
 
 async function save(
   { name, cid, text }: Edit,
-  { pool, signal, isUtf8 }: {
+  { pool, signal, isUtf8, shownAs }: {
     readonly pool: Pool;
     readonly signal: AbortSignal;
     /** Whether the visitor has agreed to give up the file's encoding. */
     readonly isUtf8: boolean;
+    readonly shownAs: string | undefined;
   },
 ): Promise<void> {
   const file = await openIfThere(name, pool);
-  const { text: before = "", encoding = "utf-8" } = (file && await readText(file, signal)) ?? {};
+  const stored = file && await readText(file, { signal, encoding: shownAs });
+  const { text: before = "", encoding = "UTF-8" } = stored ?? {};
+  const isSame = before !== "" && typedOf(before) === text && !(isUtf8 && encoding !== "UTF-8");
   // Also after a try whose answer was lost.
-  if (file !== undefined && !file.info.stale && before !== "" && typedOf(before) === text) return;
+  if (file !== undefined && !file.info.stale && isSame) return;
   const lines = withLineEnds(text, before);
-  // Without the mark, Excel and Notepad would go on reading the file as Windows-1252.
+  // Without the mark, Excel and Notepad would keep reading the file in its old encoding.
   const mark = isUtf8 || before.startsWith(byteOrderMark) ? byteOrderMark : "";
-  const bytes = encodeStored({ text: mark + lines, encoding: isUtf8 ? "utf-8" : encoding });
+  // The editor shows bytes that are invalid in the encoding as U+FFFD, so saving would lose them.
+  if (stored?.isAssumed && before.includes("\ufffd") && text.includes("\ufffd")) {
+    const why = `Cannot save: the characters shown as \ufffd are not valid in ${encoding}. ` +
+      "Choose another encoding, or replace them";
+    throw new SkyringError("bad_request", why);
+  }
+  const bytes = await encodeStored({ text: mark + lines, encoding: isUtf8 ? "UTF-8" : encoding });
   if (typeof bytes === "string") {
-    const why = `Cannot save: this file is in Windows-1252, which cannot encode “${bytes}”`;
-    throw new SkyringError("bad_request", why, { data: { needsUtf8: true } });
+    const why = `Cannot save: ${encoding} cannot encode “${bytes}”. If the rest of the text is ` +
+      "readable, save it as UTF-8";
+    throw new SkyringError("bad_request", why);
   }
   if (bytes.length > textBytesMax) {
     const limit = formatBinarySize(textBytesMax);
@@ -149,12 +172,13 @@ async function afterRefusal(
   { services: { pool } }: Ui,
   { name, refused: { typed, data } }: { readonly name: string; readonly refused: RefusedForm },
 ): Promise<EditView> {
-  const kept = { name, cid: String(typed["cid"] ?? ""), text: "" };
+  const encoding = Object.keys(legacyEncodings).find((one) => one === typed["encoding"]);
+  const kept = { name, cid: String(typed["cid"] ?? ""), text: "", encoding };
   const changed = data["changed"];
   if (typeof changed !== "string") return kept;
   try {
     const file = await openIfThere(changed, pool);
-    const theirs = file && (await readText(file))?.text;
+    const theirs = file && (await readText(file, { encoding }))?.text;
     return { ...kept, cid: file?.info.cid ?? "", theirs: theirs && typedOf(theirs) };
   } catch {
     return kept; // the next try asks again

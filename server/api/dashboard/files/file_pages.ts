@@ -70,7 +70,12 @@ export function routeFilePages(app: App, ui: Ui): void {
       files.one(name, { ...windowOf(req.raw), isPart: true }),
     );
     const isMember = services.caller.role !== "admin";
-    return part(req.raw, view === undefined ? FileGone({ name, isMember }) : FilePart({ view }));
+    return part(
+      req.raw,
+      view === undefined
+        ? FileGone({ name, isMember })
+        : FilePart({ view, shown: req.query("shown") }),
+    );
   });
   openTo(app, "member").get("/ui/part/share", async ({ req }) => {
     const file = await undefinedIf(

@@ -49,7 +49,8 @@ export function routePreview(app: App, services: Services): void {
       });
     }
     const bytes = mayBeText(name) ? await readStart(file, request.signal) : undefined;
-    const text = bytes && decodeStored(bytes, { isStart: file.info.size > bytes.length })?.text;
+    const text = bytes &&
+      (await decodeStored(bytes, { isStart: file.info.size > bytes.length }))?.text;
     if (bytes === undefined || text === undefined && kind !== "text") {
       throw new SkyringError("not_found", "Cannot preview that kind of file");
     }

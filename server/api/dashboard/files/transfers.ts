@@ -85,7 +85,9 @@ async function rename(
   const answer = (change: Outcome): OrderDone => {
     const [failure] = change.stayed;
     if (change.files === 0 && failure) throw new SkyringError("conflict", failure.detail);
-    const told = failure ? changeWords(change, "renamed", [from]) : `${baseOf(from)} was renamed to ${as}.`;
+    const told = failure
+      ? changeWords(change, "renamed", [from])
+      : `${baseOf(from)} was renamed to ${as}.`;
     return { next, result: resultOf(change, { told, folder, pair }) };
   };
   // A rename refuses a taken folder name, because the user would not expect a merge.

@@ -13,13 +13,14 @@ import {
   UndoPage,
   type UndoView,
 } from "../../../../web/pages/files/undo.tsx";
+import type { OpenFile } from "../../../engine/files/pool.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { previewKind } from "../../http/previews.ts";
+import { previewKind, readTextStart } from "../../http/previews.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { readAt } from "../../rest/files/asked_pool.ts";
-import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
+import { page, part, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { mayBeOutdated } from "../views/file_views.ts";
 import { currentFolder } from "./file_pages.ts";
 import { deviceNames, findIncident, recoveryPage, routeRecoveryForms } from "./recovery.ts";
@@ -129,7 +130,7 @@ async function pastView(services: Services, { url, signal }: Request): Promise<P
   const row = queryInteger(query.get("row") ?? "0", { name: "row", min: 0, max: 1e9 });
   const level = await past.level(prefix, { from: row, limit: pageRows });
   const stale = mayBeOutdated(services);
-  const size = name === null ? 0 : (await past.open(name, { stale })).info.size;
+  const file = name === null ? null : await pastFile(name, await past.open(name, { stale }));
   return {
     stale,
     ...await undo.marks(prefix, signal, query.get("marks") === "all" ? 0 : at),
@@ -139,8 +140,14 @@ async function pastView(services: Services, { url, signal }: Request): Promise<P
     level,
     row,
     mayRestore: prefix !== "" && may(caller, "write", prefix),
-    file: name === null ? null : { name, preview: previewKind(name, size) },
+    file,
   };
+}
+
+async function pastFile(name: string, file: OpenFile): Promise<PastView["file"]> {
+  const preview = previewKind(name, file.info.size);
+  const text = preview === "text" ? await unlessRefused(readTextStart(file)) : undefined;
+  return { name, preview, assumedEncoding: text?.isAssumed ? text.encoding : undefined };
 }
 
 async function undoView(

@@ -8,8 +8,7 @@ import { isShownPicture } from "../../../../shared/files/file_kind.ts";
 import type { ContentView } from "../../../../web/pages/base/file_view.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
-import { mayBeText, readStart, textBytesMax } from "../../http/previews.ts";
-import { decodeStored } from "../../http/stored_text.ts";
+import { mayBeText, readTextStart, textBytesMax } from "../../http/previews.ts";
 import { renderMarkdown } from "./markdown.ts";
 
 const ageHeader = "age-encryption.org/v1\n";
@@ -19,8 +18,10 @@ const markdownBytesMax = 128 * 1_024;
 
 /** The view; without the parts that the pool cannot give soon. */
 export async function contentView(file: FileInfo, pool: Pool): Promise<ContentView> {
-  const parts = await Promise.all([partsOf(file, pool), encryptionOf(file, pool)].map(ifSoon));
-  return Object.assign({}, ...parts);
+  const [parts, encryption] = await Promise.all(
+    [partsOf(file, pool), encryptionOf(file, pool)].map(ifSoon),
+  );
+  return encryption?.isEncrypted ? encryption : { ...parts, ...encryption };
 }
 
 async function encryptionOf({ name, size }: FileInfo, pool: Pool): Promise<ContentView> {
@@ -38,12 +39,13 @@ async function ifSoon(part: Promise<ContentView>): Promise<ContentView> {
 async function partsOf({ name, size, stale }: FileInfo, pool: Pool): Promise<ContentView> {
   if (isShownPicture({ name, size })) return await pool.adjacentPictures(name);
   if (!mayBeText(name)) return {};
-  const bytes = await readStart(await pool.open(name));
-  const text = decodeStored(bytes, { isStart: size > bytes.length })?.text.replace(/^\ufeff/, "");
-  if (text === undefined) return {};
+  const stored = await readTextStart(await pool.open(name));
+  if (stored === undefined) return {};
+  const text = stored.text.replace(/^\ufeff/, "");
   const isRendered = /\.(md|markdown)$/i.test(name) && size <= markdownBytesMax;
   return {
     isText: size > 0,
+    assumedEncoding: stored.isAssumed ? stored.encoding : undefined,
     isEditable: size <= textBytesMax,
     markdown: isRendered ? await renderMarkdown(text, name, { stale }) : undefined,
   };

@@ -182,7 +182,11 @@ export function createFileViews(services: Services, views: Views): FileViews {
         nodes: views.members(),
         ...caller.role === "admin" && { tabs: await tabsOf(rows) },
         copiesKnown: views.copiesKnown(),
-        preview: content.isText ? "text" : previewKind(file.name, file.size),
+        preview: content.isEncrypted
+          ? "none"
+          : content.isText
+          ? "text"
+          : previewKind(file.name, file.size),
         ...content,
         ...await visitorOf(services),
         mayWrite: may(caller, "write", name),

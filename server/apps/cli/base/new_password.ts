@@ -9,17 +9,13 @@ import { askHidden } from "../../../command/secrets.ts";
 
 /** The password; undefined if no flag asks for one, unless it `isNeeded`. @throws {CliFailure} */
 export function newPassword(
-  { args: { flags }, userFolder, terminal }: Command<{ password: true; "password-file": string }>,
+  { args: { flags }, userFolder }: Command<{ password: true; "password-file": string }>,
   question: string,
   isNeeded = flags.has("password"),
 ): string | undefined {
   const file = flags.get("password-file");
   if (file !== undefined) {
-    const text = readTextFile(resolve(userFolder, file), () =>
-      terminal.warn(
-        `${file} is not UTF-8, so it is read as Windows-1252; if the password does not work, ` +
-          "save the file as UTF-8 and set the password again",
-      ));
+    const text = readTextFile(resolve(userFolder, file));
     if (text === undefined) throw misuse(`Cannot use --password-file ${file}: no such file`);
     // `echo word > file` in cmd.exe ends the line with a space.
     const lines = text.split("\n").map((line) => line.trimEnd()).filter((line) => line !== "");

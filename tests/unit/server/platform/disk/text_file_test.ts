@@ -20,8 +20,8 @@ function read(content: string | Uint8Array): string | undefined {
 Deno.test("readTextFile() gives one text for all encodings and line ends", () => {
   for (const form of [text, windows, `\uFEFF${windows}`, text.replaceAll("\n", "\r")]) {
     assert.equal(read(form), text);
-    assert.equal(read(Buffer.from(form, "utf16le")), text);
-    assert.equal(read(Buffer.from(form, "utf16le").swap16()), text);
+    assert.equal(read(Buffer.from(`\uFEFF${form}`, "utf16le")), text);
+    assert.equal(read(Buffer.from(`\uFEFF${form}`, "utf16le").swap16()), text);
   }
   assert.equal(read(""), "");
   assert.equal(read(`\uFEFFa\n\uFEFFb\n`), "a\nb\n");
@@ -30,18 +30,11 @@ Deno.test("readTextFile() gives one text for all encodings and line ends", () =>
 
 Deno.test("readTextFile() names the line that it would have to guess", () => {
   const refusal = { code: "bad_setting", message: /line 2 is not UTF-8/ };
-  // Ключ in Windows-1251, hasło in Windows-1250, and no text.
-  for (const hex of ["caebfef7", "686173b36f", "61620000"]) {
+  // Ключ in Windows-1251, hasło in Windows-1250, "mê" or "mę", appended UTF-16, and no text.
+  for (const hex of ["caebfef7", "686173b36f", "6dea", "62000d00", "61620000"]) {
     assert.throws(() => read(Buffer.from(`610a${hex}0a`, "hex")), refusal);
   }
   assert.match(read(Buffer.from("2320caebfef70a6b65790a", "hex")) ?? "", /\nkey\n$/);
-});
-
-Deno.test("readTextFile() reads Western text, and lines that another shell has appended", () => {
-  assert.equal(read(Buffer.from("a\r\nGrö\xdfe\x80\r\n", "latin1")), "a\nGröße€\n");
-  const wide = (text: string) => Buffer.from(text, "utf16le");
-  assert.equal(read(Buffer.concat([Buffer.from("ä\n"), wide("bü\r\n")])), "ä\nbü\n");
-  assert.equal(read(Buffer.concat([wide("\uFEFFä\r\n"), Buffer.from("bü\n")])), "ä\nbü\n");
 });
 
 Deno.test("readTextFile() tells a missing file from one that it cannot use", () => {

@@ -96,12 +96,12 @@ Deno.test("a correct pattern gets no warning", () => {
   assert.deepEqual(rulesOf(right.join("\n")).warnings, []);
 });
 
-Deno.test("patterns count in old encodings, and beside lines that cannot be used", () => {
+Deno.test("a line that cannot be used stops uploads, and the other patterns still count", () => {
   const legacy = { "Küche": "4bfc636865", "Ключи": "caebfef7e8", "秘密": "94e996a7" };
   for (const [name, hex] of Object.entries(legacy)) {
     const rules = rulesOf(Buffer.from(`${hex}2f0d0a`, "hex"));
-    assert.deepEqual([`a/${name}/x`, "a/Köche/x"].map(rules.ignores), [true, false]);
-    assert.match(rules.warnings.join(), /line 1: it is not UTF-8/);
+    assert.match(rules.faultAbove(`a/${name}/x`) ?? "", /until a\/.skyringignore, line 1 is/);
+    assert.match(rules.warnings.join(), /line 1 is unusable: it is not UTF-8/);
   }
   const deep = `a/${"x/".repeat(40)}z`;
   for (

@@ -10,23 +10,23 @@ function passwordIn(text: string, encoding: "utf8" | "utf16le" | "latin1"): stri
   try {
     Deno.writeFileSync(path, Buffer.from(text, encoding));
     const command = { args: { flags: new Map([["password-file", path]]) }, userFolder: "/" };
-    const warnings: string[] = [];
-    const terminal = { warn: (line: string) => warnings.push(line) };
-    const password = newPassword({ ...command, terminal } as unknown as Command, "Password");
-    assert.equal(/read as Windows-1252/.test(warnings.join()), encoding === "latin1");
-    return password;
+    return newPassword(command as unknown as Command, "Password");
   } finally {
     Deno.removeSync(path);
   }
 }
 
 Deno.test("newPassword() takes the one line of a file, in any usual form", () => {
-  for (const encoding of ["utf8", "utf16le", "latin1"] as const) {
+  for (const [encoding, mark] of [["utf8", ""], ["utf16le", "\uFEFF"]] as const) {
     for (const form of ["_", "_\n", "_ \r\n", "\r\n_\r\n\r\n", "_\n  \n", "_\r\r"]) {
-      assert.equal(passwordIn(form.replace("_", "# grüne Wiese"), encoding), "# grüne Wiese");
+      assert.equal(
+        passwordIn(mark + form.replace("_", "# grüne Wiese"), encoding),
+        "# grüne Wiese",
+      );
     }
   }
   assert.throws(() => passwordIn("#\xca\xeb\xfe\xf7", "latin1"), /save it as UTF-8/);
+  assert.throws(() => passwordIn("grüne Wiese", "latin1"), /save the file as UTF-8/);
   assert.throws(() => passwordIn("\n", "utf8"), /it is empty/);
   assert.throws(() => passwordIn("anna\nsecret\n", "utf8"), /it has 2 lines/);
 });
