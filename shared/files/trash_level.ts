@@ -112,6 +112,12 @@ export interface TrashSelection {
   readonly operation?: string | undefined;
 }
 
+/** What to count in the trash. */
+export interface TrashSizeQuery extends Pick<TrashSelection, "by" | "since"> {
+  /** Leaves out the markers of folders, as every figure for people does. */
+  readonly skipsMarkers?: boolean;
+}
+
 /** Selects one of several deleted files that have the same name. */
 export function pickOf({ name, cid }: Pick<Deleted, "name" | "cid">): string {
   return `${name}\t${cid}`;

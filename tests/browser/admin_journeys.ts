@@ -68,7 +68,7 @@ export async function setUpBackup(
   await expectPage(page, "target", /Check the access key and its secret/);
   const script =
     `\ufeff# $Env:AWS_SECRET_ACCESS_KEY="old"\r\n$Env:AWS_SECRET_ACCESS_KEY="${store.secret}"\r\n`;
-  await upload(page, "credentials", Buffer.from(`\ufeff${script}`, "utf16le"));
+  await upload(page, "credentials", Buffer.from(script, "utf16le"));
   await press(page, "Test and continue");
   await expectPage(page, "key", /The target works.*skyring rescue/s);
   await press(page, "Start the backup");

@@ -84,3 +84,16 @@ Deno.test("a folder stays when the dashboard deletes or moves its last file", ()
     assert.match(told, /2 empty folders were deleted/);
     assert.deepEqual(await rows(), ["in/"]);
   }));
+
+Deno.test("a deletion, the trash, a restore and a purge count the same files", () =>
+  withOffice(async ({ anna }) => {
+    await send(anna, "files/folder", "folder=anna/&name=d");
+    await send(anna, "files/folder", "folder=anna/d/&name=empty");
+    await put(anna, "d/a", "d/b");
+    for (const [form, verb] of [["restore", "Restored"], ["delete", "Deleted"]]) {
+      assert.match(await send(anna, "files/delete", "folder=anna/&pick=anna/d/"), /2 files were/);
+      assert.match((await anna("GET /ui/trash?prefix=anna/")).text, /2 deleted files can be/);
+      const told = await send(anna, `trash/${form}`, "prefix=anna/&pick=anna/d/");
+      assert.match(told, new RegExp(`${verb} 2 files, 6 B\\.<`));
+    }
+  }));

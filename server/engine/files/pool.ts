@@ -16,7 +16,7 @@ import type {
 } from "../../../shared/files/file_record.ts";
 import type { NameQuery } from "../names/name_search.ts";
 import type { IndexedReads } from "./indexed_reads.ts";
-import type { TrashPlace, TrashRow, TrashSelection } from "../../../shared/files/trash_level.ts";
+import type { TrashPlace, TrashRow, TrashSizeQuery } from "../../../shared/files/trash_level.ts";
 import type {
   RecentChange,
   RecentPage,
@@ -344,7 +344,7 @@ export interface TrashViews {
   /** How many files the trash has below a prefix, and the bytes of their contents. */
   trashSize(
     prefix: string,
-    options?: Viewer & Pick<TrashSelection, "by" | "since">,
+    options?: Viewer & TrashSizeQuery,
   ): Promise<{ readonly files: number; readonly bytes: number }>;
   /** One page of a folder's trash, grouped by subfolder and limited to files below `prefixes`. */
   trashLevel(prefixes: readonly string[], query: TrashLevelQuery): Promise<TrashLevel>;

@@ -74,6 +74,7 @@ export function createTrashViews(ports: PoolPorts, trashMoves: TrashMoves): Tras
       if (indexed) return indexed[1];
       const [size, isSelected] = [{ files: 0, bytes: 0 }, trashFilter(selection)];
       for await (const file of deletedFiles(ports, { prefix, mayRead })) {
+        if (selection.skipsMarkers && file.name.endsWith("/")) continue;
         if (isSelected(file)) [size.files, size.bytes] = [size.files + 1, size.bytes + file.size];
       }
       return size;

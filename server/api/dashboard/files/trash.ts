@@ -141,7 +141,7 @@ async function olderWords(
 ): Promise<string> {
   let files = -taken;
   for (const folder of picks.filter((pick) => pick.endsWith("/"))) {
-    files += (await pool.trashSize(folder)).files;
+    files += (await pool.trashSize(folder, { skipsMarkers: true })).files;
   }
   return files > 0 ? ` The trash keeps ${counted(files, "file")} from earlier deletions.` : "";
 }

@@ -3,7 +3,7 @@
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { mayPurge } from "../../../../shared/files/purge_rights.ts";
-import type { TrashSelection } from "../../../../shared/files/trash_level.ts";
+import type { TrashSizeQuery } from "../../../../shared/files/trash_level.ts";
 import { totalOf } from "../../../../shared/names/folder_level.ts";
 import { type Action, allowedBelow, homeOf, may } from "../../../../shared/access/people/rights.ts";
 import type { TrashView } from "../../../../web/pages/files/trash.tsx";
@@ -21,8 +21,8 @@ export async function trashTotals(
 ): Promise<
   Pick<TrashView, "total" | "foreign" | "held" | "isHeld" | "mayRestoreAll" | "mayChange">
 > {
-  const total = await pool.trashSize(prefix);
-  const sizeOf = async (folder: string, selection: TrashSelection = {}): Promise<Total> =>
+  const total = await pool.trashSize(prefix, { skipsMarkers: true });
+  const sizeOf = async (folder: string, selection: TrashSizeQuery = {}): Promise<Total> =>
     await undefinedIf("forbidden", pool.trashSize(folder, selection)) ?? totalOf([]);
   const sum = async (folders: readonly string[], read: (folder: string) => Promise<Total>) =>
     totalOf(await Promise.all(folders.map((folder) => read(folder))));
@@ -34,7 +34,7 @@ export async function trashTotals(
       allowed("delete", below).flatMap((folder) =>
         mayPurge(caller, folder) ? folder : owned.filter((home) => home.startsWith(folder))
       ),
-      (folder) => sizeOf(folder, { since }),
+      (folder) => sizeOf(folder, { since, skipsMarkers: true }),
     );
   const holds = [...undoFor(caller).heldSince()];
   const held = await Promise.all(holds.map(([folder, since]) => {
@@ -48,7 +48,7 @@ export async function trashTotals(
     held: totalOf(held).files,
     isHeld: ({ name, deletedAt }) =>
       holds.some(([folder, since]) => name.startsWith(folder) && deletedAt >= since),
-    mayRestoreAll: restorable >= total.files,
+    mayRestoreAll: restorable >= (await sizeOf(prefix)).files,
     mayChange: restorable > 0 || (await sum(allowed("delete", prefix), sizeOf)).files > 0,
   };
 }

@@ -6,7 +6,7 @@ import { formatSize } from "../../../../shared/base/units.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { type AuditPorts, newAuditEntry, storeAuditEntry } from "../../access/people/audit.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
-import { changeEach, type Work } from "./work.ts";
+import { changeEach, isCounted, type Work } from "./work.ts";
 
 /** Who purges, and where that is logged. */
 export interface Purger extends AuditPorts {
@@ -59,7 +59,7 @@ export async function purgeFiles(
       if (result === "foreign") return void (tally.foreign = (tally.foreign ?? 0) + 1);
       if (result === "overridden") overridden++;
       done.push(file);
-      tally.files++;
+      if (isCounted(file)) tally.files++;
       tally.bytes += file.size;
     });
   } finally {

@@ -92,8 +92,7 @@ export async function changeTrashPage(
   requireWhole({ stale });
   const restoreAndCount = async (file: DeletedFile): Promise<void> => {
     if (await isWithheld?.(file) || !await restore(file)) return;
-    // "Undo" compares its count with that of the deletion, which leaves out folder markers.
-    if (!isUndo || isCounted(file)) tally.files++;
+    if (isCounted(file)) tally.files++;
     tally.bytes += file.size;
   };
   const restorePage = (): Promise<void> => changeEach(work, due, restoreAndCount);

@@ -16,7 +16,7 @@ import {
 } from "../bulk/trash_pages.ts";
 import type { Pass } from "../bulk/runner.ts";
 import { purgeFiles } from "../bulk/purges.ts";
-import { isAfter, isLater, listPage } from "../bulk/work.ts";
+import { isAfter, isCounted, isLater, listPage } from "../bulk/work.ts";
 import type { FolderPorts } from "./attachments.ts";
 import {
   type FolderWork,
@@ -74,9 +74,9 @@ export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> 
         assertNoObstacles("these files", obstacles);
       }
       const total = (picks ?? since ?? operation) === undefined
-        ? (await pool.trashSize(prefix)).files
+        ? (await pool.trashSize(prefix, { skipsMarkers: true })).files
         : (await readTrash(pool, { prefix, limit: countedMax })).files
-          .filter(changeFilter(request)).length;
+          .filter(changeFilter(request)).filter(isCounted).length;
       return {
         ...request,
         what: picks

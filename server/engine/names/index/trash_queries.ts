@@ -1,7 +1,7 @@
 // Index queries for deleted files and earlier versions. They ignore permissions.
 
 import { folderOf } from "../../../../shared/base/name.ts";
-import type { TrashRow, TrashSelection } from "../../../../shared/files/trash_level.ts";
+import type { TrashRow, TrashSizeQuery } from "../../../../shared/files/trash_level.ts";
 import { hiddenFrom } from "../../../../shared/names/own_names.ts";
 import { type IndexTables, kinds, prefixRange, type StoredFolder, trees } from "./index_tables.ts";
 import type { IndexedRecord } from "./record_facts.ts";
@@ -58,11 +58,19 @@ function readTombstones(tables: IndexTables, { prefix, after, since = 0, limit }
 /** Counts the deleted files and deleted folder entries below a prefix, and sums their sizes. */
 function readTrashSize(
   tables: IndexTables,
-  { prefix, by, since }: Pick<TrashSelection, "by" | "since"> & { readonly prefix: string },
+  { prefix, by, since, skipsMarkers }: TrashSizeQuery & { readonly prefix: string },
 ): { readonly files: number; readonly bytes: number } {
-  const [count, rows, params] = prefix === folderOf(prefix) && since === undefined
+  const isFolder = prefix === folderOf(prefix) && since === undefined;
+  if (isFolder && skipsMarkers && by === undefined) {
+    const { files = 0, size: bytes = 0 } = tables.folder(trees.trash, prefix) ?? {};
+    return { files, bytes };
+  }
+  const [count, rows, params] = isFolder && !skipsMarkers
     ? ["names", "deleters WHERE folder = ?", [tables.folder(trees.trash, prefix)?.id ?? -1]]
-    : ["1", `${byName} AND changed >= ?`, [...visibleRange(prefix), since ?? 0]];
+    : [skipsMarkers ? `kind <> ${kinds.marker}` : "1", `${byName} AND changed >= ?`, [
+      ...visibleRange(prefix),
+      since ?? 0,
+    ]];
   const sql = `SELECT total(${count}) AS files, total(size) AS bytes FROM ${rows}
     AND author = ifnull(?, author)`;
   return { files: 0, bytes: 0, ...tables.get<object>(sql, ...params, by ?? null) };
