@@ -245,6 +245,8 @@ const buckets: readonly Sample[] = [
   ["PUT /api/files/$new-kept/a", "x"],
   ["GET /api/versions?name=$new-kept/a", undefined, { id: "items.0.id" }],
   ["POST /api/versions?name=$new-kept/a&id=$id"],
+  ["POST /ui/forms/file/delete-kept", { name: "$new-kept/a", id: "$id" }],
+  ["POST /ui/forms/file/unlock-kept", { name: "$new-kept/a", id: "$id" }],
   ["POST /ui/forms/file/restore-kept", { name: "$new-kept/a", id: "$id" }],
   ["POST /ui/forms/buckets/save", { name: "$new-kept", mode: "", sure: 1 }],
   ["PATCH /api/versions?name=$new-kept/a&id=$id", { legalHold: false }],

@@ -5,6 +5,7 @@ import { Buffer } from "node:buffer";
 import type { KeptRow } from "../../shared/api/version_answers.ts";
 import { guardedOrders } from "../../server/apps/node/guarded_orders.ts";
 import { now } from "./app_fixture.ts";
+import { postForm } from "./html_forms.ts";
 import { withRealFixture } from "./real_fixture.ts";
 import { s3Client } from "./s3_client.ts";
 
@@ -108,4 +109,32 @@ Deno.test("a delete with an unknown version or a wrong condition deletes nothing
     assert.equal((await s3("GET", "/plain/a")).text, "abc");
     await s3("DELETE", "/plain/a?versionId=null", { headers: { "x-amz-if-match-size": "3" } });
     assert.equal((await s3("GET", "/plain/a")).status, 404);
+  }));
+
+Deno.test("the versions page lifts a governance lock and deletes a version, after a warning", () =>
+  withRealFixture(async (fixture) => {
+    const { send } = fixture;
+    const admin = await s3Client(fixture, { rights: "admin" });
+    await admin("PUT", "/safe", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+    const put = async (mode: string) =>
+      (await admin("PUT", "/safe/a", { body: mode, headers: lockOf(mode) }))
+        .headers.get("x-amz-version-id");
+    const [mild, strict] = [await put("GOVERNANCE"), await put("COMPLIANCE")];
+    const page = "/ui/versions?prefix=safe/";
+    const offers = async () => (await send(`GET ${page}`)).text.match(/\w+(?=-kept")/g);
+    const accept = async (verb: string, id: string) => {
+      const action = `/ui/forms/file/${verb}-kept`;
+      const warned = (await postForm(send, action, { _page: page, name: "safe/a", id })).text;
+      const [, _consent] = /name="_consent" value="([^"]*)"/.exec(warned);
+      return (await postForm(send, action, { _page: page, name: "safe/a", id, _consent })).text;
+    };
+    assert.deepEqual(await offers(), ["restore", "unlock"]);
+    for (const [verb, id] of [["unlock", strict], ["delete", strict], ["delete", mild]]) {
+      assert.match(await accept(verb, id), /role="alert".*Cannot /s);
+    }
+    assert.match(await accept("unlock", mild), /was lifted/);
+    assert.deepEqual(await offers(), ["restore", "delete"]);
+    assert.match(await accept("delete", mild), /The version of a was deleted/);
+    const { items } = JSON.parse((await send("GET /api/versions?name=safe/a")).text);
+    assert.deepEqual(items.map(({ id }) => id), [strict]);
   }));

@@ -16,7 +16,7 @@ import {
 /** For forms that no page of the office shows, or whose ordinary values cannot succeed there. */
 const exemptions: Exemptions = {
   "it has no field to type in":
-    /\/(cancel|dismiss|forget|remove|revoke|logout|detach|paused|restore-kept|accept)$/,
+    /\/(cancel|dismiss|forget|remove|revoke|logout|detach|paused|\w+-kept|accept)$/,
   "it has only buttons and checkboxes":
     /\/(health|undo|voters|users\/reinstate|computers\/(pause|folder|rate))\b/,
   "it repairs a record, and the office has no unreadable one": /\/records\/reset$/,

@@ -51,6 +51,18 @@ export const restoreKeptForm = {
   fields: {},
 } as const satisfies FormSpec;
 
+/** Deletes a version or a delete marker that a bucket keeps. */
+export const deleteKeptForm = {
+  ...restoreKeptForm,
+  action: "/ui/forms/file/delete-kept",
+} as const satisfies FormSpec;
+
+/** Removes a version's retention in governance mode. */
+export const unlockKeptForm = {
+  ...restoreKeptForm,
+  action: "/ui/forms/file/unlock-kept",
+} as const satisfies FormSpec;
+
 /**
  * The editor. `cid` is "" if the file must not exist. A missing text is not an empty one.
  * `encoding` is the one in which the page showed a text that is not Unicode.

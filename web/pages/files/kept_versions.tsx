@@ -1,4 +1,4 @@
-// The versions that a bucket keeps: their locks, and a button that brings one back. One page has
+// The versions that a bucket keeps: their locks, and buttons that change them. One page has
 // those of a folder, and the page of a file has its own.
 
 import type { KeptRow } from "../../../shared/api/version_answers.ts";
@@ -12,7 +12,7 @@ import type { FileView } from "../base/file_view.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
 import { Details } from "../base/picture.tsx";
 import { buttonForm, Form } from "../base/form.tsx";
-import { restoreKeptForm } from "./file_forms.ts";
+import { deleteKeptForm, restoreKeptForm, unlockKeptForm } from "./file_forms.ts";
 
 /** The page shows the newest so many. */
 export const keptRowsMax = 50;
@@ -24,7 +24,13 @@ interface KeptView {
   /** The cursor of the next page. */
   readonly next: string | null;
   readonly now: number;
-  readonly mayRestore: (name: string) => boolean;
+  readonly mayWrite: (name: string) => boolean;
+  readonly mayUnlock: boolean;
+}
+
+/** What decides the buttons of a file's versions. */
+interface Rights extends Pick<KeptView, "now" | "mayUnlock"> {
+  readonly mayWrite: boolean;
 }
 
 /** The address of the page for a prefix. */
@@ -51,7 +57,8 @@ export function KeptVersionsPage({ view, frame }: PageProps<KeptView>) {
           <Versions
             kept={kept}
             now={now}
-            mayRestore={view.mayRestore(name)}
+            mayWrite={view.mayWrite(name)}
+            mayUnlock={view.mayUnlock}
             label={`Versions of ${name}`}
           />
         </section>
@@ -66,23 +73,27 @@ export function KeptVersionsPage({ view, frame }: PageProps<KeptView>) {
 }
 
 /** The section of the file's page; nothing when its bucket has never kept a version of it. */
-export function KeptVersions({ kept, now, mayWrite: mayRestore }: FileView) {
+export function KeptVersions({ kept, now, mayWrite, home }: FileView) {
   if (kept.every(({ id }) => id === "null")) return null;
   return (
     <section class="block" id="kept" aria-labelledby="kept-h">
       <h2 class="rule" id="kept-h">
         {kept.length < keptRowsMax ? "Versions" : "The newest versions"} that its bucket keeps
       </h2>
-      <Versions kept={kept} now={now} mayRestore={mayRestore} label="Kept versions" />
+      <Versions
+        kept={kept}
+        now={now}
+        mayWrite={mayWrite}
+        mayUnlock={home === undefined}
+        label="Kept versions"
+      />
     </section>
   );
 }
 
 function Versions(
-  { kept, now, label, mayRestore }: {
-    readonly mayRestore: boolean;
+  { kept, label, ...rights }: Rights & {
     readonly kept: readonly KeptRow[];
-    readonly now: number;
     readonly label: string;
   },
 ) {
@@ -92,16 +103,13 @@ function Versions(
       look="table-act"
       columns={["Stored", ["ID", "hide-s"], ["Size", "num"], ["Action", "sr"]]}
     >
-      {kept.map((version) => <Row version={version} now={now} mayRestore={mayRestore} />)}
+      {kept.map((version) => <Row version={version} {...rights} />)}
     </Table>
   );
 }
 
-function Row({ version, now, mayRestore }: {
-  readonly version: KeptRow;
-  readonly now: number;
-  readonly mayRestore: boolean;
-}) {
+function Row({ version, ...rights }: Rights & { readonly version: KeptRow }) {
+  const { now } = rights;
   const { name, id, cid, size, isLatest, retention, legalHold } = version;
   const time = exactTime(version.writtenAt);
   const href = `${bytesHref(name)}?${new URLSearchParams({ "version-id": id })}`;
@@ -116,6 +124,7 @@ function Row({ version, now, mayRestore }: {
       <td>
         {cid === null ? time : <a href={href}>{time}</a>}
         {version.by && ` by ${authorName(version.by)}`}
+        {isLatest && " (latest)"}
         {locks.length > 0 && <div class="soft">Locked: {locks.join(", ")}</div>}
       </td>
       <td class="hide-s">
@@ -124,17 +133,37 @@ function Row({ version, now, mayRestore }: {
         </Details>
       </td>
       <td class="num">{cid === null ? "deleted" : formatSize(size)}</td>
-      <td class="num">
-        {isLatest
-          ? "latest"
-          : cid !== null && mayRestore && (
-            <Form {...buttonForm(restoreKeptForm, { name, id })} look="">
-              <button type="submit" class="btn" aria-label={`Restore the kept version of ${time}`}>
-                Restore
-              </button>
-            </Form>
-          )}
-      </td>
+      <td class="num">{rights.mayWrite && <Actions version={version} {...rights} />}</td>
     </tr>
+  );
+}
+
+function Actions({ version, now, mayUnlock }: Rights & { readonly version: KeptRow }) {
+  const { name, id, cid, isLatest, retention, legalHold, writtenAt } = version;
+  const isRetained = retention !== null && retention.until > now;
+  const actions = [
+    [!isLatest && cid !== null, restoreKeptForm, "Restore", "Restore"],
+    [
+      isRetained && retention.mode === "GOVERNANCE" && mayUnlock,
+      unlockKeptForm,
+      "Lift lock…",
+      "Lift lock of",
+    ],
+    [!isRetained && !legalHold, deleteKeptForm, "Delete…", "Delete"],
+  ] as const;
+  return (
+    <div class="acts version-acts">
+      {actions.filter(([applies]) => applies).map(([, spec, label, verb]) => (
+        <Form {...buttonForm(spec, { name, id })} look="">
+          <button
+            type="submit"
+            class="btn"
+            aria-label={`${verb} the kept version of ${exactTime(writtenAt)}`}
+          >
+            {label}
+          </button>
+        </Form>
+      ))}
+    </div>
   );
 }

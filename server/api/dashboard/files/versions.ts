@@ -1,16 +1,22 @@
-// Restores versions of files, and lists those that a bucket keeps. That page is the way to the
+// Restores versions of files, and manages those that a bucket keeps. Their page is the way to the
 // versions of deleted files, which have no page of their own.
 
-import { may } from "../../../../shared/access/people/rights.ts";
+import { managesBuckets, may } from "../../../../shared/access/people/rights.ts";
 import { KeptVersionsPage } from "../../../../web/pages/files/kept_versions.tsx";
 import { baseOf } from "../../../../web/pages/base/words.ts";
 import { pageOf, parseCid } from "../../http/requests.ts";
-import { keptPage } from "../../rest/folders/kept_versions.ts";
+import { deleteKeptVersion, keptPage } from "../../rest/folders/kept_versions.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
-import { restoreKeptForm, restoreVersionForm } from "../../../../web/pages/files/file_forms.ts";
+import {
+  deleteKeptForm,
+  restoreKeptForm,
+  restoreVersionForm,
+  unlockKeptForm,
+} from "../../../../web/pages/files/file_forms.ts";
+import { assertMay, forAdmins } from "../../../engine/access/people/guarded_pool.ts";
 import { assertNoObstacles, RestoreAccess } from "../../../engine/jobs/folders/restore_access.ts";
 import { type Services } from "../../app/services.ts";
 import { serveForm } from "../base/serve_form.ts";
@@ -19,14 +25,16 @@ import { askingConsent } from "./jobs.ts";
 
 /** Adds the page, and the forms that restore a version. */
 export function routeVersionPages(app: App, ui: Ui): void {
-  const { pool, now } = ui.services;
+  const { pool, now, caller } = ui.services;
   openTo(app, "member").get("/ui/versions", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const prefix = (req.query("prefix") ?? "").normalize("NFC");
       const { items, next } = await keptPage(pool, { prefix, ...pageOf(req.url) });
-      const mayRestore = (name: string) => may(ui.services.caller, "write", name);
-      return KeptVersionsPage({ view: { prefix, items, next, now: now(), mayRestore }, frame });
+      const mayWrite = (name: string) => may(caller, "write", name);
+      const view = { prefix, items, next, now: now(), mayWrite, mayUnlock: managesBuckets(caller) };
+      return KeptVersionsPage({ view, frame });
     }));
+  routeKeptRemovals(app, ui);
   serveForm(app, {
     ...ofFile,
     ui,
@@ -45,6 +53,38 @@ export function routeVersionPages(app: App, ui: Ui): void {
       if (!force) await askingConsent("restored", checkVersion(ui.services, { name, cid }));
       await pool.restore(name, { cid }, { replicas, signal });
       return { told: `The version of ${baseOf(name)} was restored.` };
+    },
+  });
+}
+
+function routeKeptRemovals(app: App, ui: Ui): void {
+  const { services } = ui;
+  serveForm(app, {
+    ...ofFile,
+    ui,
+    spec: deleteKeptForm,
+    async run({ subject, confirm }) {
+      const name = allowed(checkOldName(subject.name));
+      assertMay(services.caller, "delete", name);
+      confirm(
+        `The bucket will no longer keep this version of ${name}. If it is the latest, the one ` +
+          "before it takes its place.",
+      );
+      const { file } = await deleteKeptVersion(services, { name, versionId: subject.id });
+      return { told: `The ${file ? "version" : "delete marker"} of ${baseOf(name)} was deleted.` };
+    },
+  });
+  serveForm(app, {
+    ...ofFile,
+    ui,
+    spec: unlockKeptForm,
+    async run({ subject, confirm }) {
+      const name = allowed(checkOldName(subject.name));
+      if (!managesBuckets(services.caller)) throw forAdmins("lift a lock");
+      confirm(`Anyone who may delete ${name} will be able to delete this version.`);
+      const order = { versionId: subject.id, bypassesGovernance: true };
+      await services.pool.kept.setLock(name, { ...order, lock: { retention: undefined } });
+      return { told: `The governance lock on the version of ${baseOf(name)} was lifted.` };
     },
   });
 }

@@ -5,7 +5,7 @@ import type { KeptRow } from "../../../../shared/api/version_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
 import { nullVersion } from "../../../../shared/files/file_history.ts";
-import type { Pool, VersionInfo, VersionQuery } from "../../../engine/files/pool.ts";
+import type { Pool, VersionInfo, VersionOrder, VersionQuery } from "../../../engine/files/pool.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { serve } from "../../app/serve.ts";
 import { callerOf, encodeCursor, invalidCursor, pageIn } from "../../http/requests.ts";
@@ -36,13 +36,7 @@ export function routeKeptVersions(app: App, services: Services): void {
     return jsonResponse((await pool.restore(name, { versionId }, callerOf(request))).info);
   });
   serve(app, versionApi.deleteKeptVersion, async ({ query, request }) => {
-    const order = orderOf(query, request);
-    const deed = { action: "version.delete", subject: order.name, detail: order.versionId };
-    await withAudit(
-      services,
-      { ...deed, isLogged: ({ file }) => file !== undefined },
-      () => pool.kept.remove(order.name, order),
-    );
+    await deleteKeptVersion(services, orderOf(query, request));
   });
   serve(app, versionApi.lockKeptVersion, async ({ query, body, request }) => {
     const order = orderOf(query, request);
@@ -53,6 +47,19 @@ export function routeKeptVersions(app: App, services: Services): void {
     };
     await pool.kept.setLock(order.name, { ...order, lock });
   });
+}
+
+/** Deletes a version or a delete marker, and logs that. @throws as KeptVersions.remove() */
+export function deleteKeptVersion(
+  services: Services,
+  order: VersionOrder & { readonly name: string; readonly versionId: string },
+): Promise<VersionInfo> {
+  const deed = { action: "version.delete", subject: order.name, detail: order.versionId };
+  return withAudit(
+    services,
+    { ...deed, isLogged: ({ file }) => file !== undefined },
+    () => services.pool.kept.remove(order.name, order),
+  );
 }
 
 /** One page of versions. A cursor is an id, which has no space, and then the name. */
