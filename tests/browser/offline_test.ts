@@ -83,6 +83,8 @@ async function keepAndFollow(
   await second.goto(url);
   await second.locator("main").getByText("Offline files").click();
   await lists(second, /Up to date/);
+  await second.goto(`${url}/ui/file?name=${encodeURIComponent(folder)}coded.bin`);
+  await second.getByRole("heading", { name: "coded.bin" }).waitFor();
   await second.goto("about:blank");
   const added = new Uint8Array(randomBytes(1_000));
   await put(url, `${folder}added.bin`, added);
@@ -112,6 +114,11 @@ async function useOffline(page: Page, files: Map<string, Uint8Array>): Promise<v
     assert.match(headers["content-disposition"], /^attachment/);
   }
   assert.deepEqual(await page.evaluate("caches.keys()"), []);
+  const list = page.url();
+  await page.goto(new URL(`/ui/file?name=${encodeURIComponent(folder)}coded.bin`, list).href);
+  await page.getByRole("link", { name: "page.html" }).waitFor({ state: "detached" });
+  await page.getByRole("link", { name: "coded.bin", exact: true }).waitFor();
+  await page.goto(list);
 }
 
 async function endSessions(page: Page, url: string): Promise<void> {

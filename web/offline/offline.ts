@@ -48,6 +48,7 @@ panel.addEventListener("click", (event) => handleClick(event).catch(showError));
 dialog?.addEventListener("close", () => player.pause());
 // A new worker means that the pool is reachable, and that this copy of the page is outdated.
 if (!dialog) workers?.addEventListener("controllerchange", () => location.reload());
+if (!dialog) filterByAddress().catch(showError);
 if (localStorage.getItem(flagKey) !== null) void install();
 document.addEventListener("skyring-unreachable", (event) => {
   if (event instanceof CustomEvent) openInsteadOf(event.detail).catch(showError);
@@ -100,6 +101,14 @@ async function openInsteadOf({ searchParams }: URL): Promise<void> {
   const name = searchParams.get("prefix") ?? searchParams.get("name") ?? "";
   const state = await store.state();
   if (state !== undefined) open("", isMarked(name, state.marks) ? name : "");
+}
+
+/** At the address of a kept file, the offline page lists that file. */
+async function filterByAddress(): Promise<void> {
+  const name = new URLSearchParams(location.search).get("name");
+  if (name === null || await store.file(name) === undefined) return;
+  filter.value = name;
+  await render();
 }
 
 function showSession(session: Session): void {

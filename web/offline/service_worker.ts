@@ -26,6 +26,8 @@ declare const self: {
 /** After this time without a page, the worker checks whether the node responds at all. */
 const slowMs = 2_000;
 const store = new OfflineStore();
+/** The addresses that the browser is about to request again. That request is left to it. */
+const redirected = new Set<string>();
 
 self.addEventListener("install", () => self.skipWaiting());
 self.addEventListener("activate", (event) => event.waitUntil(self.clients.claim()));
@@ -35,6 +37,9 @@ self.addEventListener("fetch", (event) => {
   if (request.method !== "GET" || url.origin !== location.origin) return;
   if (url.pathname === filePath) event.respondWith(fileResponse(request, store));
   else if (isDashboardPage(request, url)) event.respondWith(pageResponse(event));
+  else if (isFilePage(request, url) && !redirected.delete(url.href)) {
+    event.respondWith(filePageResponse(url));
+  }
 });
 
 /**
@@ -47,6 +52,21 @@ function isDashboardPage({ destination, referrer }: Request, url: URL): boolean 
   return url.search === "" || isFolderPage(url);
 }
 
+function isFilePage({ destination }: Request, { pathname }: URL): boolean {
+  return destination === "document" && pathname === "/ui/file";
+}
+
+/** Such a request must not be forwarded, so a redirect returns it to the browser, with its origin. */
+async function filePageResponse({ href }: URL): Promise<Response> {
+  if (await fetchCaller() === undefined) return offlineResponse();
+  redirected.add(href);
+  return Response.redirect(href);
+}
+
+function offlineResponse(): Response {
+  return new Response(offlinePage.html, { headers: offlinePage.headers });
+}
+
 async function pageResponse(event: WorkerEvent): Promise<Response> {
   const loading = fetch(event.request).catch(() => undefined);
   // The offline page links to this URL, so that a very slow node can still be opened.
@@ -54,5 +74,5 @@ async function pageResponse(event: WorkerEvent): Promise<Response> {
   let response = await (shouldWait ? loading : Promise.race([loading, waitFor(slowMs)]));
   response ??= await Promise.race([loading, fetchCaller().then((caller) => caller && loading)]);
   if (response && (shouldWait || response.status < 500 || await fetchCaller())) return response;
-  return new Response(offlinePage.html, { headers: offlinePage.headers });
+  return offlineResponse();
 }
