@@ -22,6 +22,7 @@ import {
 import { cutOff, hide, menuWraps, overflow, show } from "./in_page.ts";
 import { proveMember } from "./set_journey.ts";
 import { faults, follow, put, seen } from "./journey.ts";
+import { interruptUploads, selectAcrossPages } from "./list_journeys.ts";
 import { film, pdf, seek, soundBytes, wave } from "./media_journeys.ts";
 import { assertFlat, drafts, heldAfterPages, navigation } from "./navigation_journeys.ts";
 import { leave, orders, stopAndForget } from "./order_journeys.ts";
@@ -89,6 +90,8 @@ Deno.test({
           "text is shown in a sandbox, and names run nothing": previews,
           "a file is renamed, shared, deleted and brought back": sheets,
           "files are selected, moved, packed and deleted together": selection,
+          "uploads outlast a lost connection, and keep empty folders": interruptUploads,
+          "a selection covers all pages, except the unticked rows": selectAcrossPages,
           "a folder of pictures has thumbnails and a viewer": photos,
           "words find names, and folders lead to files": search,
           "Ctrl-K keeps up with fast typing, a busy page and a slow node": hurriedSearch,

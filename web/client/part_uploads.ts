@@ -505,7 +505,8 @@ function causeOf<Thrown>(error: Thrown): Thrown | SkyringError {
     : error;
 }
 
-function mayPass(error: unknown): boolean {
+/** Whether an upload that has failed this way may succeed later. */
+export function mayPass(error: unknown): boolean {
   return error instanceof SkyringError && causeOf(error).retriable;
 }
 

@@ -23,7 +23,6 @@ const left = part("[data-left]");
 /** A secret of this browser, so that it continues its own uploads and no other visitor's. */
 const visitor: string = stored(() => localStorage["skyring-visitor"] ??= randomId()) ?? randomId();
 const atOnce = 2;
-const triesMax = 4;
 const waiting: Upload[] = [];
 const count = { running: 0, done: 0, failed: 0 };
 
@@ -84,18 +83,10 @@ function put({ file, state, bar }: Upload): Promise<Answer> {
 async function send(upload: Upload): Promise<string | undefined> {
   const room = Number(left.dataset["left"]);
   if (upload.file.size > room) return `Too large: only ${formatSize(room)} are left`;
-  for (let tries = 1;; tries++) {
-    const { status: code, json, isRepeated } = await put(upload);
-    if (code === 201) return undefined;
-    const mayPass = ([0, 408, 429, 499, 502, 503, 504].includes(code) || code >= 520) &&
-      !isRepeated;
-    const other = code === 413
-      ? "The server refuses a file of this size"
-      : "The connection was lost";
-    if (!mayPass || tries === triesMax) return json?.detail ?? other;
-    upload.state.textContent = "Retrying";
-    await new Promise((resolve) => setTimeout(resolve, 1000 * tries));
-  }
+  const { status: code, json } = await put(upload);
+  if (code === 201) return undefined;
+  const other = code === 413 ? "The server refuses a file of this size" : "The connection was lost";
+  return json?.detail ?? other;
 }
 
 async function run(upload: Upload): Promise<void> {

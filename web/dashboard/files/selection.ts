@@ -13,18 +13,32 @@ const boxes = () => [...document.querySelectorAll<HTMLInputElement>(".pick [name
 const allBox = (): HTMLInputElement | null => document.querySelector("#pick-all");
 /** "Select all" also stands for the rows of other pages. */
 let isAll = false;
+/** The rows that were unticked after "Select all". */
+const except: Set<string> = new Set();
+/** The row that was clicked last, at which a range begins. */
+let anchor: string | undefined;
 
 /** Starts the keys, the selection and dragging. */
 export function startSelection(): void {
-  document.addEventListener("change", (event) => {
-    const box = event.target;
+  document.addEventListener("click", ({ target: box, shiftKey }) => {
     if (!(box instanceof HTMLInputElement) || box.getAttribute("form") !== "picked") return;
-    isAll = box === allBox() && box.checked;
-    if (box === allBox()) picked.clear();
-    else if (box.checked) picked.add(box.value);
-    else picked.delete(box.value);
+    if (box === allBox()) {
+      isAll = box.checked;
+      picked.clear();
+      except.clear();
+    } else {
+      for (const name of shiftKey ? rangeTo(box.value) : [box.value]) tick(name, box.checked);
+      anchor = box.value;
+    }
     show();
   });
+  document.addEventListener("formdata", ({ target, formData }: FormDataEvent) => {
+    if (target !== form()) return;
+    for (const [name, value] of isAll ? fieldsOfAll() : []) {
+      if (name === "except") formData.append(name, value);
+      else formData.set(name, value);
+    }
+  }, true);
   document.addEventListener("htmx:after:swap", () => {
     // Files that are gone or on another page are not selected any more.
     const shown = new Set(boxes().map(({ value }) => value));
@@ -37,26 +51,57 @@ export function startSelection(): void {
   startDragging();
   // After Back from another site, the browser restores the boxes and not this script's memory.
   addEventListener("pageshow", () => {
-    isAll = allBox()?.checked === true;
+    isAll = allBox()?.checked === true || except.size > 0;
     for (const box of boxes()) if (box.checked) picked.add(box.value);
     show();
   });
 }
 
+function tick(name: string, isTicked: boolean): void {
+  if (isTicked) picked.add(name);
+  else picked.delete(name);
+  if (isTicked) except.delete(name);
+  else if (isAll) except.add(name);
+  // With no row ticked, nothing on the page would show that other pages are still selected.
+  if (picked.size === 0) {
+    isAll = false;
+    except.clear();
+  }
+}
+
+/** The rows from the one that was clicked last to this one. */
+function rangeTo(name: string): string[] {
+  const names = boxes().map(({ value }) => value);
+  const [from, to] = [names.indexOf(anchor ?? name), names.indexOf(name)];
+  return from < 0 ? [name] : names.slice(Math.min(from, to), Math.max(from, to) + 1);
+}
+
+/** The fields for "Select all"; none if its box stands only for the rows shown. */
+function fieldsOfAll(): [string, string][] {
+  const all = allBox();
+  if (!all?.name) return [];
+  return [["all", all.value], ...[...except].map((name): [string, string] => ["except", name])];
+}
+
 /** Brings the last selection back after Back, and after an action on it was refused. */
 function keepAcrossPages(): void {
   let address = location.href;
-  let left: { address: string; isAll: boolean; names: string[] } | undefined;
+  let left: { address: string; isAll: boolean; names: string[]; except: string[] } | undefined;
   on("leave", () => {
-    if (picked.size > 0 || left?.address === address) left = { address, isAll, names: [...picked] };
+    if (picked.size > 0 || left?.address === address) {
+      left = { address, isAll, names: [...picked], except: [...except] };
+    }
     isAll = false;
+    anchor = undefined;
     picked.clear();
+    except.clear();
   });
   on("page", ({ isRefusal, isReturn }) => {
     address = location.href;
     if (left?.address !== address || !(isRefusal || isReturn)) return;
     const names = new Set(left.names);
     isAll = left.isAll;
+    for (const name of left.except) except.add(name);
     for (const { value } of boxes()) if (names.has(value)) picked.add(value);
     show();
   });
@@ -69,16 +114,20 @@ function keepAcrossPages(): void {
 
 function show(): void {
   for (const box of boxes()) {
-    if (isAll) picked.add(box.value);
+    if (isAll && !except.has(box.value)) picked.add(box.value);
     box.checked = picked.has(box.value);
     box.closest("tr, li")?.classList.toggle("is-picked", box.checked);
   }
   const [says, all] = [document.querySelector("[data-picked]"), allBox()];
   if (says === null || all === null) return;
-  all.checked = isAll;
-  all.indeterminate = !isAll && picked.size > 0;
-  const count = Number(isAll ? all.dataset["rows"] ?? picked.size : picked.size);
-  const words = `${count.toLocaleString("en")} selected:`;
+  all.checked = isAll && except.size === 0;
+  all.indeterminate = !all.checked && picked.size > 0;
+  // A search does not know how many results its other pages have.
+  const rows = isAll ? all.dataset["rows"] : undefined;
+  const count = rows ? Number(rows) - except.size : picked.size;
+  const words = rows === ""
+    ? `All results${except.size > 0 ? ` except ${except.size}` : ""} selected:`
+    : `${count.toLocaleString("en")} selected:`;
   if (says.textContent !== words) says.textContent = words;
 }
 
@@ -108,10 +157,7 @@ function placeOfResult(): number | undefined {
 /** Gives an order for the selected rows, or for the one with the focus. */
 function give(order: string): void {
   const box = rowOf(document.activeElement)?.querySelector("input[form=picked]");
-  if (picked.size === 0 && box instanceof HTMLInputElement) {
-    box.checked = true;
-    picked.add(box.value);
-  }
+  if (picked.size === 0 && box instanceof HTMLInputElement) box.click();
   const button = form()?.querySelector(`[data-order=${order}]`);
   if (picked.size > 0 && button instanceof HTMLButtonElement) button.click();
 }
@@ -188,11 +234,12 @@ function startDragging(): void {
     const found = targetOf(event);
     if (found === undefined) return;
     event.preventDefault();
-    const [all, list] = [allBox(), form()];
+    const list = form();
     if (list === null) return;
-    const context = [...new FormData(list)].filter(([name]) => /^(_|folder$)/.test(name));
-    // "Select all" cannot be dropped on one of its own rows, so this is a folder above.
-    const rows = isAll && all?.name ? [["all", all.value]] : dragged.map((name) => ["pick", name]);
+    const context = [...new FormData(list)].filter(([name]) => /^(_|folder$|search$)/.test(name));
+    // An unticked row is dragged alone.
+    const all = isAll && dragged.every((name) => picked.has(name)) ? fieldsOfAll() : [];
+    const rows = all.length > 0 ? all : dragged.map((name) => ["pick", name]);
     const order = Object.assign(document.createElement("form"), {
       method: "post",
       action: list.dataset["moves"],

@@ -1,16 +1,26 @@
 // Takes the files and folders that the user drops on the page or chooses, and queues them.
 
+import { plainNameHeader } from "../../../shared/api/upload_batch.ts";
+import { encodeName } from "../../../shared/base/name.ts";
+import { modeOf } from "../../../shared/files/file_attributes.ts";
 import { make } from "../page/elements.ts";
 import { panel } from "./lines.ts";
 import { add, dismissFinished, start } from "./queue.ts";
+import { sendFile } from "./send.ts";
 import { resetRate } from "./total.ts";
 import { UploadFolder } from "./upload_folder.ts";
-import { reading, unread } from "./uploads.ts";
+import { omissions, reading } from "./uploads.ts";
 
 /** The place of the present page, if it has one. */
 const area = () => document.querySelector("[data-drop]");
 
 const folderHere = () => new UploadFolder(area()?.getAttribute("data-drop") ?? "");
+
+/** Where dropped entries go. Cancel aborts the signal. */
+interface Drop {
+  readonly folder: UploadFolder;
+  readonly signal: AbortSignal;
+}
 
 let picker: HTMLInputElement | undefined;
 
@@ -59,28 +69,49 @@ async function gather(dropped: DataTransfer, folder: UploadFolder): Promise<void
   if (entries.length === 0) {
     return add([...dropped.files].map((file) => ({ file, path: "" })), folder);
   }
-  const drop = { folder };
+  const walking = new AbortController();
   resetRate();
-  reading.add(drop);
-  await walk(entries, drop);
-  reading.delete(drop);
+  reading.add(walking);
+  await walk(entries, { folder, signal: walking.signal });
+  reading.delete(walking);
   start();
 }
 
-async function walk(entries: FileSystemEntry[], drop: { folder: UploadFolder }): Promise<void> {
+async function walk(entries: FileSystemEntry[], drop: Drop): Promise<void> {
   const files = await Promise.all(entries.filter(({ isFile }) => isFile).map(fileOf));
-  if (!reading.has(drop)) return;
+  if (drop.signal.aborted) return;
   add(files.flat(), drop.folder);
   for (const entry of entries.filter(({ isFile }) => !isFile)) {
     const reader = (entry as FileSystemDirectoryEntry).createReader();
-    while (reading.has(drop)) {
-      const some: FileSystemEntry[] = await new Promise((resolve) =>
-        reader.readEntries(resolve, () => resolve(noteUnread(entry)))
+    for (let isFirst = true; !drop.signal.aborted; isFirst = false) {
+      const some = await new Promise<FileSystemEntry[] | undefined>((resolve) =>
+        reader.readEntries(resolve, () => resolve(void noteUnread(entry)))
       );
-      if (some.length === 0) break;
+      if (some?.length === 0 && isFirst) await createFolder(entry.fullPath.slice(1), drop);
+      if (!some?.length) break;
       await walk(some, drop);
     }
   }
+}
+
+/** A folder without files exists only through its marker. */
+async function createFolder(path: string, drop: Drop): Promise<void> {
+  const { status, json } = await drop.folder.upload(`${path}/`, (name) =>
+    sendFile({
+      file: new File([], path),
+      name,
+      wholePath: `/api/files/${encodeName(name)}`,
+      partsPath: "/api/parts",
+      query: { mode: modeOf("folder", 0o755).toString(8) },
+      headers: { "if-none-match": "*", [plainNameHeader]: "1" },
+      key: "",
+      signal: drop.signal,
+      onSent() {},
+      onWait() {},
+    }));
+  if (status === 201 || status === 412) return void document.dispatchEvent(new CustomEvent("file"));
+  if (drop.signal.aborted) return;
+  omissions.push(`the folder ${path} was not created: ${json?.detail ?? "no response"}`);
 }
 
 function fileOf(entry: FileSystemEntry): Promise<{ file: File; path: string }[]> {
@@ -93,6 +124,6 @@ function fileOf(entry: FileSystemEntry): Promise<{ file: File; path: string }[]>
 }
 
 function noteUnread(entry: FileSystemEntry): never[] {
-  unread.push(entry.fullPath.slice(1));
+  omissions.push(`the browser could not read ${entry.fullPath.slice(1)}`);
   return [];
 }

@@ -2,12 +2,13 @@
 // have a line of their own. A file that the pool already has is skipped, and a different one is
 // replaced only after the user agrees.
 
+import { plainNameHeader } from "../../../shared/api/upload_batch.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
 import { button, hasFewConnections } from "../page/elements.ts";
 import { noteBytesSent } from "../page/node_silence.ts";
 import { bareButton, createLine, lineOf, link, panel, say } from "./lines.ts";
-import { type Answer, connection, sendFile } from "./send.ts";
+import { type Answer, connection, sendFile, withPatience } from "./send.ts";
 import { StoredFiles } from "./stored_files.ts";
 import { resetRate, showTotal } from "./total.ts";
 import type { UploadFolder } from "./upload_folder.ts";
@@ -15,11 +16,11 @@ import {
   checking,
   isBusy,
   type Line,
+  omissions,
   reading,
   running,
   runningAlone,
   those,
-  unread,
   type Upload,
   uploads,
   waiting,
@@ -86,15 +87,24 @@ async function lookUp<Result>(
 }
 
 /** Compares the file with the pool's, and then skips it, asks the user or queues it. */
-function check(upload: Upload, { wasRefused = false }: { wasRefused?: boolean } = {}): void {
+function check(upload: Upload, { refusal }: { refusal?: Answer } = {}): void {
   upload.replace = false;
   upload.path = upload.chosenPath;
-  const compare = async (signal: AbortSignal) =>
-    storedFiles.compare(upload.file, { name: await upload.folder.nameOf(upload.path), signal });
+  const [wasRefused, mayBeOwn] = [refusal !== undefined, refusal?.wasRepeated === true];
+  const compare = async (signal: AbortSignal) => {
+    const name = await upload.folder.nameOf(upload.path);
+    return await withPatience(() => storedFiles.compare(upload.file, { name, signal }), {
+      // An interrupted attempt may have taken the name. A node that is starting cannot tell yet.
+      shouldRetry: ({ kind }) => mayBeOwn && kind === "unknown",
+      signal,
+      onWait: () => showRetry(upload),
+    });
+  };
   lookUp(upload, compare, (found) => {
     upload.storedCid = "stored" in found ? found.stored.cid : undefined;
     if ("stored" in found) rename(upload, found.stored.name);
-    if (found.kind === "identical") skip(upload);
+    if (found.kind === "identical" && mayBeOwn) finish(upload, { status: 201 });
+    else if (found.kind === "identical") skip(upload);
     else if (found.kind === "damaged" && !wasRefused) replace(upload);
     else if (found.kind === "different") ask(upload, `${nameTaken}, with different content`);
     else if (!wasRefused) enqueue(upload);
@@ -187,13 +197,13 @@ export function start(): void {
   const isOpen = isBusy() || uploads.some(({ state }) => state === "taken" || state === "failed");
   panel().toggleAttribute("data-open", isOpen);
   panel().toggleAttribute("data-busy", isBusy());
-  panel().hidden = uploads.length + unread.length === 0;
+  panel().hidden = uploads.length + omissions.length === 0;
   if (close.parentElement === null) panel().append(close);
   close.hidden = isBusy();
 }
 
 function dismiss(): void {
-  uploads.length = unread.length = 0;
+  uploads.length = omissions.length = 0;
   total = undefined;
   panel().replaceChildren();
   panel().removeAttribute("data-open");
@@ -226,17 +236,24 @@ function send(upload: Upload, isBatched: boolean): void {
       wholePath: `/api/files/${name.split("/").map(encodeURIComponent).join("/")}`,
       partsPath: "/api/parts",
       query: { mtime: String(file.lastModified) },
-      headers: preconditionOf(upload),
+      headers: { ...preconditionOf(upload), [plainNameHeader]: "1" },
       key: `at ${file.lastModified}`,
       signal: request.signal,
       onSent: (bytes) => showSent(upload, bytes),
-      onWait: () => say(upload, `${sentWords(upload)}; no response, retrying`),
+      onWait: () => showRetry(upload),
     })).then((answer) => finish(Object.assign(upload, { name: answer.name }), answer));
 }
 
 const sentWords = ({ sent, file }: Upload) => `${formatSize(sent)} of ${formatSize(file.size)}`;
 
+function showRetry(upload: Upload): void {
+  upload.isRetrying = true;
+  say(upload, `${sentWords(upload)}; no response, retrying`);
+  showSoon();
+}
+
 function showSent(upload: Upload, bytes: number): void {
+  upload.isRetrying = false;
   upload.sent = bytes;
   const isAll = bytes >= upload.file.size;
   lineOf(upload).bar.value = isAll ? 100 : bytes / upload.file.size * 100;
@@ -247,7 +264,9 @@ function showSent(upload: Upload, bytes: number): void {
   if (bytes > 65_536) noteBytesSent();
 }
 
-function finish(upload: Upload, { status, json: answer }: Answer): void {
+function finish(upload: Upload, outcome: Answer): void {
+  const { status, json: answer } = outcome;
+  upload.isRetrying = false;
   lineOf(upload).bar.classList.remove("waits");
   running.delete(upload);
   runningAlone.delete(upload);
@@ -262,7 +281,7 @@ function finish(upload: Upload, { status, json: answer }: Answer): void {
     settle(
       upload,
       "stored",
-      panel().hasAttribute("data-member")
+      panel().hasAttribute("data-member") || answer === undefined
         ? "stored"
         : answer?.need
         ? `stored with ${least + answer.need - 1} shards of each block`
@@ -270,7 +289,7 @@ function finish(upload: Upload, { status, json: answer }: Answer): void {
     );
   } else if (status === 412) {
     // The name was taken after the first check, perhaps by the same file.
-    check(upload, { wasRefused: true });
+    check(upload, { refusal: outcome });
   } else {
     const other = status === 413 ? "a proxy refuses requests of this size" : undefined;
     const why = answer?.detail ?? other ?? "the node did not respond";
@@ -312,7 +331,7 @@ function showSoon(): void {
 function updateTotal(): void {
   clearTimeout(totalTimer);
   totalTimer = undefined;
-  if (uploads.length < 2 && unread.length === 0) return;
+  if (uploads.length < 2 && omissions.length === 0) return;
   if (total === undefined) {
     total = createLine("all uploads");
     total.says.setAttribute("role", "status");
@@ -342,6 +361,7 @@ function showOrders(place: HTMLElement): void {
 }
 
 function cancel(some: Upload[]): void {
+  for (const walking of reading) walking.abort();
   reading.clear();
   for (const upload of some) {
     if (!["checking", "waiting", "sending"].includes(upload.state)) continue;

@@ -2,8 +2,9 @@
 
 import { partBytesUsual } from "../../../shared/api/part_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import { connect } from "../../client/connection.ts";
-import { PartUploads } from "../../client/part_uploads.ts";
+import { mayPass, PartUploads } from "../../client/part_uploads.ts";
 import { bodyOf } from "../../client/sent_body.ts";
 import { UploadBatches } from "../../client/upload_batches.ts";
 
@@ -37,22 +38,50 @@ export interface Answer {
     readonly need?: number;
     readonly replicas?: { readonly least: number; readonly zones: number };
   };
-  /** True if the failed request was already retried for long enough. */
-  readonly isRepeated?: boolean;
+  /** True if an earlier attempt failed, which may have stored the file nevertheless. */
+  readonly wasRepeated?: boolean;
 }
 
 /** Long enough for a railway tunnel. "Try again" then resumes the upload. */
 const patienceMs = 300_000;
+const pauseMsMax = 8_000;
 
 /** The connection to the node that serves the page. */
 export const connection = connect([location.origin], {});
 const uploads = new PartUploads(connection);
 const batches = new UploadBatches(connection);
 
-/** Sends a file. Never rejects. */
-export async function sendFile(
+/** Sends a file, and outlasts a lost connection or a restart of the node. Never rejects. */
+export async function sendFile(sending: Sending): Promise<Answer> {
+  let attempts = 0;
+  const { isTemporary: _, ...answer } = await withPatience(() => {
+    attempts++;
+    return sendOnce(sending);
+  }, { ...sending, shouldRetry: ({ isTemporary = false }) => isTemporary });
+  return { ...answer, wasRepeated: attempts > 1 };
+}
+
+/** Repeats an attempt for a while. @returns its last result */
+export async function withPatience<Result>(
+  attempt: () => Promise<Result>,
+  { shouldRetry, signal, onWait }: Pick<Sending, "signal" | "onWait"> & {
+    readonly shouldRetry: (result: Result) => boolean;
+  },
+): Promise<Result> {
+  let result = await attempt();
+  const endsAt = performance.now() + patienceMs;
+  for (let pauseMs = 1_000; shouldRetry(result) && performance.now() < endsAt; pauseMs *= 2) {
+    if (signal.aborted) break;
+    onWait();
+    await waitFor(Math.min(pauseMs, pauseMsMax), signal);
+    if (!signal.aborted) result = await attempt();
+  }
+  return result;
+}
+
+async function sendOnce(
   { file, wholePath, onSent, isBatched, ...sending }: Sending,
-): Promise<Answer> {
+): Promise<Answer & { readonly isTemporary?: boolean }> {
   const { name, query, headers, signal } = sending;
   const onProgress = ({ done }: { readonly done: number }) => onSent(done);
   const path = `${wholePath}?${new URLSearchParams(query)}`;
@@ -89,7 +118,9 @@ export async function sendFile(
   } catch (error) {
     // A browser refuses to read a file that has changed since it was chosen.
     const isReadable = await file.slice(0, 1).arrayBuffer().then(() => true, () => false);
-    if (isReadable) return { ...answerOf(error), isRepeated: file.size > partBytesUsual };
+    // An upload in parts has already retried each of its requests.
+    const isTemporary = file.size <= partBytesUsual && mayPass(error);
+    if (isReadable) return { ...answerOf(error), isTemporary };
     return { status: 400, json: { detail: "The file was changed or moved; choose it again" } };
   }
 }

@@ -2,7 +2,7 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
-import { checking, isBusy, type Line, reading, those, unread, uploads } from "./uploads.ts";
+import { checking, isBusy, type Line, omissions, reading, those, uploads } from "./uploads.ts";
 
 let startedAt = 0;
 /** Bytes that were sent before that. */
@@ -33,6 +33,8 @@ export function showTotal(total: Line): void {
   const left = rate > 0 ? ` · ${duration((bytes - sent) / rate)} left` : "";
   const status = reading.size > 0
     ? "reading the folder…"
+    : those("checking", "sending").some(({ isRetrying }) => isRetrying)
+    ? "no response, retrying…"
     : checking.size > 0
     ? "comparing with stored files…"
     : isBusy()
@@ -48,11 +50,11 @@ export function showTotal(total: Line): void {
 function endWords(): string {
   const taken = those("taken").length;
   const missing = those("failed", "cancelled").length;
-  const others = unread.length > 1 ? ` and ${whole(unread.length - 1)} more` : "";
+  const others = omissions.length > 1 ? `, and ${whole(omissions.length - 1)} more` : "";
   return [
     taken > 0 && `${fileCount(taken)} with a name conflict`,
     missing > 0 && `${whole(missing)} of ${whole(uploads.length)} not stored`,
-    unread.length > 0 && `the browser could not read ${unread[0]}${others}`,
+    omissions.length > 0 && omissions[0] + others,
   ].filter((words) => words).join("; ") || "all stored";
 }
 

@@ -33,6 +33,8 @@ export interface Upload {
     | "failed"
     | "cancelled";
   replace: boolean;
+  /** True while it waits to retry a request. */
+  isRetrying?: boolean;
   request?: AbortController;
   /** Made when it is first shown. */
   line?: Line;
@@ -40,9 +42,9 @@ export interface Upload {
 
 export const uploads: Upload[] = [];
 /** Dropped folders that are being read. Cancel empties it. */
-export const reading: Set<object> = new Set();
-/** Paths that the browser could not read. */
-export const unread: string[] = [];
+export const reading: Set<AbortController> = new Set();
+/** Why parts of a dropped folder were left out. */
+export const omissions: string[] = [];
 /** Uploads whose name is being looked up in the pool. */
 export const checking: Set<Upload> = new Set();
 /** In the order in which they will be sent. */

@@ -206,10 +206,12 @@ export function FilePart({ view, shown }: {
     <>
       <FileHead view={view} />
       {shown !== undefined && shown !== view.file.cid && (
-        <TextNotice sign="looking" tone="wanted">
-          <b>This file has changed.</b> The page below still shows the earlier version.{" "}
-          <a href={fileHref(view.file.name)}>Show the current version</a>
-        </TextNotice>
+        <div class="outcome" role="status">
+          <TextNotice sign="looking" tone="wanted">
+            <b>This file has changed.</b> The page below still shows the earlier version.{" "}
+            <a href={fileHref(view.file.name)}>Show the current version</a>
+          </TextNotice>
+        </div>
       )}
       {view.home === undefined && (
         <div id="blocks" hx-swap-oob="innerMorph">

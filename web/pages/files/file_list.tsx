@@ -177,19 +177,21 @@ export function ListTools(
 ) {
   const { prefix, query: q, order, look, isGrid, level } = view;
   const mark = (isChosen: boolean) => isChosen ? "true" : undefined;
-  // Without script, the box can only stand for a whole folder.
-  const isLevel = level?.isWhole === true;
+  // While the index is incomplete, the box stands only for the rows shown, which needs script.
+  const isWhole = level?.isWhole ?? !view.isIndexing;
+  const isOnePage = view.cursor === null && view.next === null;
+  const rows = level?.rows ?? (isOnePage ? view.folders.length + view.items.length : "");
   return (
     <div class="list-tools">
-      <label class={`pick check ${isLevel ? "" : "needs-script"}`}>
+      <label class={`pick check ${isWhole ? "" : "needs-script"}`}>
         <input
           type="checkbox"
           id="pick-all"
           form={pickForm}
-          name={isLevel ? "all" : undefined}
+          name={isWhole ? "all" : undefined}
           value={prefix}
-          checked={isLevel && view.picked?.includes(prefix)}
-          data-rows={isLevel ? level.rows : undefined}
+          checked={isWhole && view.picked?.includes(prefix)}
+          data-rows={isWhole ? rows : undefined}
         />
         Select all
       </label>

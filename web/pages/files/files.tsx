@@ -222,6 +222,7 @@ function Picked({ view, frame }: PageProps<FilesView>) {
       look="tools picked"
       data-moves={view.may.write ? moveForm.action : undefined}
     >
+      {view.query !== "" && <input type="hidden" name="search" value={view.query} />}
       <span class="soft" data-picked aria-live="polite">What is selected:</span>
       {mayChange && (
         <button {...pickTarget} name="kind" value="move" data-order="move">Move…</button>

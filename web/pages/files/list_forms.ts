@@ -25,6 +25,17 @@ export interface ActionResult {
   readonly share?: ShareLink & { readonly title: string };
 }
 
+/** The fields of a selection. */
+export interface Selection {
+  readonly pick: readonly string[];
+  /** A prefix. It stands for the rows of all its pages, and replaces `pick`. */
+  readonly all?: string | undefined;
+  /** With `all`, the words of the search whose results those rows are. */
+  readonly search?: string | undefined;
+  /** With `all`, the rows that were unticked afterwards. */
+  readonly except?: readonly string[];
+}
+
 /** The hidden values of an "Undo" button. */
 export type UndoFields = Subject<typeof undoForm> & Partial<Shown<typeof undoForm>>;
 
@@ -35,8 +46,7 @@ export const actionResult: v.GenericSchema<ActionResult> = resultType();
 export const picksBytesMax: number = 8 * MiB;
 
 const optional = v.optional(v.string());
-/** `all` stands for everything directly below a prefix, on all pages. */
-const selection = { pick: ticked, all: optional } as const;
+const selection = { pick: ticked, all: optional, search: optional, except: ticked } as const;
 /** `folder` is the one that the list showed. */
 const order = { subject: ["folder"], bytesMax: picksBytesMax, result: actionResult } as const;
 

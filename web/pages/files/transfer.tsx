@@ -11,13 +11,13 @@ import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { baseOf, capital, counted, indexingWords, listed } from "../base/words.ts";
 import { bindForm, buttonForm, Form } from "../base/form.tsx";
 import { InputField } from "../base/fields.tsx";
-import { copyForm, moveForm, newFolderForm } from "./list_forms.ts";
+import { copyForm, moveForm, newFolderForm, type Selection } from "./list_forms.ts";
 
 export interface PickerView extends Pick<FilesView, "shares" | "people" | "user"> {
   /** The selected names. One that ends with a slash is a folder. */
   readonly picks: readonly string[];
   /** The same selection as the fields of a form. */
-  readonly selection: { readonly pick: readonly string[] } | { readonly all: string };
+  readonly selection: Selection;
   /** The parameters of the address that all steps share. */
   readonly query: readonly [string, string][];
   /** The folder that the list showed, with its slash, or "". */
@@ -75,7 +75,12 @@ export function TransferPage({ view, frame }: PageProps<PickerView>) {
 function Picker({ view, frame }: PageProps<PickerView>) {
   const { kind, open, folder, selection } = view;
   const newFolder = bindForm(frame, newFolderForm, { subject: { folder: open } });
-  const given = { folder, ...selection, into: open };
+  const { pick, all, search, except = [] } = selection;
+  const given = {
+    folder,
+    into: open,
+    ...all === undefined ? { pick } : { all, except, ...search && { search } },
+  };
   return (
     <div id="picker" class="picker">
       <Steps view={view} frame={frame} />

@@ -21,7 +21,7 @@ import { serveForm } from "../base/serve_form.ts";
 import { listQueryOf, picksOf, selectionIn, selectionParameter } from "./selections.ts";
 
 const pageFolders = 200;
-const sharedParameters = ["kind", "folder", "list", "pick", "picks", "all"];
+const sharedParameters = ["kind", "folder", "list", "pick", "picks", "all", "search", "except"];
 
 /** Adds the page, and the form that opens it. */
 export function routeFolderPicker(app: App, ui: Ui): void {
@@ -76,7 +76,7 @@ async function pickerView(services: Services, query: URLSearchParams): Promise<P
     isForeign: home !== undefined && open !== "" && !open.startsWith(home),
     kind,
     picks,
-    selection: selection.all === undefined ? { pick: picks } : { all: selection.all },
+    selection: selection.all === undefined ? { pick: picks } : selection,
     query: [...query].filter(([name]) => sharedParameters.includes(name)),
     folder,
     list,

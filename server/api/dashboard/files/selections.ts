@@ -6,19 +6,19 @@ import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { httpHeaderBytesMax, MiB } from "../../../../shared/base/limits.ts";
 import { folderOf } from "../../../../shared/base/name.ts";
+import { allPages } from "../../../../shared/base/paging.ts";
+import { foldersOf } from "../../../../shared/files/lineage.ts";
+import { parseWildcards } from "../../../../shared/names/search_words.ts";
 import { counted } from "../../../../web/pages/base/words.ts";
 import { listHref } from "../../../../web/pages/files/file_list.tsx";
-import type { ActionResult } from "../../../../web/pages/files/list_forms.ts";
+import { pageRows } from "../../../../web/pages/files/files_view.ts";
+import type { ActionResult, Selection } from "../../../../web/pages/files/list_forms.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { entryPages } from "../../../engine/files/pool_reads.ts";
+import { isFolder } from "../../../engine/jobs/bulk/work.ts";
+import { wordsIn } from "../../rest/files/file_views.ts";
 import { pageAddressOf } from "../../app/form_stamps.ts";
 import { urlComponent } from "../../../../shared/base/well_formed.ts";
-
-/** The fields of a selection. `all` stands for everything directly below a prefix. */
-export interface Selection {
-  readonly pick: readonly string[];
-  readonly all?: string | undefined;
-}
 
 /** What an order has done. */
 export interface OrderDone {
@@ -33,18 +33,30 @@ const packedCharactersMax = Math.floor(httpHeaderBytesMax / 3);
 const namesShape = v.pipe(v.string(), v.parseJson(), v.array(v.string()));
 
 /** The selected names. @throws {SkyringError} bad_request if there are none; too_large */
-export async function picksOf({ pick, all }: Selection, pool: Pool): Promise<string[]> {
-  const picks = all === undefined ? [...new Set(pick)] : await namesBelow(all, pool);
+export async function picksOf(
+  { pick, all, search, except }: Selection,
+  pool: Pool,
+): Promise<string[]> {
+  const rows = all === undefined
+    ? [...new Set(pick)]
+    : search
+    ? await resultsBelow(all, { search, pool })
+    : await namesBelow(all, pool);
+  const picks = outermost(rows, { except: all === undefined ? [] : except ?? [] });
   if (picks.length > 0 && !picks.includes("") && !picks.includes("/")) return picks;
   throw new SkyringError("bad_request", "No file is selected");
 }
 
 /** The parameter by which an address names a selection. @throws {SkyringError} too_large */
-export function selectionParameter({ pick, all }: Selection): Record<string, string> {
-  if (all !== undefined) return { all };
-  if (pick.length === 1) return { pick: pick[0] ?? "" };
-  const picks = deflateRawSync(JSON.stringify(pick)).toString("base64url");
-  if (picks.length <= packedCharactersMax) return { picks };
+export function selectionParameter(selection: Selection): Record<string, string> {
+  const { pick, all, search, except = [] } = selection;
+  if (all === undefined) return pick.length === 1 ? { pick: pick[0] ?? "" } : { picks: pack(pick) };
+  return { all, ...search && { search }, ...except.length > 0 && { except: pack(except) } };
+}
+
+function pack(pick: readonly string[]): string {
+  const packed = deflateRawSync(JSON.stringify(pick)).toString("base64url");
+  if (packed.length <= packedCharactersMax) return packed;
   const text = `Cannot select these ${counted(pick.length, "item")} at once: their names are ` +
     "too long. Select fewer, or use “Select all”";
   throw new SkyringError("too_large", text);
@@ -52,11 +64,19 @@ export function selectionParameter({ pick, all }: Selection): Record<string, str
 
 /** The selection in an address. @throws {SkyringError} bad_request */
 export function selectionIn(query: URLSearchParams): Selection {
-  const packed = query.get("picks");
-  if (packed === null) return { pick: query.getAll("pick"), all: query.get("all") ?? undefined };
+  const [picks, except] = [query.get("picks"), query.get("except")];
+  return {
+    pick: picks === null ? query.getAll("pick") : unpack(picks),
+    all: query.get("all") ?? undefined,
+    search: query.get("search") ?? undefined,
+    except: except === null ? [] : unpack(except),
+  };
+}
+
+function unpack(packed: string): string[] {
   try {
     const json = inflateRawSync(Buffer.from(packed, "base64url"), { maxOutputLength: MiB });
-    return { pick: v.parse(namesShape, json.toString()) };
+    return v.parse(namesShape, json.toString());
   } catch (cause) {
     const text = "Cannot read the selection: its address is incomplete";
     throw new SkyringError("bad_request", text, { cause });
@@ -81,10 +101,40 @@ async function namesBelow(prefix: string, pool: Pool): Promise<string[]> {
   for await (const items of entryPages(pool, { prefix, delimiter: "/" })) {
     const names = items.map((item) => item.kind === "file" ? item.info.name : item.prefix);
     // Skip the listing's entry for the folder itself, so that only its contents are selected.
-    if (picks.push(...names.filter((name) => name !== folderOf(prefix))) > selectedMax) {
-      const text = `Cannot select more than ${counted(selectedMax, "item")}: select their folder`;
-      throw new SkyringError("too_large", text);
-    }
+    assertSelectable(picks.push(...names.filter((name) => name !== folderOf(prefix))));
   }
   return picks;
+}
+
+/** The rows that the pages of a search list. */
+async function resultsBelow(
+  prefix: string,
+  { search, pool }: { readonly search: string; readonly pool: Pool },
+): Promise<string[]> {
+  const words = wordsIn(search).map(parseWildcards);
+  const folders = await pool.findFolders([prefix], { words, limit: pageRows });
+  const picks = folders.items.map((folder) => folder.prefix);
+  const read = (after: string | undefined) =>
+    pool.list({ prefix, words, after, limit: 1_000, counted: false });
+  for await (const { items } of allPages(read)) {
+    assertSelectable(picks.push(...items.map(({ name }) => name).filter((one) => !isFolder(one))));
+  }
+  return picks;
+}
+
+/**
+ * Search results may be inside each other. A folder covers the rows in it, so it cannot stay
+ * selected if one of those was unticked.
+ */
+function outermost(rows: readonly string[], { except }: { except: readonly string[] }): string[] {
+  const [spared, aboveSpared] = [new Set(except), new Set(except.flatMap(foldersOf))];
+  const left = rows.filter((row) => !spared.has(row) && !aboveSpared.has(row));
+  const picked = new Set(left);
+  return left.filter((row) => !foldersOf(row).some((one) => one !== row && picked.has(one)));
+}
+
+function assertSelectable(count: number): void {
+  if (count <= selectedMax) return;
+  const text = `Cannot select more than ${counted(selectedMax, "item")}: select their folder`;
+  throw new SkyringError("too_large", text);
 }

@@ -95,7 +95,8 @@ export function wordsOf(url: string, parameter = "words"): string[] {
   return wordsIn(new URL(url).searchParams.get(parameter) ?? "");
 }
 
-function wordsIn(given: string): string[] {
+/** The same for a search field's text. @throws never */
+export function wordsIn(given: string): string[] {
   const text = given.slice(0, wordsCharactersMax);
   return text.split(/\s+/).filter((word) => word !== "");
 }
