@@ -41,6 +41,8 @@ export interface FrontOptions {
   readonly connection: Partial<Connection> | undefined;
   /** Answers a request that is allowed. */
   readonly answer: (who: Authentication) => Response | Promise<Response>;
+  /** May replace the response, which a refusal gets too, before the common headers are added. */
+  readonly revise?: (response: Response) => Response;
 }
 
 /** Matches the URL paths that the dashboard polls. Polling does not count as user activity. */
@@ -85,7 +87,7 @@ const open: Fields = [
 /** The answer to any request that is not signed. It does not throw. */
 export async function answerAtFront(
   request: Request,
-  { desk, connection, answer }: FrontOptions,
+  { desk, connection, answer, revise }: FrontOptions,
 ): Promise<Response> {
   const { method } = request;
   const { config } = desk;
@@ -116,6 +118,7 @@ export async function answerAtFront(
   }
   // The headers that open a WebSocket cannot be changed.
   if (response.status === 101) return response;
+  response = revise?.(response) ?? response;
   const { headers } = response;
   if (!headers.has("skyring-version")) headers.set("skyring-version", config.version);
   for (const [name, value] of closed) if (!headers.has(name)) headers.set(name, value);

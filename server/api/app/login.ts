@@ -331,7 +331,8 @@ async function logInByForm(request: Request, { desk, address }: Visit): Promise<
   }
 }
 
-function wantsHtml(request: Request): boolean {
+/** Whether a browser asks for a page. */
+export function wantsHtml(request: Request): boolean {
   return /text\/html/.test(request.headers.get("accept") ?? "");
 }
 

@@ -9,6 +9,7 @@ import { type Shaped, text } from "../../../shared/api/fields.ts";
 import type { processShape } from "../../../shared/api/cluster_answers.ts";
 import type { OwnRoutes } from "../gateway/gateway.ts";
 import { decodeSegments } from "../../api/http/requests.ts";
+import type { RequestUrl } from "../../api/http/target.ts";
 import { wrongMethod } from "../../api/http/problems.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import type { ClusterWord } from "../../api/app/gateway_word.ts";
@@ -76,20 +77,22 @@ type SentForms = RecentMap<string, Promise<string>>;
 export function clusterRoutes(running: () => ClusterOrders | undefined): OwnRoutes {
   let refusal: Refusal | undefined;
   const sent: SentForms = new RecentMap(100);
+  const wordAt = (url: RequestUrl): ClusterWord | null => {
+    const cluster = running();
+    if (cluster === undefined) return null;
+    const fresh = refusal !== undefined && refusal.page === url.pathname + url.search &&
+      Date.now() - refusal.at < refusalMs;
+    const processes = cluster.nodes().map(({ name, state, port }) => ({ name, state, port }));
+    return { processes, refusal: fresh ? refusal?.message ?? null : null };
+  };
   return {
     operations,
     answer: (request, url) =>
       url.pathname.startsWith(forms) && request.method === "POST"
         ? answerForm(request, { url, running, sent, refused: (told) => refusal = told })
         : answer(request, { url, running }),
-    clusterAt(url): ClusterWord | null {
-      const cluster = running();
-      if (cluster === undefined || !pages.test(url.pathname)) return null;
-      const fresh = refusal !== undefined && refusal.page === url.pathname + url.search &&
-        Date.now() - refusal.at < refusalMs;
-      const processes = cluster.nodes().map(({ name, state, port }) => ({ name, state, port }));
-      return { processes, refusal: fresh ? refusal?.message ?? null : null };
-    },
+    cluster: wordAt,
+    clusterAt: (url) => pages.test(url.pathname) ? wordAt(url) : null,
   };
 }
 

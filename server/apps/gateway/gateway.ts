@@ -34,6 +34,7 @@ import { createS3Forward } from "./forward_s3.ts";
 import type { S3Domains } from "../../api/http/s3_routing.ts";
 import { HeldBodies } from "./held_body.ts";
 import { NodeSet, type TokenSource } from "./node_set.ts";
+import { needsNoNodePage, noNodePage } from "./no_node_page.ts";
 import { joinUpgrades } from "./upgrades.ts";
 import { answerAtEntrance } from "./entrance.ts";
 import { codesThrough, loginThrough, visitorsOf } from "./node_visitors.ts";
@@ -50,7 +51,9 @@ export interface OwnRoutes {
   /** The answer; undefined when the path is not one of these routes. @throws {SkyringError} */
   answer(request: Request, url: URL): Promise<Response | undefined>;
   readonly operations: readonly Endpoint[];
-  /** The processes that a page at `url` shows; null for other pages. */
+  /** The processes, and the refusal that a page at `url` shows; null while the cluster starts. */
+  cluster(url: RequestUrl): ClusterWord | null;
+  /** The same for the nodes' pages that show processes; null for other pages. */
   clusterAt(url: RequestUrl): ClusterWord | null;
 }
 
@@ -104,20 +107,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const repeats = new LoginRepeats();
   const desk: LoginDesk = { config, codes, now: Date.now, log, accounts, logIn, repeats };
   const s3 = { answer: createS3Forward(passing, config), domains: options };
-  const handler: FetchHandler = (request, connection) => {
-    const answer = ({ caller }: Authentication) => {
-      const routes = isMember(caller) ? undefined : options.routes;
-      return answerAtEntrance(request, {
-        desk,
-        nodes,
-        caller,
-        client: connection.remoteAddress,
-        cluster: routes?.clusterAt(urlOf(request)) ?? null,
-        pass: (word, passed) => pass(passed, { routes, passing: { ...passing, word } }),
-      });
-    };
-    return answerAtFront(request, { desk, connection, answer });
-  };
+  const handler = handlerOf({ desk, passing, routes: options.routes });
   const http = createHttpServer(handler, {
     memory: new RequestMemory(budgetLimitsOf(nodeMemory())),
     host,
@@ -178,6 +168,35 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
       nodes.areGivenReady && await nodes.poll().then(() => nodes.areGivenReady),
     line: lineAddress(options.lineHost, options.linePort, []),
     stop,
+  };
+}
+
+function handlerOf({ desk, passing, routes: own }: {
+  readonly desk: LoginDesk;
+  readonly passing: ForwardOptions;
+  readonly routes: OwnRoutes | undefined;
+}): FetchHandler {
+  const { nodes } = passing;
+  return (request, connection) => {
+    let isAdmin = false;
+    const answer = ({ caller }: Authentication) => {
+      const routes = isMember(caller) ? undefined : own;
+      isAdmin = caller.mayWrite && !isMember(caller);
+      return answerAtEntrance(request, {
+        desk,
+        nodes,
+        caller,
+        client: connection.remoteAddress,
+        cluster: routes?.clusterAt(urlOf(request)) ?? null,
+        pass: (word, passed) => pass(passed, { routes, passing: { ...passing, word } }),
+      });
+    };
+    const revise = (response: Response): Response => {
+      if (nodes.ready || !needsNoNodePage(request, response)) return response;
+      const cluster = isAdmin ? own?.cluster(urlOf(request)) ?? null : null;
+      return noNodePage(request, { isCluster: own !== undefined, cluster });
+    };
+    return answerAtFront(request, { desk, connection, answer, revise });
   };
 }
 

@@ -385,7 +385,10 @@ export class NodeSet {
     try {
       const answer = await orAborted(response, overdue);
       entry.deadline.noteResponse({ sentAt, now: performance.now() });
-      entry.answers = await this.#believes(entry, answer);
+      const isNode = await this.#believes(entry, answer);
+      // A stopped node is back. If it is the only one, no other node can report that.
+      if (isNode && !entry.answers && entry.state === "left") entry.state = undefined;
+      entry.answers = isNode;
       entry.isLate = false;
       entry.ready = answer.status === 200;
       if (entry.answers) this.#resetFailures(entry);

@@ -144,6 +144,8 @@ async function show(answer: Answer, { kind }: Cause): Promise<void> {
     if (isFramed(next) && isOtherUser) return location.reload();
   } else if (status >= 400 && status !== 401 && !isFramed(next)) {
     if (status >= 500 && root().hasAttribute("data-keeps-files")) return emit("unreachable", url);
+    // A gateway's own page offers to start a node.
+    if (next.getElementById("no-node") !== null && !isUploading()) return loadDocument(url);
     return showFailure({ status, text, isChange: false });
   } else if (!isFramed(next) || isOtherUser || needsOwnDocument(next) && !isUploading()) {
     return loadDocument(url);

@@ -7,6 +7,7 @@ import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { PageProps } from "../../base/frame.tsx";
 import { processOf } from "../status/node_sign.ts";
+import { LastNodeNotice } from "./last_node.tsx";
 import { NowAndThen, OrderFrame, type OrderWords, Plan } from "./order.tsx";
 import { Glyph, Section, TextNotice } from "../../base/picture.tsx";
 import type { ClusterProcess, PoolView } from "../../base/pool_view.ts";
@@ -154,6 +155,7 @@ export function ClusterOrderPage({ view, frame }: PageProps<ClusterOrderView>) {
         : null}
     >
       {order === "add" && <OneMore pool={pool} />}
+      {said.risky && node !== null && <LastNodeNotice node={node} ring={pool.ring} />}
       {view.unknown !== null && (
         <TextNotice sign="fetching" tone="wanted">
           <b>The plan is unavailable:</b> {view.unknown}. <a href="">Retry</a>
@@ -161,7 +163,7 @@ export function ClusterOrderPage({ view, frame }: PageProps<ClusterOrderView>) {
       )}
       {plan !== null && node !== null && (
         <Plan
-          view={{ kind: "stop", node, ring: null, after: null, replicas: view.replicas }}
+          view={{ kind: "stop", node, ring: pool.ring, after: null, replicas: view.replicas }}
           plan={plan}
         />
       )}

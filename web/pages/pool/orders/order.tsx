@@ -14,6 +14,7 @@ import { Picture, Refusal, Section, Term, TextNotice } from "../../base/picture.
 import type { RingSummary } from "../../base/pool_view.ts";
 import { gainedBytes, ResizeEffect } from "./resize_effect.tsx";
 import { Deed, orderForm, type OrderKind } from "./order_forms.tsx";
+import { LastNodeNotice } from "./last_node.tsx";
 import { SizeChoice } from "./size_choice.tsx";
 import { agreeing, capital, counted, listed, percent } from "../../base/words.ts";
 import {
@@ -199,6 +200,7 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
         ? "Add a node, or increase the capacity of another node."
         : ""}
     >
+      {(kind === "stop" || kind === "kill") && <LastNodeNotice {...view} />}
       {view.cutsOthers && refusal === null && (
         <TextNotice sign="dead" tone="risk">
           <b>{node.name} is the only relay between other nodes.</b>{" "}
