@@ -53,6 +53,11 @@ async function settings(pool: LocalPool): Promise<void> {
 async function ringLookup(pool: LocalPool): Promise<void> {
   const { text } = await at(pool.node(0))("GET /ui/ring?key=a.txt");
   assert.match(text, /href="\/ui\/ring\?key=a\.txt&#38;node=[^"#]+"/);
+  const wordsFor = async (key: string) =>
+    (await at(pool.node(0))(`GET /ui/ring?key=${key}`)).text.replace(/<[^>]*>/g, " ");
+  assert.match(await wordsFor("a/../b"), /Cannot use name .*it has the segment/);
+  const unknown = "bafkreibnoelefnzgwbcacyt4vh52ymxvzbjq7mmqhtcnwarfq4lzegsiqe";
+  assert.match(await wordsFor(unknown), /no online node has it.*slot [\d,]+, which belongs to \D/);
 }
 
 async function untouchedForms(pool: LocalPool): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { asCid } from "../../../../shared/base/ids.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { checkOldName } from "../../../../shared/base/name.ts";
 import {
   RingPage,
   type RingPageView,
@@ -34,12 +35,14 @@ async function ringView(ui: Ui, request: Request): Promise<RingPageView> {
     ring: pool.ring,
     rows: views.ring.rows(),
     key,
+    refusal: key === "" || answer !== undefined ? null : whyInvalid(key),
     path: found?.path ?? [],
     selected: node === undefined ? null : { node, fingers },
   };
   if (answer === undefined) return { ...base, lookup: null };
   if (answer.what === "block") {
-    return { ...base, lookup: { key, answer, first: null, missing: false } };
+    const holders = found?.content?.holders ?? [];
+    return { ...base, lookup: { key, answer, first: null, holders, missing: false } };
   }
   try {
     const { items: [block] } = await services.pool.blocks(key, {
@@ -50,10 +53,16 @@ async function ringView(ui: Ui, request: Request): Promise<RingPageView> {
     const lies = block === undefined ? undefined : views.ring.lookup(block.cid);
     const first = block === undefined || lies === undefined
       ? null
-      : { answer: { ...lies, owners: block.owners }, holders: block.holders };
-    return { ...base, lookup: { key, answer, first, missing: false } };
+      : { ...lies, owners: block.owners };
+    const holders = block?.holders ?? null;
+    return { ...base, lookup: { key, answer, first, holders, missing: false } };
   } catch (error) {
     if (!hasCode(error, "not_found")) throw error;
-    return { ...base, lookup: { key, answer, first: null, missing: true } };
+    return { ...base, lookup: { key, answer, first: null, holders: null, missing: true } };
   }
+}
+
+function whyInvalid(key: string): string | null {
+  const check = checkOldName(key);
+  return check.ok ? null : `${check.message}.`;
 }

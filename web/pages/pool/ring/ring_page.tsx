@@ -6,12 +6,13 @@ import { ring } from "../../../charts/ring.ts";
 import { IncidentList } from "../status/incident_list.tsx";
 import { Frame, Live, type PageProps } from "../../base/frame.tsx";
 import { nodeHref, signIn } from "../status/node_sign.ts";
-import { Fact, Glyph, Picture, Section, Term } from "../../base/picture.tsx";
+import { Fact, Glyph, Picture, Refusal, Section, Term } from "../../base/picture.tsx";
 import type { PoolView, RingSummary } from "../../base/pool_view.ts";
 import { Table } from "../../base/table.tsx";
-import { agreeing, counted, percent, whole } from "../../base/words.ts";
+import { agreeing, counted, listed, percent, whole } from "../../base/words.ts";
 import type { lookupAnswer } from "../../../../shared/api/ring_answers.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
+import { routeNote } from "./route_words.ts";
 import { Hidden } from "../../base/fields.tsx";
 
 /** One node of the table, in ring order. */
@@ -41,8 +42,10 @@ export interface RingLookup {
   readonly key: string;
   /** The place of a name's record, or of a block. */
   readonly answer: RingAnswer;
-  /** The place of the first block if the file exists, and the ids of its holders. */
-  readonly first: { readonly answer: RingAnswer; readonly holders: readonly string[] } | null;
+  /** The place of the first block if the file exists. */
+  readonly first: RingAnswer | null;
+  /** The ids of the nodes that have the block, or the file's first one; null without a block. */
+  readonly holders: readonly string[] | null;
   /** Whether no file has this name. */
   readonly missing: boolean;
 }
@@ -53,6 +56,8 @@ export interface RingPageView {
   readonly rows: readonly RingRow[];
   readonly lookup: RingLookup | null;
   readonly key: string;
+  /** Why the key is neither a name nor a CID. */
+  readonly refusal: string | null;
   /** The nodes that the lookup asked, one after the other. */
   readonly path: Shaped<typeof lookupAnswer>["path"];
   /** The selected node and the nodes in its finger table; null if it is not responding. */
@@ -147,7 +152,7 @@ function pictureOf({ pool, ring: shape, key, lookup, path, selected }: RingPageV
   const indexOf = (id: string) => shape.arcs.findIndex((arc) => arc.id === id);
   const asked = path.map(({ node }) => indexOf(node));
   const from = selected === null ? -1 : indexOf(selected.node);
-  const shown = lookup?.first?.answer ?? lookup?.answer;
+  const shown = lookup?.first ?? lookup?.answer;
   return ring(shape.arcs, {
     title: shown === undefined
       ? `The ring: ${counted(shape.arcs.length, "node")}`
@@ -189,28 +194,21 @@ function Lookup({ view }: { readonly view: RingPageView }) {
           </div>
         </form>
       </search>
+      <Refusal text={view.refusal} />
       {lookup !== null && (
         <dl class="kv kv-after" aria-live="polite">
+          {lookup.missing && <Term name="Stored">no: no file has this name</Term>}
+          {lookup.holders?.length === 0 && <Term name="Stored">no: no online node has it</Term>}
           <Term name={lookup.answer.what === "name" ? "The name" : "The block"}>
-            slot {whole(lookup.answer.slot)}, owned by {ownersWords(lookup.answer.owners, nameOf)}
+            {placeWords(lookup.answer, nameOf)}
           </Term>
           {lookup.first !== null && (
-            <>
-              <Term name="Its first block">
-                slot {whole(lookup.first.answer.slot)}, owned by{" "}
-                {ownersWords(lookup.first.answer.owners, nameOf)}
-              </Term>
-              <Term name="Stored on">
-                {lookup.first.holders.length === 0
-                  ? "no online node"
-                  : lookup.first.holders.map(nameOf).join(", ")}
-              </Term>
-            </>
+            <Term name="Its first block">{placeWords(lookup.first, nameOf)}</Term>
+          )}
+          {lookup.holders !== null && lookup.holders.length > 0 && (
+            <Term name="Stored on">{listed(lookup.holders.map(nameOf))}</Term>
           )}
           <Path path={view.path} nameOf={nameOf} />
-          {lookup.missing && (
-            <Term name="Stored">no file has this name; its record would be there</Term>
-          )}
         </dl>
       )}
     </section>
@@ -234,6 +232,7 @@ function Path({ path, nameOf }: {
           </li>
         ))}
       </ol>
+      <small class="soft">{routeNote}</small>
     </Term>
   );
 }
@@ -263,8 +262,8 @@ function Fingers({ view: { selected, pool } }: { readonly view: RingPageView }) 
   );
 }
 
-function ownersWords(ids: readonly string[], nameOf: (id: string) => string): string {
-  return ids.map((id, index) => `${index + 1} ${nameOf(id)}`).join(", ");
+function placeWords({ slot, owners }: RingAnswer, nameOf: (id: string) => string): string {
+  return `slot ${whole(slot)}, which belongs to ${listed(owners.map(nameOf))}`;
 }
 
 function Council({ pool }: { readonly pool: PoolView }) {
