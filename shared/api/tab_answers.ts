@@ -1,7 +1,8 @@
 // The answers about browser tabs that hold blocks.
 
 import * as v from "valibot";
-import { answer, bytes, cid, count, listOf, text, texts, time } from "./fields.ts";
+import { tabCheckedCidsMax } from "../base/tab_limits.ts";
+import { answer, bytes, cid, count, listOf, text, texts, time, whole } from "./fields.ts";
 
 /** The tabs that are connected to a node. */
 export const tabListAnswer = answer(
@@ -19,6 +20,15 @@ export const rareBlocksAnswer = answer(
   }),
 );
 
+/** The blocks of a tab that files need and no online node has. */
+export const missingBlocksAnswer = answer(
+  "MissingBlocks",
+  v.object({
+    cids: v.array(cid),
+    isComplete: v.pipe(v.boolean(), v.description("True if no node is offline or lacks a block")),
+  }),
+);
+
 /** What admits a tab, and the nodes that it can dial. */
 export const ticketAnswer = answer(
   "Ticket",
@@ -32,3 +42,18 @@ export const ticketAnswer = answer(
 
 /** Whom a ticket admits. */
 export const ticketBody = v.strictObject({ peer: v.pipe(v.string(), v.maxLength(128)) });
+
+const blockCount = whole(0, 2 ** 32);
+
+/** What a tab reports about itself. */
+export const tabReportBody = v.strictObject({
+  ...ticketBody.entries,
+  blocks: blockCount,
+  sent: v.optional(blockCount),
+  lastCopies: v.optional(blockCount),
+});
+
+/** The blocks that a tab asks about. */
+export const missingBlocksBody = v.strictObject({
+  cids: v.pipe(v.array(v.pipe(v.string(), v.maxLength(128))), v.maxLength(tabCheckedCidsMax)),
+});

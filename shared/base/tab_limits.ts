@@ -61,3 +61,6 @@ export const rareBlocksKept = 2_048;
 export const rareStaleMs = 10_000;
 
 assert(tabCreditBytes * 3 / 4 >= blockBytesMax, "a block must fit while credit is on its way back");
+
+/** The blocks that a tab checks for last copies in one request, which must fit a JSON body. */
+export const tabCheckedCidsMax = 512;

@@ -36,7 +36,8 @@ export const launchFlags: readonly string[] = [
 ];
 const shotsFolder = fileURLToPath(new URL("../../shots/", import.meta.url));
 
-let isAwaitingVisits = false;
+/** Each browser's driver has its own class of locators. */
+const awaitingVisits = new WeakSet<object>();
 
 /** A page with all errors it printed or threw. */
 export interface Watched {
@@ -100,9 +101,9 @@ export async function withPage(
  * @returns its argument
  */
 export function awaitVisits(anyPage: Page): Page {
-  if (isAwaitingVisits) return anyPage;
-  isAwaitingVisits = true;
   const locators = Object.getPrototypeOf(anyPage.locator("html"));
+  if (awaitingVisits.has(locators)) return anyPage;
+  awaitingVisits.add(locators);
   for (const name of ["click", "press", "tap"]) {
     const act = locators[name];
     locators[name] = async function (this: Locator, ...args: unknown[]) {
@@ -123,6 +124,16 @@ export async function shoot(page: Page, name: string): Promise<void> {
   if (!Deno.env.has("SKYRING_SHOTS")) return;
   await Deno.mkdir(shotsFolder, { recursive: true });
   await page.screenshot({ path: `${shotsFolder}${name}.png`, fullPage: true });
+}
+
+/** As shoot(), at a phone's size and at the page's own. */
+export async function shootBoth(page: Page, name: string): Promise<void> {
+  const size = page.viewportSize();
+  if (!Deno.env.has("SKYRING_SHOTS") || size === null) return;
+  await page.setViewportSize({ width: 390, height: 844 });
+  await shoot(page, `${name}-390`);
+  await page.setViewportSize(size);
+  await shoot(page, name);
 }
 
 /** Where the system's Chromium is. @throws {Error} when it is not installed */

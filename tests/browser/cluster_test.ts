@@ -2,13 +2,13 @@
 // resumed from the page, and a node's own dashboard offers none of it.
 
 import assert from "node:assert/strict";
-import type { Browser } from "../packages/playwright.ts";
+import type { Browser, Page } from "../packages/playwright.ts";
 import { withRealCluster } from "../e2e/cluster_child.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { fetchWithToken } from "../http/token_fetch.ts";
 import { lookAt, type Reachable, untilSettled } from "../settled.ts";
-import { shoot, withBrowser, withPage } from "./chromium.ts";
+import { shoot, shootBoth, withBrowser, withPage } from "./chromium.ts";
 import { faults, follow, put, seen } from "./journey.ts";
 
 Deno.test({
@@ -90,5 +90,31 @@ async function journey(
     const links = page.getByRole("link", { name: /^(Pause|Remove|Add)…?/ });
     assert.deepEqual(await links.allInnerTexts(), ["Add a machine…", "Add a disk…"]);
     assert.deepEqual(errors, []);
+    await stopAll(page, base);
   });
+}
+
+async function stopAll(page: Page, base: string): Promise<void> {
+  for (const name of ["node-3", "node-2"]) {
+    await page.goto(`${base}/ui/cluster?order=stop&node=${name}`);
+    assert.doesNotMatch(await page.locator("main").innerText(), /last online node/);
+    await page.getByRole("button", { name: "Stop it" }).click();
+  }
+  await until("the warning", async () => {
+    await page.goto(`${base}/ui/cluster?order=stop&node=node-1`);
+    return /node-1 is the last online node/.test(await page.locator("main").innerText());
+  });
+  await shootBoth(page, "journey-cluster-last");
+  await page.getByRole("button", { name: "Stop it" }).click();
+  await seen(page, "the gateway's page", "main", /pool is unavailable.*node-1\s+is stopped/s);
+  await shootBoth(page, "journey-cluster-no-node");
+  const asked = { headers: { accept: "text/html" } };
+  assert.match(
+    await (await fetch(`${base}/s/a`, asked)).text(),
+    /pool is unavailable(?!.*node-1)/s,
+  );
+  assert.equal((await (await fetchWithToken(`${base}/api/nodes`)).json()).code, "not_ready");
+  // The gateway last heard that this one was stopped, and no other node can correct that.
+  await page.getByRole("button", { name: "Start node-2" }).click();
+  await seen(page, "the dashboard", "main", /node-2 was started/);
 }

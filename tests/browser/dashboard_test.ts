@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import type { Browser, Page } from "../packages/playwright.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
-import { needing } from "../gate/needs.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { sampleOf } from "../repetitions.ts";
-import { logIn, shoot, withBrowser, withPage } from "./chromium.ts";
+import { testInBrowsers } from "./browsers.ts";
+import { logIn, shoot, withPage } from "./chromium.ts";
 import {
   hostileName,
   hurriedSearch,
@@ -65,9 +65,9 @@ const pages = [
 /** The gate audits every page's accessibility in one view, and only these in the other too. */
 const sampledPages = sampleOf(pages, 7);
 
-Deno.test({
-  ...needing(["chromium"], "the dashboard shows a pool and acts on it"),
-  async fn(test) {
+testInBrowsers({
+  name: "the dashboard shows a pool and acts on it",
+  async fn(test, withBrowser) {
     await NodePool.with({ nodes: 3 }, async (pool) => {
       const base = pool.node(0).url;
       await put(base, "notes/hello.md", new TextEncoder().encode("# hello\n<script>1</script>\n"));
@@ -153,7 +153,7 @@ async function lookup(browser: Browser, base: string): Promise<void> {
     await page.getByLabel("Find a file or block").fill("notes/hello.md");
     await page.getByRole("button", { name: "Look up" }).click();
     const words = await seen(page, "the answer", ".kv", /Stored on/);
-    assert.match(words, /slot [\d,]+, owned by 1 n\d, 2 n\d, 3 n\d/);
+    assert.match(words, /slot [\d,]+, which belongs to n\d, n\d and n\d/);
     assert.equal(await page.locator(".ring .pin").count(), 1);
     const [download] = await Promise.all([
       page.waitForEvent("download"),

@@ -9,9 +9,10 @@ import axe from "../packages/axe_core.ts";
 import type { Browser, BrowserContext, Page } from "../packages/playwright.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
-import { needing } from "../gate/needs.ts";
 import { fetchWithToken as fetch, testToken } from "../http/token_fetch.ts";
-import { shoot, type Watched, withBrowser, withPage } from "./chromium.ts";
+import { isChromium, testInBrowsers } from "./browsers.ts";
+import { shoot, shootBoth, type Watched, withPage } from "./chromium.ts";
+import { withFullStorage } from "./full_storage_journey.ts";
 import { axeFaults, dropFiles, overflow } from "./in_page.ts";
 
 const keptName = "tab/kept whole.bin";
@@ -21,9 +22,9 @@ const bulkBytes = 20_000_000;
 const smallestQuota = 32_000_000;
 const farName = "--host-resolver-rules=MAP skyring.test 127.0.0.1";
 
-Deno.test({
-  ...needing(["chromium"], "a browser tab seeds"),
-  fn: (test) => withBrowser((browser) => seed(test, browser), [farName]),
+testInBrowsers({
+  name: "a browser tab seeds",
+  fn: (test, withBrowser) => withBrowser((browser) => seed(test, browser), [farName]),
 });
 
 async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
@@ -49,8 +50,12 @@ async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
       await test.step("the page has no fault at any size and theme", () => looksWell(watched));
       await test.step("pausing and forgetting do what they say", () => forgets(watched, base));
     });
-    await test.step("without IndexedDB it seeds from memory and says so", () =>
-      privately(browser, base));
+    if (isChromium(browser)) {
+      await test.step("without IndexedDB it seeds from memory and says so", () =>
+        privately(browser, base));
+      await test.step("a browser whose storage is full says so, and stops downloading", () =>
+        withFullStorage(browser, { base, name: "bulk/1" }));
+    }
     await test.step("a file outlives all nodes that held it, through a fresh one", () =>
       outlives(browser, pool, kept));
   });
@@ -109,7 +114,8 @@ async function joins({ page }: Watched, base: string): Promise<void> {
 async function isOnRing(base: string): Promise<void> {
   await until("the tab's name and blocks on the ring", async () => {
     const html = await (await fetch(`${base}/ui/part/overview`)).text();
-    return /<title>Chrome: [1-9]\d* blocks?<\/title>.*a browser tab with extra copies/s.test(html);
+    return /<title>(Chrome|Firefox): [1-9]\d* blocks?<\/title>.*a browser tab with extra copies/s
+      .test(html);
   });
 }
 
@@ -180,8 +186,8 @@ async function adds({ page }: Watched, pool: NodePool): Promise<void> {
 
 async function keepsToQuota({ page }: Watched): Promise<void> {
   await page.locator("#tab-quota").fill("0");
-  await page.locator("h1").click();
   await seen(page, "#tab-files", /storage limit/);
+  await seen(page, "#tab-space", /^(2\d|3[01])\.\d of 32\.0 MB$/);
   const bytes = await storedBytes(page);
   assert.ok(bytes <= smallestQuota, `${bytes} bytes are stored`);
   assert.ok(bytes > smallestQuota * .8, `${bytes} bytes are stored`);
@@ -206,6 +212,11 @@ async function storedBytes(page: Page): Promise<number> {
 
 async function comesBack({ page, errors }: Watched, pool: NodePool): Promise<void> {
   const node = pool.node(0);
+  const sent = async () => {
+    const html = await (await fetch(`${pool.node(1).url}/ui/part/overview`)).text();
+    return Number(/>(\d+) sent</.exec(html)?.[1] ?? 0);
+  };
+  const sentBefore = await until("the tab's count", async () => await sent() || undefined);
   await node.end();
   await seen(page, "#tab-rates", /connected\s*2 nodes/);
   await page.locator("#cut").waitFor({ state: "visible" });
@@ -214,6 +225,7 @@ async function comesBack({ page, errors }: Watched, pool: NodePool): Promise<voi
   assert.equal(early.status(), 200, "the login is still valid right after the restart");
   await seen(page, "#tab-rates", /connected\s*3 nodes/);
   await page.locator("#cut").waitFor({ state: "hidden" });
+  await until("the same count", async () => await sent() >= sentBefore);
   // Requests to a node that is away are printed by the browser itself.
   errors.splice(
     0,
@@ -252,6 +264,7 @@ async function forgets({ page }: Watched, base: string): Promise<void> {
   const peer = await peerOf(page);
   await page.getByRole("button", { name: "Delete browser data…" }).click();
   await seen(page, "#tab-forget-words", /This deletes .* blocks \(/);
+  await seen(page, "#tab-forget-safety", /The nodes have every block/);
   await shoot(page, "tab-forget");
   await page.locator("#tab-forget-now").click();
   await seen(page, "h1", /This tab can seed/);
@@ -338,6 +351,7 @@ async function outlives(browser: Browser, pool: NodePool, digest: string): Promi
       new RegExp(`${keptName}.*(?<!\\d)(\\d+) of \\1(?!\\d)`, "s"),
     );
     for (const node of pool.nodes) if (node !== fresh) await node.kill();
+    await warnsOfLastCopies(page, fresh.url);
     const answer = await fetch(`${fresh.url}/api/files/${path}?stale=1`, {
       signal: AbortSignal.timeout(60_000),
     });
@@ -345,5 +359,19 @@ async function outlives(browser: Browser, pool: NodePool, digest: string): Promi
     const bytes = new Uint8Array(await answer.arrayBuffer());
     assert.equal(createHash("sha256").update(bytes).digest("hex"), digest);
     assert.ok((await tabsOf(fresh.url)).some((tab) => "given" in tab && Number(tab.given) > 0));
+  });
+}
+
+async function warnsOfLastCopies(page: Page, base: string): Promise<void> {
+  await seen(page, "h1", /^This tab has \d+ blocks? that no online node has/);
+  await seen(page, "#tab-lead", /^Keep this tab open/);
+  await shootBoth(page, "tab-last-copies");
+  await page.getByRole("button", { name: "Delete browser data…" }).click();
+  await seen(page, "#tab-forget", /last copy of \d+ block.*Delete anyway/s);
+  await shootBoth(page, "tab-last-copies-forget");
+  await page.getByRole("button", { name: "Cancel" }).click();
+  await until("the advice to keep the tab open", async () => {
+    const { problems } = await (await fetch(`${base}/api/health`)).json();
+    return /Keep the dashboard open and seeding in/.test(JSON.stringify(problems));
   });
 }

@@ -84,6 +84,7 @@ export const status: StatusSnapshot = {
 /** Tabs of the fixture: one peer is blocked, and there is one rare block. */
 export const fixtureTabs: TabService = {
   max: 4,
+  missing: (cids) => Promise.resolve({ cids: cids.slice(0, 1), isComplete: false }),
   note: () => undefined,
   named: () => [],
   markOf: () => undefined,

@@ -87,7 +87,7 @@ export function modelPool(model: PoolModel, more: Partial<Services> = {}): Fixtu
       ...fixtureTabs,
       named: () => hasTab ? [{ ...tab, blocks: held }] : [],
       markOf: () => tab.mark,
-      sent: () => isRemoved ? [4, 5].map((blocks) => ({ mark: tab.mark, blocks })) : [],
+      sent: () => isRemoved ? [4, 9].map((blocks) => ({ mark: tab.mark, blocks })) : [],
     },
     ...more,
   });

@@ -150,6 +150,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["POST /api/tab/ticket", "/api/tab/ticket", {
     peer: "12D3KooWEyoppNCUx8Yx66oV9fJnriXwCcXwDDUA2kj6vnc6iDEp",
   }],
+  ["POST /api/tab/missing", "/api/tab/missing", { cids: [] }],
   ["GET /api/ring/lookup", "/api/ring/lookup?key=a"],
   ["GET /api/blocks", "/api/blocks?state=wanted"],
   [

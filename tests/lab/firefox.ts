@@ -1,26 +1,21 @@
 // Drives a headless Firefox, which accepts its driver only on loopback. Source: WebDriver BiDi, W3C
 
 import { join } from "node:path";
+import { quietFirefox, quietFirefoxEnv } from "../browser/firefox.ts";
 
 const runMsMax = 300_000;
-const quiet = {
-  "app.update.enabled": false,
-  "datareporting.policy.dataSubmissionEnabled": false,
-  "toolkit.telemetry.enabled": false,
-  "network.captive-portal-service.enabled": false,
-  "network.connectivity-service.enabled": false,
-};
 
 /** Starts Firefox with one tab. Its profile and its downloads are in `folder`. */
 export async function startFirefox(folder: string, preferences: object = {}) {
   const profile = await Deno.makeTempDir({ dir: folder });
   const downloads = { "browser.download.folderList": 2, "browser.download.dir": folder };
-  const lines = Object.entries({ ...quiet, ...downloads, ...preferences }).map((pair) =>
+  const lines = Object.entries({ ...quietFirefox, ...downloads, ...preferences }).map((pair) =>
     `user_pref(${pair.map((one) => JSON.stringify(one))});\n`
   );
   await Deno.writeTextFile(join(profile, "user.js"), lines.join(""));
   const firefox = new Deno.Command("firefox-esr", {
     args: ["--headless", "--no-remote", "--profile", profile, "--remote-debugging-port=0"],
+    env: quietFirefoxEnv,
     stdout: "null",
     stderr: "piped",
   }).spawn();

@@ -410,6 +410,10 @@ export const samples = {
     "about the router": { ...profile, report: { needsDns: true } },
     "about the pool": { ...profile, report: poolReport },
     "about tabs": { ...profile, report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2 }] } },
+    "about a tab's last copies": {
+      ...profile,
+      report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2, lastCopies: 1 }] },
+    },
     "about what tabs sent": { ...profile, report: { tabsSent: [{ mark: 1, blocks: 9 }] } },
     "about crowds": {
       ...profile,

@@ -5,6 +5,7 @@ import { hasCode, messageOf, SkyringError, undefinedIf } from "../../shared/base
 import type { Cid } from "../../shared/base/ids.ts";
 import { KiB } from "../../shared/base/limits.ts";
 import { requestFor } from "../client/api_call.ts";
+import { isStorageFull } from "../tab/key_values.ts";
 import { partsOf } from "../tab/file_parts.ts";
 import { matchesCid, type OfflineFile } from "../tab/offline_store.ts";
 import type { SyncPorts } from "./listing.ts";
@@ -37,8 +38,7 @@ export async function downloadMissing(
       await download(file, { ...ports, onBytes: (bytes) => onProgress(done += bytes, total) });
     } catch (error) {
       if (node.signal?.aborted || hasCode(error, "unreachable", "unauthorized")) throw error;
-      const isFull = error instanceof DOMException && error.name === "QuotaExceededError";
-      if (isFull) refusedBytes = Math.min(refusedBytes, file.size);
+      if (isStorageFull(error)) refusedBytes = Math.min(refusedBytes, file.size);
       else failure = `Cannot download ${file.name}. ${messageOf(error)}`;
     }
   };

@@ -2,9 +2,9 @@
 // the list is a dialog. In the service worker's page, the list is the whole content.
 
 import { httpFilesCookie } from "../../shared/access/people/session_rules.ts";
-import { messageOf } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { contentHeaders, isPlayedType, typeOfName } from "../../shared/files/media_types.ts";
+import { reasonOf } from "../tab/key_values.ts";
 import { OfflineStore } from "../tab/offline_store.ts";
 import { blobOf, canWorkerStream } from "./file_response.ts";
 import { isMarked } from "./listing.ts";
@@ -71,7 +71,7 @@ function find<Found extends HTMLElement>(selector: string): Found {
 }
 
 function showError(error: unknown): void {
-  find("[role=alert]").textContent = messageOf(error);
+  find("[role=alert]").textContent = reasonOf(error);
 }
 
 async function render(): Promise<void> {
@@ -91,7 +91,7 @@ function open(name: string, filterText = ""): void {
   document.body.append(panel);
   dialog?.showModal();
   showError("");
-  const showFailure = (error: unknown) => showError(`Cannot keep ${name}. ${messageOf(error)}.`);
+  const showFailure = (error: unknown) => showError(`Cannot keep ${name}. ${reasonOf(error)}.`);
   if (name === "") render().catch(showError);
   else takeOver(() => keep([name])).catch(showFailure);
 }

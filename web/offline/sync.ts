@@ -6,12 +6,14 @@ import { backoffMs } from "../../shared/base/backoff.ts";
 import { messageOf } from "../../shared/base/errors.ts";
 import { sizeOf } from "../../shared/base/words.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
+import { isStorageFull } from "../tab/key_values.ts";
 import { downloadMissing } from "./download.ts";
 import { readFeed, refreshRecords, type SyncPorts } from "./listing.ts";
 import { checkSession, type Session } from "./session.ts";
 
 /** The pause between passes. It batches changes, and grows while passes fail. */
 const pauses = { firstMs: 1_000, maxMs: 30_000 } as const;
+const fullText = "The browser's storage is full. Free some space, and click “Check now”.";
 
 /** What the loop tells all tabs. `changed` means that they should read the store again. */
 export type SyncReport = { readonly t: "changed" } | {
@@ -44,15 +46,14 @@ export async function syncFiles(
       if (isStale) throw new Error("The pool cannot list all changes at the moment");
       [isComplete, failures] = [true, 0];
       const { cursor, refusedBytes } = await store.state() ?? {};
-      const full = "The browser's storage is full. Free some space, and click “Check now”.";
-      say(refusedBytes === undefined ? "Up to date." : full);
+      say(refusedBytes === undefined ? "Up to date." : fullText);
       // This only waits. The next pass reads the changes, or meets the same error.
       await readFeed(node, { cursor, limit: 1, waitMs: changeWaitSecondsMax * 1_000 })
         .catch(() => undefined);
     } catch (error) {
       [isComplete, failures] = [false, failures + 1];
       report({ t: "changed" });
-      say(`${messageOf(error)}.`);
+      say(isStorageFull(error) ? fullText : `${messageOf(error)}.`);
     }
     await waitFor(backoffMs(failures, pauses), node.signal);
   }

@@ -2,15 +2,16 @@
 // Then a node stores the name, and the nodes fetch the blocks from this tab. When the node answers,
 // they have their copies, and the file no longer needs the tab.
 
-import { messageOf, SkyringError } from "../../shared/base/errors.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { chunkBytesOf, linksMaxOf } from "../../shared/blocks/file_layout.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import type { BlockKind } from "../../shared/blocks/block_store.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { createDagBuilder } from "../../shared/blocks/dag_builder.ts";
+import { reasonOf } from "./key_values.ts";
 import { type FileEntry, toTake } from "./file_list.ts";
-import { type KeepPorts, setPhase } from "./keep_file.ts";
+import { type KeepPorts, setPhase, whyFull } from "./keep_file.ts";
 import type { TabHash } from "./tab_hash.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 
@@ -47,7 +48,7 @@ export async function addFile(
   } catch (error) {
     // The file is incomplete, so it can get no name, and the user still has it.
     if (signal.aborted) await ports.files.drop(entry.name);
-    else setPhase(entry, ports, { phase: "stuck", note: messageOf(error) });
+    else setPhase(entry, ports, { phase: "stuck", note: reasonOf(error) });
     return;
   }
   await nameFile(entry, ports, signal);
@@ -73,7 +74,7 @@ export async function nameFile(
       const again = left > 0 && !(error instanceof SkyringError && !error.retriable);
       if (!again) {
         entry.phase = "unnamed";
-        entry.note = messageOf(error);
+        entry.note = reasonOf(error);
         await ports.files.save(entry);
         return ports.onChange();
       }
@@ -98,7 +99,7 @@ async function cut(
     found.add(cid);
     store.keep([cid]);
     const outcome = await store.put(cid, bytes, kind);
-    if (!outcome.ok) throw new SkyringError("full", "its storage limit is reached");
+    if (!outcome.ok) throw new SkyringError("full", whyFull(store));
   };
   const begin = (...block: Parameters<typeof write>) => {
     const task = write(...block);

@@ -109,6 +109,11 @@ export class FileList {
     this.#entries.clear();
   }
 
+  /** The files that were added here and are not saved in the pool yet. */
+  unsaved(): FileEntry[] {
+    return this.all().filter(({ phase }) => ["cutting", "naming", "unnamed"].includes(phase));
+  }
+
   /** Blocks that some file needs. */
   kept(): Cid[] {
     return this.all().flatMap(({ blocks }) => blocks.map(({ cid }) => cid));

@@ -3,7 +3,7 @@
 // blocks of equal rarity.
 
 import { messageOf } from "../../shared/base/errors.ts";
-import type { KeepPorts } from "./keep_file.ts";
+import { type KeepPorts, whyFull } from "./keep_file.ts";
 import { toTake } from "./file_list.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 
@@ -52,8 +52,7 @@ export async function helpPool(
           return taken === "full" ? "enough" : "go on";
         },
       });
-      if (full) say("this tab has reached its storage limit");
-      else say("");
+      say(full ? whyFull(store) : "");
       // With an empty list, the node has not looked through its files yet.
       const content = full || (rare.length > 0 && missing.length === 0) || (anyWay && found === 0);
       restMs = content ? contentMs : found === 0 ? againMs : 0;

@@ -1,9 +1,9 @@
 // The job "seed this file". It looks up the name, walks the file's DAG, takes the missing blocks,
 // and checks again from time to time, because the name may get new content.
 
-import { messageOf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { counted } from "../../shared/base/words.ts";
+import { reasonOf } from "./key_values.ts";
 import { partsOf } from "./file_parts.ts";
 import { type FileEntry, type FileList, toTake } from "./file_list.ts";
 import type { NodeApi } from "./node_api.ts";
@@ -11,8 +11,8 @@ import type { TabStore } from "./tab_store.ts";
 import type { Taken, Taker, ToTake } from "./taker.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 
-/** A complete file is checked again after this time, an incomplete one sooner. */
-const wholeMs = 5 * 60_000;
+/** The name is looked up again after this time, or as soon as a missing block could be stored. */
+const restMs = 5 * 60_000;
 const againMs = 3_000;
 
 export interface KeepPorts {
@@ -34,10 +34,28 @@ export async function keepFile(
       await round(entry, ports, signal);
     } catch (error) {
       if (signal.aborted) return;
-      setPhase(entry, ports, { phase: "stuck", note: messageOf(error) });
+      setPhase(entry, ports, { phase: "stuck", note: reasonOf(error) });
     }
-    await waitFor(entry.phase === "whole" ? wholeMs : againMs, signal);
+    await rest(entry, ports, signal);
   }
+}
+
+/** Waits without any request while the file is complete, or the store has no space for it. */
+async function rest(entry: FileEntry, ports: KeepPorts, signal: AbortSignal): Promise<void> {
+  for (let waitedMs = 0; waitedMs < restMs && !signal.aborted; waitedMs += againMs) {
+    await waitFor(againMs, signal);
+    const next = entry.blocks.find(({ cid }) => !ports.store.has(cid));
+    if (next === undefined ? entry.phase !== "whole" : ports.taker.hasRoomFor(next.cid)) return;
+    // A lower limit has evicted some blocks.
+    if (next !== undefined && entry.phase === "whole") return;
+  }
+}
+
+/** Why the store accepts no more blocks. */
+export function whyFull(store: TabStore): string {
+  return store.use().refused
+    ? "this browser's storage is full"
+    : "this tab has reached its storage limit";
 }
 
 async function round(entry: FileEntry, ports: KeepPorts, signal: AbortSignal): Promise<void> {
@@ -71,7 +89,7 @@ async function round(entry: FileEntry, ports: KeepPorts, signal: AbortSignal): P
   });
   if (signal.aborted) return;
   if (ends.full > 0) {
-    setPhase(entry, ports, { phase: "stuck", note: "this tab has reached its storage limit" });
+    setPhase(entry, ports, { phase: "stuck", note: whyFull(store) });
   } else if (ends.absent > 0) {
     const note = `${counted(ends.absent, "block", "was")} not found; retrying`;
     setPhase(entry, ports, { phase: "stuck", note });
@@ -92,9 +110,7 @@ async function walk(
     const taken = await taker.take(toTake(cid), { signal, anyWay: true });
     const bytes = taken === "held" ? await store.get(cid) : undefined;
     if (bytes === undefined) {
-      const why = taken === "full"
-        ? "this tab has reached its storage limit"
-        : "a block was not found";
+      const why = taken === "full" ? whyFull(store) : "a block was not found";
       throw new Error(`Cannot read file: ${why}`);
     }
     return bytes;

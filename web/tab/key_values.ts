@@ -2,6 +2,7 @@
 // modes). Both have the same interface.
 
 import { clear, createStore, delMany, get, keys, promisifyRequest, update } from "idb-keyval";
+import { messageOf } from "../../shared/base/errors.ts";
 
 /** Values by text key. When a change resolves, it is committed. */
 export interface KeyValues {
@@ -22,15 +23,27 @@ export interface KeyValues {
 
 /** IndexedDB under this name, or memory when it cannot be used. Never rejects. */
 export async function openKeyValues(name: string): Promise<KeyValues> {
+  let values: KeyValues | undefined;
   try {
-    const values = databaseValues(name);
+    values = databaseValues(name);
     // A test write, because some private modes fail only then.
     await values.setMany([["probe", 1]]);
     await values.delMany(["probe"]);
     return values;
-  } catch {
-    return memoryValues(); // the page shows this by `kept`
+  } catch (error) {
+    // A full database still has the tab's identity and blocks. The page shows the other case.
+    return values !== undefined && isStorageFull(error) ? values : memoryValues();
   }
+}
+
+/** Whether the browser has refused a write because the site's quota or the disk is full. */
+export function isStorageFull(error: unknown): boolean {
+  return error instanceof Error && error.name === "QuotaExceededError";
+}
+
+/** The message of an error. Chromium gives none for a full storage. */
+export function reasonOf(error: unknown): string {
+  return isStorageFull(error) ? "The browser's storage is full" : messageOf(error);
 }
 
 /** IndexedDB under this name. It opens on first use, and can be read even if it is full. */

@@ -16,6 +16,8 @@ export type TabOrder =
   | { readonly t: "forget" }
   /** The browser has promised the page to keep the stored data. */
   | { readonly t: "storage" }
+  /** Asks the nodes again which blocks only this tab has. */
+  | { readonly t: "check" }
   | { readonly t: "quota"; readonly bytes: number }
   | { readonly t: "help"; readonly on: boolean }
   | { readonly t: "keep"; readonly name: string }
@@ -85,6 +87,12 @@ export interface TabState {
   readonly blocks: number;
   readonly bytes: number;
   readonly quota: number;
+  /** What exists only here. Unless a node has just confirmed it, there may be more blocks. */
+  readonly sole: {
+    readonly blocks: number;
+    readonly uploads: number;
+    readonly isConfirmed: boolean;
+  };
   readonly given: number;
   readonly taken: number;
   readonly givenRate: number;

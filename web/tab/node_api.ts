@@ -1,6 +1,6 @@
 // The HTTP requests of a tab to its node: a ticket, the blocks with the fewest copies, a file's
-// facts, a block that no connected node has, and a name for a file that the tab seeds. All answers
-// are checked.
+// facts, a block that no connected node has, its last copies, and a name for a file that the tab
+// seeds. All answers are checked.
 
 import * as v from "valibot";
 import { blockApi } from "../../shared/api/endpoints/block_endpoints.ts";
@@ -11,7 +11,12 @@ import type { Cid } from "../../shared/base/ids.ts";
 import { isCid } from "../../shared/blocks/cid.ts";
 import type { Ticket } from "../../shared/peer/admission.ts";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
-import { rareBlocksAnswer, ticketAnswer } from "../../shared/api/tab_answers.ts";
+import {
+  missingBlocksAnswer,
+  rareBlocksAnswer,
+  type tabReportBody,
+  ticketAnswer,
+} from "../../shared/api/tab_answers.ts";
 import { fieldsOf, type Shaped } from "../../shared/api/fields.ts";
 import { fileAnswer } from "../../shared/api/file_answers.ts";
 import { readShape } from "../client/answer_shape.ts";
@@ -33,7 +38,11 @@ const rareBlock = v.object({
   cid: cidText,
 });
 const rareShape = v.object({ items: v.pipe(v.array(rareBlock), v.maxLength(1_024)) });
+const missingShape = v.object({ ...missingBlocksAnswer.entries, cids: v.array(cidText) });
 const infoShape = v.object({ cid: cidText, size: fileAnswer.entries.size });
+
+/** What the dashboard shows about a tab. */
+export type TabReport = v.InferInput<typeof tabReportBody>;
 
 /** A permit for this tab, and the nodes that accept it. */
 export interface Permit {
@@ -69,8 +78,10 @@ export function createNodeApi(origin: string, token?: () => string) {
     rare: async ({ limit, seed }: Record<"limit" | "seed", number>, signal: AbortSignal) =>
       (await read(rareShape, requestFor(tabApi.listRareBlocks, { query: { limit, seed }, signal })))
         .items,
-    /** Reports how many blocks the tab stores. */
-    async tell(json: { peer: string; blocks: number }, signal: AbortSignal): Promise<void> {
+    /** Those of the blocks that files need and no online node has. */
+    missing: (cids: Cid[], signal: AbortSignal) =>
+      read(missingShape, requestFor(tabApi.findMissingBlocks, { json: { cids }, signal })),
+    async tell(json: TabReport, signal: AbortSignal): Promise<void> {
       await node.askWhole(
         ...requestFor(tabApi.reportTabBlocks, { json, quietMs: answerMs, signal }),
       );

@@ -1,13 +1,12 @@
 // The script of the tab's page. It shows the states of the worker and sends it orders, both through
 // web/dashboard/seeding.ts, which keeps the worker running on all pages.
 
-import { formatSize } from "../../shared/base/units.ts";
-import { counted, sizeOf } from "../pages/base/words.ts";
 import type { TabOrder, TabState, WorkerWord } from "./messages.ts";
 import {
   addedMarkup,
   browserMarkup,
   filesMarkup,
+  forgetText,
   leadText,
   lookupMarkup,
   notice,
@@ -16,8 +15,10 @@ import {
   quotaStep,
   quotaSteps,
   ratesMarkup,
+  safetyText,
   sinceMarkup,
   spaceMarkup,
+  spaceText,
   sparkMarkup,
   titleText,
 } from "./page_words.ts";
@@ -55,6 +56,7 @@ function open(): void {
 
 /** Without an order, it starts the worker and asks for its state. */
 function order(what: TabOrder | null): void {
+  fill("tab-trouble", "");
   document.dispatchEvent(new CustomEvent("skyring-tab-order", { detail: what }));
 }
 
@@ -70,11 +72,22 @@ function wireButtons(latest: () => TabState | undefined): void {
   byId("tab-start").removeAttribute("disabled");
   byId("tab-pause").addEventListener("click", () => order({ t: "pause" }));
   byId("tab-forget-now").addEventListener("click", () => order({ t: "forget" }));
+  byId("tab-forget-ask").addEventListener("click", () => {
+    // The dialog must not open with an earlier confirmation.
+    const state = latest();
+    if (state !== undefined) showSafety({ ...state, sole: { ...state.sole, isConfirmed: false } });
+    order({ t: "check" });
+  });
   const quota = input("tab-quota");
   quota.addEventListener("input", () => {
-    byId("tab-space").textContent = sizeOf(latest()?.bytes ?? 0, chosenQuota(quota));
+    quota.dataset["moving"] = "";
+    const state = latest();
+    if (state !== undefined) say("tab-space", spaceText(state, chosenQuota(quota)));
   });
-  quota.addEventListener("change", () => order({ t: "quota", bytes: chosenQuota(quota) }));
+  quota.addEventListener("change", () => {
+    delete quota.dataset["moving"];
+    order({ t: "quota", bytes: chosenQuota(quota) });
+  });
   const help = input("tab-help");
   help.addEventListener("change", () => order({ t: "help", on: help.checked }));
   byId("tab-keep").addEventListener("submit", (event) => {
@@ -152,11 +165,8 @@ function show(state: TabState, mine: boolean): void {
   fill("tab-found", lookupMarkup(state));
   (byId("tab-look-up") as HTMLButtonElement).disabled = state.nodes.length === 0;
   say("tab-quota-note", quotaNote(state));
-  say(
-    "tab-forget-words",
-    `This deletes ${counted(state.blocks, "block")} (${formatSize(state.bytes)}) and this tab's ` +
-      "identity and settings. The pool keeps its own copies, and your offline files stay.",
-  );
+  say("tab-forget-words", forgetText(state));
+  showSafety(state);
   byId("tab-start").hidden = state.mode === "running";
   byId("tab-start").textContent = state.mode === "paused"
     ? "Continue seeding"
@@ -164,18 +174,24 @@ function show(state: TabState, mine: boolean): void {
   byId("tab-pause").hidden = state.mode !== "running";
   input("tab-help").checked = state.help.on;
   const quota = input("tab-quota");
-  // The user is moving the slider, so its value stays.
-  if (document.activeElement !== quota) {
-    quota.value = String(quotaStep(state.quota));
-    say("tab-space", sizeOf(state.bytes, state.quota));
-  }
+  // The user may be moving the slider, so its value stays.
+  if (document.activeElement !== quota) quota.value = String(quotaStep(state.quota));
+  const isMoving = "moving" in quota.dataset && document.activeElement === quota;
+  say("tab-space", spaceText(state, isMoving ? chosenQuota(quota) : state.quota));
+}
+
+function showSafety(state: TabState): void {
+  const isRisky = state.sole.blocks + state.sole.uploads > 0;
+  say("tab-forget-safety", safetyText(state));
+  byId("tab-forget-safety").className = isRisky ? "is-risk tone" : "";
+  say("tab-forget-now", isRisky ? "Delete anyway" : "Delete browser data");
 }
 
 function trouble(why: string): void {
-  byId("tab-notices").insertAdjacentHTML(
-    "afterbegin",
-    notice("This did not work.", `${why}.`),
-  );
+  fill("tab-trouble", notice("This did not work.", `${why}.`));
+  // A refused limit must not stay on the slider.
+  input("tab-quota").blur();
+  byId("tab-trouble").scrollIntoView({ block: "nearest" });
 }
 
 function chosenQuota(slider: HTMLInputElement): number {

@@ -8,6 +8,7 @@ import { row } from "../charts/row.ts";
 import { spark } from "../charts/spark.ts";
 import { escapeMarkup } from "../charts/svg.ts";
 import { agreeing, counted, listed, sinceText, sizeOf, whole } from "../pages/base/words.ts";
+import { routeNote } from "../pages/pool/ring/route_words.ts";
 import type { TabFile, TabState } from "./messages.ts";
 
 /** Steps of the slider for the storage limit, in bytes. */
@@ -37,6 +38,9 @@ export function sinceMarkup(state: TabState): string {
 /** The title. */
 export function titleText(state: TabState): string {
   const copies = `${counted(state.blocks, "block")} (${formatSize(state.bytes)})`;
+  if (state.sole.blocks > 0) {
+    return `This tab has ${counted(state.sole.blocks, "block")} that no online node has.`;
+  }
   if (state.mode === "paused") {
     return `Paused: ${copies} ${agreeing(state.blocks, "is")} in this browser.`;
   }
@@ -58,6 +62,11 @@ export function titleText(state: TabState): string {
 /** The words below the title. */
 export function leadText(state: TabState): string {
   const copies = counted(state.blocks, "extra copy");
+  if (state.sole.blocks > 0) {
+    return state.mode === "running"
+      ? "Keep this tab open until the pool is repaired. Some files cannot be read without it."
+      : "Continue seeding, and keep this tab open. Some files cannot be read without it.";
+  }
   if (state.mode === "off") {
     return "A seeding tab downloads blocks from the pool, stores them here and uploads them to " +
       "nodes that need them, as long as the dashboard is open.";
@@ -73,11 +82,31 @@ export function leadText(state: TabState): string {
   }
   if (state.storage.kept === "memory") {
     return `Closing this tab removes ${copies} permanently, because this browser keeps blocks ` +
-      "only in memory. Every block is also stored on the nodes.";
+      `only in memory. ${safetyText(state)}`;
   }
   return `When you close this tab, ${counted(state.blocks, "extra copy", "stays")} in this ` +
     `browser, but the pool cannot use ${agreeing(state.blocks, "it")} until you open the ` +
-    "dashboard again. Every block is also stored on the nodes.";
+    `dashboard again. ${safetyText(state)}`;
+}
+
+/** What deleting the browser's data does. */
+export function forgetText(state: TabState): string {
+  return `This deletes ${counted(state.blocks, "block")} (${formatSize(state.bytes)}) and this ` +
+    "tab's identity and settings. Your offline files stay.";
+}
+
+/** Whether the pool depends on this tab; empty for a tab without blocks. */
+export function safetyText({ blocks, sole }: TabState): string {
+  const dangers = [
+    sole.blocks > 0 &&
+    `This tab has the last copy of ${counted(sole.blocks, "block")}: without it, files may be ` +
+      "lost permanently.",
+    sole.uploads > 0 && `${counted(sole.uploads, "upload", "is")} not saved in the pool yet.`,
+  ].filter((danger) => danger !== false);
+  if (dangers.length > 0 || blocks === 0) return dangers.join(" ");
+  return sole.isConfirmed
+    ? "The nodes have every block that files need."
+    : "No node has confirmed yet that the pool has its own copies.";
 }
 
 /** Notices at the top, worst first, at most two. If `mine` is false, another tab runs the peer. */
@@ -86,8 +115,8 @@ export function noticesMarkup(state: TabState, mine: boolean): string {
   if (state.storage.refused) {
     notices.push(notice(
       "This browser's storage is full.",
-      "The disk is full, or the storage quota is reached. Lower the limit below, or remove " +
-        "some files.",
+      "The disk is full, or the storage quota is reached. The tab has stopped " +
+        "downloading. Free some space, then pause and continue seeding.",
     ));
   }
   if (state.storage.kept === "memory") {
@@ -154,8 +183,12 @@ function helpMarkup(state: TabState): string {
     ...new Array<"wanted">(coming > 0 ? cells - held : 0).fill("wanted"),
     ...(blocks + coming === 0 ? new Array<"off">(cells).fill("off") : []),
   ], { label: `Helping the pool: ${counted(blocks, "block")}` });
-  const words = note === "" ? counted(blocks, "block") : `${counted(blocks, "block")}, ${note}`;
-  return `<span>Helping the pool</span>${picture}<span>${escapeMarkup(words)}</span>`;
+  const amount = `<span class="amount">${counted(blocks, "block")}</span>`;
+  return `<span>Helping the pool</span>${picture}${amount}${noteMarkup(note)}`;
+}
+
+function noteMarkup(note: string): string {
+  return note === "" ? "" : `<span class="quiet">${escapeMarkup(note)}</span>`;
 }
 
 function fileMarkup(file: TabFile): string {
@@ -165,18 +198,18 @@ function fileMarkup(file: TabFile): string {
   const cells = file.cells.flatMap(([cell, count]) => new Array<typeof cell>(count).fill(cell));
   const label = `${file.name}: ${whole(file.held)} of ${counted(file.blocks, "block")}`;
   const picture = row(cells.length === 0 ? ["off"] : cells, { label });
-  const amount = file.blocks === 0
-    ? phaseText(file)
-    : `${whole(file.held)} of ${whole(file.blocks)}`;
-  const note = file.note === "" ? "" : `<span class="quiet">${escapeMarkup(file.note)}</span>`;
-  return `${link}${picture}<span>${escapeMarkup(amount)}${note} ` +
-    `<button class="btn btn-bare" type="button" data-let-go="${name}">Remove</button></span>`;
+  const phase = file.phase === "stuck" ? "failed" : isUpload(file) ? "uploading" : phaseText(file);
+  const amount = file.blocks === 0 ? phase : `${whole(file.held)} of ${whole(file.blocks)}`;
+  // The list of uploads gives their details.
+  const note = isUpload(file) ? "" : noteMarkup(file.note);
+  return `${link}${picture}<span class="amount">${amount} ` +
+    `<button class="btn btn-bare" type="button" data-let-go="${name}">Remove</button></span>` +
+    note;
 }
 
 /** The files that were added here, and their progress. */
 export function addedMarkup(state: TabState): string {
-  const added = state.files.filter(({ cut, phase }) => cut > 0 || phase === "unnamed");
-  return added.map((file) => {
+  return state.files.filter(isUpload).map((file) => {
     const name = escapeMarkup(file.name);
     const share = file.size === 0 ? 100 : Math.round(file.cut / file.size * 100);
     const waits = file.phase === "naming" ? ' class="waits"' : "";
@@ -189,6 +222,10 @@ export function addedMarkup(state: TabState): string {
       `<progress max="100" value="${share}"${waits} aria-label="${name}"></progress>` +
       `<span class="up-acts">${again}</span></div>`;
   }).join("");
+}
+
+function isUpload({ cut, phase }: TabFile): boolean {
+  return cut > 0 || phase === "unnamed";
 }
 
 function phaseText(file: TabFile): string {
@@ -227,7 +264,15 @@ export function lookupMarkup({ lookup }: TabState): string {
     }</small></li>`
   );
   return `<dt>Key</dt><dd>${escapeMarkup(key)}</dd><dt>Owners</dt><dd>${escapeMarkup(found)}</dd>` +
-    `<dt>Route</dt><dd><ol class="hops">${way.join("")}</ol></dd>`;
+    `<dt>Route</dt><dd><ol class="hops">${way.join("")}</ol>` +
+    `<small class="soft">${escapeMarkup(routeNote)}</small></dd>`;
+}
+
+/** The used space and the limit. The user may be choosing a limit that is not set yet. */
+export function spaceText({ bytes, quota }: TabState, chosen: number = quota): string {
+  return chosen >= bytes
+    ? sizeOf(bytes, chosen)
+    : `${formatSize(chosen)}: removes ${formatSize(bytes - chosen)}`;
 }
 
 /** The bar that shows the used storage. */

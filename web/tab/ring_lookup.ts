@@ -5,6 +5,7 @@
 import { chordAskMs } from "../../shared/base/chord_limits.ts";
 import { isSkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
+import { replicasDefault } from "../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../shared/base/name.ts";
 import { digestOf, parseCid } from "../../shared/blocks/cid.ts";
 import { decodeChordReply, encodeChord } from "../../shared/cluster/chord/chord_message.ts";
@@ -54,7 +55,9 @@ export async function lookUpOnRing(key: string, options: RingLookupOptions): Pro
       addresses: [address],
     }));
     const { keepers } = await findOwner(position, known, { ask, now: () => performance.now() });
-    show({ key, hops, owners: keepers.map((id) => keeper.nameOf(id)) });
+    // The list continues with the nodes that would own further copies.
+    const owners = keepers.slice(0, replicasDefault).map((id) => keeper.nameOf(id));
+    show({ key, hops, owners });
   } finally {
     await Promise.all(dialled.map((link) => link.close("the lookup is over")));
   }

@@ -6,8 +6,8 @@
 
 import type { PrivateKey } from "@libp2p/interface";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
-import { messageOf } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
+import { formatSize } from "../../shared/base/units.ts";
 import { originAddress } from "../../shared/peer/socket_address.ts";
 import { addFile, type AddPorts, nameFile } from "./add_file.ts";
 import type { Cipher } from "./cipher.ts";
@@ -23,15 +23,16 @@ import {
   writeSettings,
 } from "./settings.ts";
 import { keepFile } from "./keep_file.ts";
-import type { KeyValues } from "./key_values.ts";
+import { type KeyValues, reasonOf } from "./key_values.ts";
 import type { TabLookup, TabOrder, TabState } from "./messages.ts";
 import { Meter } from "./meter.ts";
-import { createNodeApi } from "./node_api.ts";
+import { createNodeApi, type TabReport } from "./node_api.ts";
 import { keepNodes, type NodeKeeper } from "./node_keeper.ts";
 import { createTabHash, type TabHash } from "./tab_hash.ts";
 import { lookUpOnRing } from "./ring_lookup.ts";
 import { openTabStore, type TabStore } from "./tab_store.ts";
-import { tellBlocks } from "./tell_blocks.ts";
+import { reportChanges } from "./tab_report.ts";
+import { LastCopies } from "./last_copies.ts";
 import { Taker } from "./taker.ts";
 import { knownQuota } from "./storage_quota.ts";
 import { withOfflineBlocks } from "./offline_seeding.ts";
@@ -99,6 +100,12 @@ export class Tab {
   readonly #help: HelpWord = { coming: 0, note: "" };
   readonly #bootId = toHex(crypto.getRandomValues(new Uint8Array(8)));
   readonly #ticking: ReturnType<typeof setInterval>;
+  readonly #lastCopies: LastCopies;
+  /** Ends the jobs that also run while the tab is paused. */
+  readonly #closed = new AbortController();
+  #isSaved = true;
+  /** Whether the node has been told of last copies, so that it must be told of their end too. */
+  #hadLastCopies = false;
   #key: PrivateKey;
   #settings: Settings;
   #storage: Pick<TabState["storage"], "persisted" | "allowed"> = { persisted: null, allowed: null };
@@ -119,9 +126,23 @@ export class Tab {
       onTaken: (bytes) => this.#meter.taken.total += bytes,
     });
     this.#ports = { ...sources, taker, files, onChange: options.onChange };
+    this.#lastCopies = new LastCopies({
+      ...sources,
+      onChange: () => {
+        this.#protect();
+        options.onChange();
+      },
+    });
+    void this.#lastCopies.watch(this.#closed.signal);
+    void reportChanges({
+      api: sources.api,
+      report: () => this.#report(),
+      nodes: () => this.#run?.network.links().map(({ id }) => id) ?? [],
+    }, this.#closed.signal);
     this.#ticking = setInterval(() => {
       this.#meter.tick(performance.now());
       if (this.#meter.read().lateMs > 0) this.#run?.keeper.wake();
+      if (!this.#isSaved) void this.#set({});
       options.onChange();
     }, 1_000);
   }
@@ -139,11 +160,10 @@ export class Tab {
       case "storage":
         await this.look(this.#options.storage);
         return this.#options.onChange();
+      case "check":
+        return this.#lastCopies.renew();
       case "quota":
-        await this.#set({ quota: Math.max(quotaMin, Math.round(order.bytes)) });
-        await this.#store.resize(this.#settings.quota);
-        // Jobs that stopped because the store was full or the file complete start again.
-        return this.#followHelp();
+        return await this.#resize(Math.max(quotaMin, Math.round(order.bytes)));
       case "help":
         await this.#set({ help: order.on });
         return this.#followHelp();
@@ -180,6 +200,11 @@ export class Tab {
       blocks,
       bytes,
       quota: quotaBytes,
+      sole: {
+        blocks: this.#lastCopies.cids.length,
+        uploads: this.#files.unsaved().length,
+        isConfirmed: this.#lastCopies.isConfirmed,
+      },
       ...this.#meter.read(),
       storage: { kept: this.#options.blocks.kept, ...this.#storage, refused },
       insecure: !this.#options.secure,
@@ -228,7 +253,7 @@ export class Tab {
       }, over.signal),
     };
     this.#run = run;
-    void tellBlocks({ ...this.#ports, peer, blocks: () => this.#store.use().blocks }, over.signal);
+    this.#store.forgetRefusal();
     this.#followHelp();
     for (const entry of this.#files.all()) {
       if (entry.phase === "unnamed" || entry.phase === "naming") this.#work(nameFile, entry);
@@ -240,6 +265,7 @@ export class Tab {
   /** Ends everything. Blocks and settings stay. */
   async stop(): Promise<void> {
     clearInterval(this.#ticking);
+    this.#closed.abort();
     await this.#end();
   }
 
@@ -273,8 +299,43 @@ export class Tab {
 
   async #set(change: Partial<Settings>): Promise<void> {
     this.#settings = { ...this.#settings, ...change };
-    await writeSettings(this.#options.values, this.#settings);
+    this.#isSaved = true;
+    if (!await writeSettings(this.#options.values, this.#settings)) this.#isSaved = false;
     this.#options.onChange();
+  }
+
+  async #resize(quota: number): Promise<void> {
+    if (quota < this.#store.use().bytes) await this.#lastCopies.check(this.#closed.signal);
+    const soleBytes = this.#protect();
+    if (soleBytes > quota) {
+      throw new Error(
+        `Cannot lower the limit to ${formatSize(quota)}: this tab has ${formatSize(soleBytes)} ` +
+          "that no online node has",
+      );
+    }
+    await this.#store.resize(quota);
+    await this.#set({ quota });
+    this.#followHelp();
+  }
+
+  /** Keeps the store from evicting what exists only here. @returns its bytes */
+  #protect(): number {
+    const unsaved = this.#files.unsaved().flatMap(({ blocks }) => blocks.map(({ cid }) => cid));
+    return this.#store.protect([...this.#lastCopies.cids, ...unsaved]);
+  }
+
+  /** A paused tab reports only its last copies, so that the overview can ask for it. */
+  #report(): TabReport | undefined {
+    const lastCopies = this.#lastCopies.cids.length;
+    this.#hadLastCopies ||= lastCopies > 0;
+    if (this.#run === undefined && !this.#hadLastCopies) return undefined;
+    const { sent } = this.#settings;
+    return {
+      peer: peerIdFromPrivateKey(this.#key).toString(),
+      blocks: this.#store.use().blocks,
+      ...sent > 0 && { sent },
+      ...lastCopies > 0 && { lastCopies },
+    };
   }
 
   /** Files that are being cut or named, and blocks without a database, exist only here. */
@@ -325,7 +386,7 @@ export class Tab {
     const signal = this.#signalOf(entry);
     if (signal === undefined) return;
     job(entry, this.#ports, signal).catch((error) => {
-      entry.note = messageOf(error); // the entry itself could not be saved
+      entry.note = reasonOf(error); // the entry itself could not be saved
       this.#options.onChange();
     });
   }
@@ -357,7 +418,11 @@ export class Tab {
       store: withOfflineBlocks(this.#store, signal),
       startHash: this.#ports.hash.start,
       loadCipher: this.#options.loadCipher,
-      onGiven: (bytes) => this.#meter.given.total += bytes,
+      onGiven: (bytes) => {
+        this.#meter.given.total += bytes;
+        this.#settings = { ...this.#settings, sent: this.#settings.sent + 1 };
+        this.#isSaved = false;
+      },
       onChange: this.#options.onChange,
     });
   }

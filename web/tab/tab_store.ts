@@ -4,7 +4,7 @@
 //
 // Blocks of files that the user keeps have priority. The others only help the pool, and the oldest
 // of them are removed when space is needed. Every read checks the hash, because the browser's disk
-// may have damaged the bytes.
+// may have damaged the bytes. A block that exists nowhere else is never evicted.
 //
 // Invariant: stored bytes and bytes being written are together at most `quotaBytes`.
 
@@ -56,7 +56,9 @@ export class TabStore implements ServedBlocks {
   #flushing = false;
   #bytes = 0;
   #quotaBytes: number;
-  #refused = false;
+  /** The bytes that were stored when the browser refused more. */
+  #ceilingBytes = Infinity;
+  #sole: ReadonlySet<Cid> = new Set();
 
   constructor(options: TabStoreOptions, keys: readonly string[]) {
     this.#values = options.values;
@@ -74,6 +76,10 @@ export class TabStore implements ServedBlocks {
     return this.#held.has(cid);
   }
 
+  cids(): Cid[] {
+    return [...this.#held.keys()];
+  }
+
   sizeOf(cid: Cid): number | undefined {
     return this.#held.get(cid)?.bytes;
   }
@@ -83,17 +89,33 @@ export class TabStore implements ServedBlocks {
       blocks: this.#held.size,
       bytes: this.#bytes,
       quotaBytes: this.#quotaBytes,
-      refused: this.#refused,
+      refused: this.#ceilingBytes < this.#quotaBytes,
     };
   }
 
   /** Free bytes, if all blocks that only help the pool are removed. */
   roomFor(purpose: "pool" | "kept"): number {
-    const free = this.#quotaBytes - this.#bytes;
+    const free = this.#freeBytes;
     if (purpose === "pool") return free;
     let spare = 0;
-    for (const [cid, { bytes }] of this.#held) if (!this.#kept.has(cid)) spare += bytes;
+    for (const [cid, { bytes }] of this.#held) if (this.#isSpare(cid)) spare += bytes;
     return free + spare;
+  }
+
+  /** Whether this many bytes of the block fit the limit, and what the browser has accepted. */
+  hasRoom(cid: Cid, bytes: number): boolean {
+    return bytes <= this.#freeBytes || this.#kept.has(cid) && bytes <= this.roomFor("kept");
+  }
+
+  /** Sets the blocks that exist nowhere else. @returns the bytes that they use here */
+  protect(cids: Iterable<Cid>): number {
+    this.#sole = new Set(cids);
+    return [...this.#sole].reduce((sum, cid) => sum + (this.sizeOf(cid) ?? 0), 0);
+  }
+
+  /** Tries the whole limit again, after the browser has refused bytes. */
+  forgetRefusal(): void {
+    this.#ceilingBytes = Infinity;
   }
 
   /** The number of blocks that only help the pool. */
@@ -121,14 +143,10 @@ export class TabStore implements ServedBlocks {
       return outcome.ok ? { ok: true, fresh: false } : outcome;
     }
     // Reserved before the first wait, so that two calls cannot use the same space.
-    const missing = this.#bytes + bytes.length - this.#quotaBytes;
-    let freed: Promise<void> | undefined;
-    if (missing > 0) {
-      if (!this.#kept.has(cid) || this.roomFor("kept") < bytes.length) {
-        return { ok: false, code: "full", freeBytes: this.#quotaBytes - this.#bytes };
-      }
-      freed = this.#letGo(this.#oldest(missing, "pool"));
-    }
+    const [freeBytes, hasRoom] = [this.#quotaBytes - this.#bytes, this.hasRoom(cid, bytes.length)];
+    // Bytes that are already here are worth another try after a refusal by the browser.
+    if (!hasRoom && bytes.length > freeBytes) return { ok: false, code: "full", freeBytes };
+    const freed = this.#letGo(this.#oldest(hasRoom ? bytes.length - this.#freeBytes : 0, "pool"));
     this.#bytes += bytes.length;
     // The database would store the whole buffer of a view.
     const content = bytes.length === bytes.buffer.byteLength ? bytes : bytes.slice();
@@ -164,7 +182,7 @@ export class TabStore implements ServedBlocks {
   /** Sets a new limit and removes what exceeds it, blocks that only help the pool first. */
   async resize(quotaBytes: number): Promise<void> {
     this.#quotaBytes = quotaBytes;
-    this.#refused = false;
+    this.forgetRefusal();
     const over = this.#bytes - quotaBytes;
     if (over > 0) await this.#letGo(this.#oldest(over, "all"));
   }
@@ -180,6 +198,14 @@ export class TabStore implements ServedBlocks {
     await this.#values.clear();
   }
 
+  get #freeBytes(): number {
+    return Math.min(this.#quotaBytes, this.#ceilingBytes) - this.#bytes;
+  }
+
+  #isSpare(cid: Cid): boolean {
+    return !this.#kept.has(cid) && !this.#sole.has(cid);
+  }
+
   /** The oldest blocks whose removal frees `bytes`; kept ones last, or not at all. */
   #oldest(bytes: number, which: "pool" | "all"): Cid[] {
     const chosen: Cid[] = [];
@@ -187,7 +213,7 @@ export class TabStore implements ServedBlocks {
     for (const kept of which === "all" ? [false, true] : [false]) {
       for (const [cid, held] of this.#held) {
         if (freed >= bytes) return chosen;
-        if (this.#kept.has(cid) !== kept) continue;
+        if (this.#kept.has(cid) !== kept || this.#sole.has(cid)) continue;
         chosen.push(cid);
         freed += held.bytes;
       }
@@ -210,16 +236,26 @@ export class TabStore implements ServedBlocks {
   async #flush(): Promise<void> {
     if (this.#flushing) return;
     this.#flushing = true;
+    let isNearlyFull = false;
     while (this.#queue.length > 0) {
-      const batch = nextBatch(this.#queue);
+      const batch = isNearlyFull ? this.#queue.splice(0, 1) : nextBatch(this.#queue);
       let failed = false;
       try {
         await this.#values.setMany(batch.map((write) => [keyOf(write.cid, write), write.content]));
       } catch {
         failed = true; // the device is full, although it promised more space
-        this.#refused = true;
+      }
+      if (failed && batch.length > 1) {
+        // Some of these blocks may still fit.
+        isNearlyFull = true;
+        this.#queue.unshift(...batch);
+        continue;
       }
       for (const write of batch) this.#settle(write, failed);
+      // Without this, each job would download blocks again that the browser then refuses.
+      if (failed) {
+        this.#ceilingBytes = [...this.#held.values()].reduce((sum, one) => sum + one.bytes, 0);
+      }
     }
     this.#flushing = false;
   }

@@ -1,10 +1,13 @@
 // Takes blocks from nodes into the tab's store. It asks the least busy connected node first, then
 // the others, then the page's own node over HTTP, which searches the whole pool. All bytes are
 // checked before they are stored.
+//
+// Invariant: a download starts only if the store has space for its result, so a full tab is idle.
 
 import { equals } from "uint8arrays/equals";
 import { SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
+import { blockBytesMax } from "../../shared/base/limits.ts";
 import type { BlockKind } from "../../shared/blocks/block_store.ts";
 import { digestOf } from "../../shared/blocks/cid.ts";
 import type { NodeApi } from "./node_api.ts";
@@ -49,6 +52,8 @@ interface TakeOptions {
 export class Taker {
   readonly #options: TakerOptions;
   readonly #coming = new Set<Cid>();
+  /** Downloads that the store does not count yet. Each may turn out to be the largest block. */
+  readonly #downloads = new Set<Promise<unknown>>();
 
   constructor(options: TakerOptions) {
     this.#options = options;
@@ -57,6 +62,11 @@ export class Taker {
   /** Whether a block is on its way. */
   isComing(cid: Cid): boolean {
     return this.#coming.has(cid);
+  }
+
+  /** Whether the store has space to download this block. */
+  hasRoomFor(cid: Cid): boolean {
+    return this.#options.store.hasRoom(cid, (this.#downloads.size + 1) * blockBytesMax);
   }
 
   /**
@@ -102,6 +112,10 @@ export class Taker {
   /** Resolves when the bytes have arrived; `written` resolves when they are stored. */
   async #begin(block: ToTake, options: TakeOptions): Promise<{ written: Promise<Taken> }> {
     const { store } = this.#options;
+    while (!store.has(block.cid) && !this.hasRoomFor(block.cid)) {
+      if (this.#downloads.size === 0) return { written: Promise.resolve("full") };
+      await Promise.race(this.#downloads);
+    }
     if (store.has(block.cid)) return { written: Promise.resolve("held") };
     this.#coming.add(block.cid);
     const arrival = findBytes(block.cid, this.#options, options);
@@ -110,7 +124,12 @@ export class Taker {
       this.#options.onTaken(bytes.length);
       return (await store.put(block.cid, bytes, block.kind)).ok ? "held" : "full";
     }).finally(() => this.#coming.delete(block.cid));
-    await arrival.catch(() => undefined); // `written` reports the error
+    // `written` reports an error.
+    const download: Promise<unknown> = Promise.allSettled([arrival]).then(() =>
+      this.#downloads.delete(download)
+    );
+    this.#downloads.add(download);
+    await download;
     return { written };
   }
 }

@@ -2,9 +2,8 @@
 // of a browser one runs the peer; the others show its state and pass orders on to it, and one of
 // them goes on when it ends.
 
-import { messageOf } from "../../shared/base/errors.ts";
 import type { Cipher } from "./cipher.ts";
-import { type KeyValues, openKeyValues } from "./key_values.ts";
+import { type KeyValues, openKeyValues, reasonOf } from "./key_values.ts";
 import type { RoomWord, Served, TabOrder, TabState, WorkerWord } from "./messages.ts";
 import { openTab, type Tab } from "./tab.ts";
 import { whileLocked } from "./tab_lock.ts";
@@ -41,7 +40,7 @@ self.addEventListener("online", () => tab?.wake());
 
 /** Starts the worker. The script that the node serves calls it. Never rejects. */
 export function start(served: Served): void {
-  run(served).catch((error) => say({ t: "failed", why: messageOf(error) }));
+  run(served).catch((error) => say({ t: "failed", why: reasonOf(error) }));
 }
 
 async function run(served: Served): Promise<void> {
@@ -130,7 +129,7 @@ async function obey(running: Tab, order: TabOrder): Promise<void> {
   try {
     await running.order(order);
   } catch (error) {
-    say({ t: "failed", why: messageOf(error) });
+    say({ t: "failed", why: reasonOf(error) });
   }
 }
 

@@ -228,13 +228,20 @@ export interface TabService {
   ticket(peer: string): Ticket;
   /** Blocks of live files that this node holds, fewest copies first. */
   rare(options: { readonly limit: number; readonly seed: number }): Promise<readonly RareBlock[]>;
+  /**
+   * Those of the blocks that files use and no online node has.
+   * @throws {SkyringError} not_ready: this node does not know yet which blocks are in use
+   */
+  missing(
+    cids: readonly Cid[],
+  ): Promise<{ readonly cids: readonly Cid[]; readonly isComplete: boolean }>;
   /** Takes what a tab tells about itself. */
   note(news: TabNews): void;
   /** The tabs that have told any member their names lately. */
   named(): readonly NamedTab[];
   /** The mark of the tab that seeds with this browser session, if its page came from this node. */
   markOf(session: string): number | undefined;
-  /** What tabs have sent; a tab has one entry for each member that received blocks. */
+  /** What tabs have sent; a tab has one entry for each member to which it has reported. */
   sent(): readonly SentByTab[];
   /** Which of these blocks the admins' directly connected tabs have. It asks no other tab. */
   holdings(cids: readonly Cid[]): Promise<readonly TabBlockMap[]>;

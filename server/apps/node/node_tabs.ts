@@ -8,11 +8,14 @@ import { systemClock } from "../../platform/work/clock.ts";
 import { Crowds } from "../../engine/access/links/crowds.ts";
 import { DirectTabs } from "../../engine/blocks/tabs/direct_tabs.ts";
 import { RareBlocks, type RarePorts } from "../../engine/blocks/tabs/rare_blocks.ts";
+import { findMissing } from "../../engine/blocks/tabs/missing_blocks.ts";
+import { incompleteMembers } from "../../engine/blocks/place.ts";
 import { TabBlocks } from "../../engine/blocks/tabs/tab_blocks.ts";
 import { TabNames } from "../../engine/blocks/tabs/tab_names.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { TabService } from "../../api/app/services.ts";
 import type { BlockDriver } from "../../engine/blocks/block_driver.ts";
+import type { RepairService } from "../../engine/upkeep/replication/repair_service.ts";
 import type { Host } from "../../platform/net/host.ts";
 
 /** A page stops waiting before a tab counts as late, which would exclude it from repair. */
@@ -21,7 +24,7 @@ const pageWaitMs = tabLateMs / 2;
 interface TabEngines extends Pick<RarePorts, "store" | "exchange"> {
   readonly tabs: TabBlocks;
   readonly directTabs: DirectTabs;
-  readonly repair: Required<Pick<RarePorts, "replicasOf" | "preloadReplicas">>;
+  readonly repair: Pick<RepairService, "replicasOf" | "sureReplicasOf" | "preloadReplicas">;
 }
 
 /** Tracks the connected tabs. `exchange` is called only after the network runs. */
@@ -73,21 +76,24 @@ export function makeTabService(
   { host, netmap, report }: Pick<NodeNetwork, "host" | "netmap" | "report">,
   { tabs, directTabs, store, exchange, repair }: TabEngines,
 ): TabService {
+  const { replicasOf, sureReplicasOf, preloadReplicas } = repair;
+  const ports = { store, exchange, ring: netmap, preloadReplicas, clock: systemClock };
   const rare = new RareBlocks({
-    store,
-    exchange,
-    ring: netmap,
-    replicasOf: (cid) => repair.replicasOf(cid),
-    preloadReplicas: repair.preloadReplicas,
-    clock: systemClock,
+    ...ports,
+    replicasOf,
     randomDigest: () => crypto.getRandomValues(new Uint8Array(32)),
   });
   const names = new TabNames(() => performance.now());
   report.add(() => {
-    const [named, sent] = [names.largest(), tabs.sent()];
+    const [named, sent] = [names.largest(), names.sent()];
     return { ...named.length > 0 && { tabs: named }, ...sent.length > 0 && { tabsSent: sent } };
   });
   return {
+    missing: async (cids) => ({
+      cids: await findMissing({ ...ports, replicasOf: sureReplicasOf }, cids),
+      isComplete: netmap.roster() !== undefined && incompleteMembers(netmap).length === 0 &&
+        netmap.alive().every((id) => netmap.profileOf(id)?.blocks.wanted === 0),
+    }),
     note: (news) => names.note(news),
     named: () => [
       ...names.largest(),
@@ -95,7 +101,7 @@ export function makeTabService(
     ],
     markOf: (session) => names.markOf(session),
     sent: () => [
-      ...tabs.sent(),
+      ...names.sent(),
       ...(netmap.roster()?.members ?? []).filter(({ id }) => id !== netmap.self)
         .flatMap(({ id }) => netmap.profileOf(id)?.report?.tabsSent ?? []),
     ],

@@ -1,13 +1,19 @@
 // The operations of browser tabs that store blocks.
 
-import * as v from "valibot";
 import { httpJsonBytesMax } from "../../base/limits.ts";
 import { declareApi } from "../endpoint.ts";
 import { whole } from "../fields.ts";
 import { optional, pageParameters, withDefault } from "../parameters.ts";
-import { rareBlocksAnswer, tabListAnswer, ticketAnswer, ticketBody } from "../tab_answers.ts";
+import {
+  missingBlocksAnswer,
+  missingBlocksBody,
+  rareBlocksAnswer,
+  tabListAnswer,
+  tabReportBody,
+  ticketAnswer,
+  ticketBody,
+} from "../tab_answers.ts";
 
-const newsBody = v.strictObject({ ...ticketBody.entries, blocks: whole(0, 2 ** 32) });
 const rareLimitDefault = 256;
 const rareLimitMax = 1_024;
 /** The largest seed of a sample of blocks. */
@@ -28,8 +34,16 @@ export const tabApi = declareApi("Browser peers", {
     at: "POST /api/tab/blocks",
     summary: "Reports how many blocks a browser peer stores, for the dashboard",
     access: "seeder",
-    body: newsBody,
+    body: tabReportBody,
     bodyBytesMax: httpJsonBytesMax,
+  },
+  findMissingBlocks: {
+    at: "POST /api/tab/missing",
+    summary: "Finds which of a browser peer's blocks files need and no online node has",
+    access: "seeder",
+    body: missingBlocksBody,
+    bodyBytesMax: httpJsonBytesMax,
+    gives: missingBlocksAnswer,
   },
   listRareBlocks: {
     at: "GET /api/tab/rare",

@@ -64,6 +64,8 @@ const namedTab = v.object({
   mark: count,
   name: v.pipe(v.string(), v.maxLength(reportedTabCharactersMax)),
   blocks: count,
+  /** Its blocks that files need and no online node has. */
+  lastCopies: v.exactOptional(count),
 });
 
 /** A seeding tab that has told its node who it is. */
@@ -71,7 +73,7 @@ export type NamedTab = Readonly<v.InferOutput<typeof namedTab>>;
 
 const sentByTab = v.pick(namedTab, ["mark", "blocks"]);
 
-/** The number of verified blocks that a member has received from a tab. */
+/** The number of blocks that a tab has sent to all nodes, by its own count. */
 export type SentByTab = Readonly<v.InferOutput<typeof sentByTab>>;
 
 const crowdCounts = v.object({
@@ -216,7 +218,7 @@ export const nodeReportShape = v.object({
   })),
   /** Tabs whose pages come from this member. */
   tabs: fact(v.pipe(v.array(namedTab), v.maxLength(reportedTabsMax))),
-  /** Connected tabs that have sent blocks to this member. */
+  /** Those of them that have sent blocks. */
   tabsSent: fact(v.pipe(v.array(sentByTab), v.maxLength(reportedTabsMax))),
   /** Crowd links whose visitors meet at this member. */
   crowds: fact(v.pipe(v.array(crowdCounts), v.maxLength(reportedCrowdsMax))),

@@ -1,17 +1,17 @@
 // Problems of copies: blocks that have too few, and what a single failure would lose.
 
 import { agreeing } from "../../base/plurals.ts";
-import { capital, counted, percent, sinceText, whole } from "../../base/words.ts";
+import { capital, counted, listed, percent, sinceText, whole } from "../../base/words.ts";
 import { zoneWithMajority } from "../../cluster/consensus/council_zones.ts";
 import { separatedCopies } from "../../cluster/ring/spread.ts";
 import { nodesOfForm } from "../policies/form.ts";
 import type { MemberFacts } from "./facts.ts";
 import { shareOf } from "./layout.ts";
-import { type Problem, problem } from "./problem.ts";
+import { type NamedNode, type Problem, problem } from "./problem.ts";
 import { isFull } from "./room.ts";
 import { namesOf, shortSoFar, type Survey, verbFor } from "./survey.ts";
 import { withZoneNames } from "../../cluster/membership/zone_names.ts";
-import { links, orAccept, run, tools } from "./remedy.ts";
+import { links, orAccept, run, tools, type Wording } from "./remedy.ts";
 
 /** Blocks that cannot be read, have too few copies, or move. */
 export function copyProblems(pool: Survey): Problem[] {
@@ -43,13 +43,36 @@ function unavailable(pool: Survey): Problem[] {
         : `Some files cannot be read: no online node has a copy of ${counted(none, "block")}.`
       : `Some files may be unreadable: for ${percent(shareOf(uncovered))} of all blocks, every ` +
         "node that should hold them is offline.",
-    action: nodes.length > 0
-      ? `Start ${namesOf(nodes)} again, with ${verbFor(nodes, ["its disk", "their disks"])}.`
-      : [
-        run(tools.heal, "Run"),
-        ". If files are still unreadable, upload them again or delete them.",
-      ],
+    action: unavailableAction(pool, nodes),
   })];
+}
+
+/** Deleting a file is the last resort, since a seeding tab may be about to return its blocks. */
+function unavailableAction({ present }: Survey, offline: readonly NamedNode[]): string | Wording {
+  const tabs = present.flatMap(({ report }) => report?.tabs ?? []).filter(({ blocks }) =>
+    blocks > 0
+  );
+  const rescuers = tabs.filter(({ lastCopies }) => lastCopies !== undefined);
+  const browsers = listed([...new Set(rescuers.map(({ name }) => name))]);
+  const keep = `Keep the dashboard open and seeding in ${browsers}, which ` +
+    `${agreeing(rescuers.length, "has")} blocks that no online node has.`;
+  if (offline.length > 0) {
+    const disks = verbFor(offline, ["its disk", "their disks"]);
+    return `Start ${namesOf(offline)} again, with ${disks}.${
+      rescuers.length > 0 ? ` ${keep}` : ""
+    }`;
+  }
+  if (rescuers.length > 0) return `${keep} Do not delete the files: the nodes fetch those blocks.`;
+  return tabs.length > 0
+    ? [
+      "Keep the seeding tabs open, because they may have those blocks. ",
+      run(tools.heal, "Run"),
+      ". If files are still unreadable, upload them again.",
+    ]
+    : [
+      run(tools.heal, "Run"),
+      ". If files are still unreadable, upload them again or delete them.",
+    ];
 }
 
 /** The members that are fetching blocks, and how many blocks they know to be missing. */

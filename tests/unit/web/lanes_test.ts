@@ -28,7 +28,11 @@ Deno.test("each node's lane has a mark for each held and wanted block, Resize an
     assert.ok(marksIn(row, "wanted") > 0);
     assert.equal(marksIn(row, "held") + marksIn(row, "wanted"), 84);
   }
-  assert.equal(texts[3], "This tab 84 extra, 9 sent Pause", "the sum of what two nodes received");
+  assert.equal(
+    texts[3],
+    "This tab 84 extra, 9 sent Pause",
+    "the latest of its reports to two nodes",
+  );
 });
 
 Deno.test("a large pool shows the offline node first, and sums up those that do not fit", async () => {

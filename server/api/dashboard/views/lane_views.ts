@@ -52,7 +52,7 @@ export function createLaneReader(services: Services): (request: Request) => Prom
       tabs: connected.map((tab) => ({
         ...tab,
         isOwn: tab.mark === ownMark,
-        sent: (sent.get(tab.mark) ?? []).reduce((sum, { blocks }) => sum + blocks, 0),
+        sent: Math.max(0, ...(sent.get(tab.mark) ?? []).map(({ blocks }) => blocks)),
         held: mapped.ofTabs.find(({ mark }) => mark === tab.mark)?.held,
       })),
     };

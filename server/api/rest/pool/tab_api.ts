@@ -13,7 +13,7 @@ import type { PeerInfo } from "../../../platform/net/network.ts";
 import { isDirect } from "../../../platform/net/direct_visits.ts";
 import { serve } from "../../app/serve.ts";
 import { listOf } from "./nodes.ts";
-import { readJson } from "../../http/requests.ts";
+import { parseCid, readJson } from "../../http/requests.ts";
 import { jsonResponse } from "../../http/responses.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services, TabService } from "../../app/services.ts";
@@ -48,10 +48,12 @@ export function routeTabs(app: App, services: Services): void {
     });
   });
   serve(app, tabApi.reportTabBlocks, ({ body, request }) => {
-    const { peer, blocks } = body;
     const userAgent = request.headers.get("user-agent") ?? "";
     const session = sessionOf(request, services);
-    tabs.note({ peer: peerId(peer), blocks, user: services.caller.name, userAgent, session });
+    tabs.note({ ...body, peer: peerId(body.peer), user: services.caller.name, userAgent, session });
+  });
+  serve(app, tabApi.findMissingBlocks, async ({ body }) => {
+    return jsonResponse(await tabs.missing(body.cids.map((text) => parseCid(text))));
   });
   serve(app, tabApi.listRareBlocks, async ({ query }) => {
     const { limit, seed = services.now() % seedMax } = query;

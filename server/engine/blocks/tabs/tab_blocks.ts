@@ -14,7 +14,6 @@ import {
   tabHavesMax,
   tabOffencesMax,
   tabRestMs,
-  tabsMax,
   tabTriesMax,
   tabWantMs,
   tabWantsMax,
@@ -23,10 +22,6 @@ import {
   tabWordsMax,
 } from "../../../../shared/base/tab_limits.ts";
 import { sketchTabs, tabMark } from "../../../../shared/cluster/membership/tab_count.ts";
-import {
-  reportedTabsMax,
-  type SentByTab,
-} from "../../../../shared/cluster/membership/node_report.ts";
 import type { TabSketch } from "../../../../shared/cluster/membership/status.ts";
 import type { BlockExchange, WantOutcome } from "../../../../shared/peer/block_exchange.ts";
 import type { TabCopies } from "../../../../shared/peer/tab_copies.ts";
@@ -65,8 +60,6 @@ export class TabBlocks implements TabCopies {
   readonly #ports: TabBlocksPorts;
   readonly #tabs = new Map<NodeId, Tab>();
   readonly #words = new TabWords();
-  /** The blocks that each tab has sent. A count outlasts a reload of the tab's page. */
-  readonly #sent = new RecentMap<NodeId, number>(tabsMax);
   #sketch: TabSketch | undefined;
   readonly #haves = new Semaphore(() => tabHavesMax);
 
@@ -81,15 +74,6 @@ export class TabBlocks implements TabCopies {
   /** What other nodes learn about the tabs of this one. */
   sketch(): TabSketch {
     return this.#sketch ??= sketchTabs([...this.#tabs.values()].map(({ mark }) => mark));
-  }
-
-  /** The connected tabs that have sent the most blocks, as many as fit in a report. */
-  sent(): SentByTab[] {
-    return [...this.#tabs.values()]
-      .map(({ id, mark }) => ({ mark, blocks: this.#sent.get(id) ?? 0 }))
-      .filter(({ blocks }) => blocks > 0)
-      .sort((one, other) => other.blocks - one.blocks || one.mark - other.mark)
-      .slice(0, reportedTabsMax);
   }
 
   /** The tabs that may be asked now, the most helpful first. */
@@ -253,7 +237,6 @@ export class TabBlocks implements TabCopies {
     const now = this.#ports.clock.now();
     if (outcome.ok) {
       tab.gaveAt = now;
-      this.#sent.set(tab.id, (this.#sent.get(tab.id) ?? 0) + 1);
       this.#words.add(cid, tab.id, now);
       return;
     }

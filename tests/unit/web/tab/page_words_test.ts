@@ -9,6 +9,8 @@ import {
   noticesMarkup,
   quotaStep,
   quotaSteps,
+  safetyText,
+  spaceText,
   titleText,
 } from "../../../../web/tab/page_words.ts";
 
@@ -36,6 +38,7 @@ const state: TabState = {
   blocks: 4_096,
   bytes: 1.07e9,
   quota: 2e9,
+  sole: { blocks: 0, uploads: 0, isConfirmed: true },
   given: 1,
   taken: 2,
   givenRate: 3,
@@ -63,6 +66,39 @@ Deno.test("titleText() and leadText() say how many copies go when the tab is clo
   const alone: TabState = { ...state, nodes: [], trouble: "refused" };
   assert.match(titleText(alone), /no node is connected/);
   assert.match(leadText(alone), /Not connected: refused/);
+});
+
+Deno.test("the page says that the nodes have every block only if a node has confirmed it", () => {
+  const withSole = (sole: Partial<TabState["sole"]>) => ({
+    ...state,
+    sole: { ...state.sole, ...sole },
+  });
+  assert.match(leadText(state), /The nodes have every block/);
+  assert.match(leadText(withSole({ isConfirmed: false })), /No node has confirmed yet/);
+  assert.match(
+    leadText(withSole({ uploads: 1 })),
+    /again\. 1 upload is not saved in the pool yet\.$/,
+  );
+  const last = withSole({ blocks: 3 });
+  assert.equal(titleText(last), "This tab has 3 blocks that no online node has.");
+  assert.match(leadText(last), /^Keep this tab open/);
+  assert.match(leadText({ ...last, mode: "paused" }), /^Continue seeding/);
+  assert.match(safetyText(last), /^This tab has the last copy of 3 blocks/);
+});
+
+Deno.test("a file's error appears once, and the used space never exceeds the shown limit", () => {
+  const failures: Partial<TabFile>[] = [
+    { phase: "stuck", blocks: 0 },
+    { phase: "stuck" },
+    { phase: "stuck", blocks: 0, cut: 5 },
+    { phase: "unnamed", cut: 10 },
+  ];
+  for (const failure of failures) {
+    const shown = { ...state, files: [{ ...file, note: "the reason", ...failure }] };
+    assert.equal((filesMarkup(shown) + addedMarkup(shown)).match(/the reason/g)?.length, 1);
+  }
+  assert.equal(spaceText(state), "1.07 of 2.00 GB");
+  assert.equal(spaceText(state, 1e9), "1.00 GB: removes 70.0 MB");
 });
 
 Deno.test("markup of the tab's page escapes names and notes wherever they show", () => {

@@ -25,6 +25,7 @@ export function TabPage({ view, frame }: { readonly view: TabView; readonly fram
             </p>
           </div>
         </noscript>
+        <div id="tab-trouble" role="alert"></div>
         <div id="tab-notices"></div>
         <div class="head">
           <div>
@@ -40,7 +41,7 @@ export function TabPage({ view, frame }: { readonly view: TabView; readonly fram
               Seed from this tab
             </button>
             <button class="btn" type="button" id="tab-pause" hidden>Pause</button>
-            <button class="btn btn-risk" type="button" data-sheet="tab-forget">
+            <button class="btn btn-risk" type="button" id="tab-forget-ask" data-sheet="tab-forget">
               Delete browser data…
             </button>
           </div>
@@ -142,7 +143,10 @@ function ForgetSheet() {
           Delete the seeding data in this browser?
         </h2>
         <p id="tab-forget-words">
-          This deletes this tab's blocks, identity and settings. The pool keeps its own copies.
+          This deletes this tab's blocks, identity and settings.
+        </p>
+        <p aria-live="polite">
+          <b id="tab-forget-safety"></b>
         </p>
       </div>
       <div class="sheet-foot">

@@ -35,7 +35,7 @@ interface Scene {
 async function repairWith(clock: Clock, scene: Scene) {
   const { isDirect = true, isAdmins = () => true, lostNodes = 1, need } = scene;
   const seen = { haves: [] as Cid[], wants: [] as Cid[], drops: 0 };
-  const all: TabBlocks[] = [];
+  let sent = 0;
   const directTabs = () => {
     let haves = 0;
     const give = async (cid: Cid, signal?: AbortSignal): Promise<WantOutcome> => {
@@ -44,6 +44,7 @@ async function repairWith(clock: Clock, scene: Scene) {
       await clock.sleep(scene.wantMs ?? 1, signal);
       if (scene.fault === "lies") return { ok: false, code: "bad_block" };
       if (signal?.aborted || scene.fault) return { ok: false, code: "timeout" };
+      sent++;
       return { ok: true, bytes: leaves.get(cid)?.slice() ?? assert.fail() };
     };
     const tabs: TabBlocks = new TabBlocks({
@@ -60,7 +61,6 @@ async function repairWith(clock: Clock, scene: Scene) {
       },
     });
     tabs.add(tab);
-    all.push(tabs);
     const direct = new DirectTabs({ tabs, clock, connected: () => new Set(isDirect ? [tab] : []) });
     direct.trust(() => Promise.resolve(isAdmins(haves)));
     return direct;
@@ -80,7 +80,6 @@ async function repairWith(clock: Clock, scene: Scene) {
   await upkeep.runAll("repair");
   for (const { service } of upkeep.members()) assert.equal(service.view.missing, 0);
   const restored = upkeep.members().reduce((sum, { service }) => sum + service.counts().blocks, 0);
-  const sent = all.flatMap((tabs) => tabs.sent()).reduce((sum, { blocks }) => sum + blocks, 0);
   await clock.sleep(stallMs);
   return { ...seen, first, single, restored, sent, upkeep, nodes: kept };
 }
