@@ -13,7 +13,6 @@
 //   digest  {marks, all}        a notice to one peer: entries that it lacks, and the fingerprint
 //                               of the whole catalog
 
-import { encode } from "cborg";
 import * as v from "valibot";
 import { bytesOf, decodeCbor } from "../base/cbor.ts";
 import { asLineage, type Lineage } from "../base/ids.ts";
@@ -26,6 +25,7 @@ import {
   rosterMembersMax,
   valueBytesMax,
 } from "../base/limits.ts";
+import { encodePlain } from "../base/plain_cbor.ts";
 import type { CatalogEntry, EntryMark } from "./catalog_entry.ts";
 import { type Fingerprint, treeDepth, treeFanout, type TreeRange } from "./fingerprint_tree.ts";
 import type { RangeAnswer, RangeClaim } from "./reconcile.ts";
@@ -181,21 +181,21 @@ export function withinPage(found: readonly CatalogEntry[]): readonly CatalogEntr
 export function encodeCatalogRequest({ lineage: of, request }: CatalogEnvelope): Uint8Array {
   switch (request.kind) {
     case "compare":
-      return encode(["compare", of, request.claims.map(wireClaim), ...present(request.since)]);
+      return encodePlain(["compare", of, request.claims.map(wireClaim), ...present(request.since)]);
     case "fetch":
-      return encode(["fetch", of, request.marks.map(wireMark)]);
+      return encodePlain(["fetch", of, request.marks.map(wireMark)]);
     case "copy":
-      return encode(["copy", of, wireKey(request.after)]);
+      return encodePlain(["copy", of, wireKey(request.after)]);
     case "keep":
-      return encode(["keep", of, encodeEntries([request.entry], { head: false })]);
+      return encodePlain(["keep", of, encodeEntries([request.entry], { head: false })]);
     case "news":
-      return encode(["news", of, encodeEntries(request.entries)]);
+      return encodePlain(["news", of, encodeEntries(request.entries)]);
     case "settle":
-      return encode(["settle", of, request.makers]);
+      return encodePlain(["settle", of, request.makers]);
     case "offered":
-      return encode(["offered", of, wireKey(request.key)]);
+      return encodePlain(["offered", of, wireKey(request.key)]);
     case "digest":
-      return encode(["digest", of, request.marks.map(wireMark), wirePrint(request.all)]);
+      return encodePlain(["digest", of, request.marks.map(wireMark), wirePrint(request.all)]);
   }
 }
 
@@ -203,7 +203,7 @@ export function encodeCatalogRequest({ lineage: of, request }: CatalogEnvelope):
 export function encodeCatalogReply(reply: CatalogReply): Uint8Array {
   switch (reply.kind) {
     case "answers":
-      return encode([
+      return encodePlain([
         "answers",
         reply.answers.map(wireAnswer),
         ...present(reply.mark),
@@ -211,17 +211,17 @@ export function encodeCatalogReply(reply: CatalogReply): Uint8Array {
         ...present(reply.stoppedAt),
       ]);
     case "entries":
-      return encode(["entries", encodeEntries(reply.entries)]);
+      return encodePlain(["entries", encodeEntries(reply.entries)]);
     case "page":
-      return encode(["page", encodeEntries(reply.entries), reply.more]);
+      return encodePlain(["page", encodeEntries(reply.entries), reply.more]);
     case "done":
-      return encode(["done"]);
+      return encodePlain(["done"]);
     case "left":
-      return encode(["left", wireOffer(reply.latest)]);
+      return encodePlain(["left", wireOffer(reply.latest)]);
     case "refused":
-      return encode(["refused", reply.lineage]);
+      return encodePlain(["refused", reply.lineage]);
     case "old":
-      return encode(["old", reply.at]);
+      return encodePlain(["old", reply.at]);
   }
 }
 
