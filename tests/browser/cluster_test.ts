@@ -116,5 +116,6 @@ async function stopAll(page: Page, base: string): Promise<void> {
   assert.equal((await (await fetchWithToken(`${base}/api/nodes`)).json()).code, "not_ready");
   // The gateway last heard that this one was stopped, and no other node can correct that.
   await page.getByRole("button", { name: "Start node-2" }).click();
-  await seen(page, "the dashboard", "main", /node-2 was started/);
+  // Without a majority, it cannot check the earlier session.
+  await seen(page, "the node's login form", "main", /Log in with the pool's token/);
 }

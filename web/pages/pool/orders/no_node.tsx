@@ -40,6 +40,9 @@ export function NoNodePage({ isCluster, processes, refusal }: NoNodeView) {
           </p>
         )
         : <Processes processes={processes} />}
+      {processes !== null && processes.length > 1 && (
+        <p class="soft">Until most nodes run, you may have to log in again.</p>
+      )}
     </LoneBox>
   );
 }
