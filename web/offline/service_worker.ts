@@ -56,7 +56,7 @@ function isFilePage({ destination }: Request, { pathname }: URL): boolean {
   return destination === "document" && pathname === "/ui/file";
 }
 
-/** Such a request must not be forwarded, so a redirect returns it to the browser, with its origin. */
+/** Forwarding would hide where the request came from, so a redirect returns it to the browser. */
 async function filePageResponse({ href }: URL): Promise<Response> {
   if (await fetchCaller() === undefined) return offlineResponse();
   redirected.add(href);

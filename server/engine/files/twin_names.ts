@@ -1,13 +1,12 @@
-// The pool can have a file and a folder of one name, as S3 requires, but a disk cannot. So the names
-// that people choose in a browser must not create such a pair.
+// The pool can have a file and a folder of one name, as S3 requires, but a disk cannot. So the
+// names that people choose in a browser must not create such a pair.
 
 import { type Caller, may } from "../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { FolderFacts } from "./own/folder_facts.ts";
 
 /** Who creates a name, and the catalog in which to look. */
 export interface TwinPorts {
-  readonly own: { readonly facts: Pick<FolderFacts, "findTwin"> };
+  readonly own: { readonly facts: { findTwin(name: string): Promise<string | undefined> } };
   readonly caller: Caller;
 }
 

@@ -17,7 +17,7 @@ import type { SplitView } from "../../../../web/pages/files/split_notice.tsx";
 
 /** Adds both pages, and their live parts. */
 export function routeFilePages(app: App, ui: Ui): void {
-  const { services, views, files } = ui;
+  const { services, files } = ui;
   openTo(app, "member").get("/ui/files", async ({ req }) => {
     const moved = await redirectIfRenamed(ui, req.raw);
     if (moved !== undefined) return moved;
@@ -54,6 +54,11 @@ export function routeFilePages(app: App, ui: Ui): void {
     };
     return page(ui, req.raw, (frame) => RowMenuPage({ view, frame }));
   });
+  routeOneFile(app, ui);
+}
+
+function routeOneFile(app: App, ui: Ui): void {
+  const { services, views, files } = ui;
   openTo(app, "member").get(
     "/ui/file",
     async ({ req }) =>
