@@ -6,12 +6,13 @@
 import { sha256 } from "../../shared/base/hash.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { lostWriteOf } from "../../shared/sync/lost_writes.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
 import {
   bare,
   type CommonFile,
   type FileIdentity,
   isSameIdentity,
-  type Sides,
+  isSameStamp,
   topOf,
 } from "../../shared/sync/sides.ts";
 import { commonOf } from "../../shared/sync/sync_plan.ts";
@@ -22,8 +23,11 @@ import { pathFinder } from "../transfer/local/local_disk.ts";
 import { entryAt, type LocalEntry } from "../transfer/local/local_entry.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import type { Pass } from "./sync_pass.ts";
-import type { SyncState } from "./sync_state.ts";
+import type { Listing } from "./sync_survey.ts";
 import type { SyncContext } from "./sync_context.ts";
+
+/** How long a save may take to truncate a file: a fixed time, and more for a large file. */
+const truncation = { msMin: 500, msMax: 10_000, bytesPerMs: 500_000 };
 
 /** The outcome of flushing each file, by name. A file that was moved meanwhile has none. */
 export type Flushes = Map<string, Pick<CommonFile, "isFlushed" | "flushError">>;
@@ -145,36 +149,64 @@ export async function flushMovedFiles(
  * Finds local files that a power failure emptied or truncated, and makes sync download them again
  * instead of uploading the damage. Such files can exist if the drive ignores flushes, or if an
  * earlier release recorded them as synced without flushing them.
+ *
+ * A file also looks like that while a save truncates it, because Linux sets its times last. Each
+ * file is therefore checked again after a wait.
+ * @returns the files that have changed meanwhile; they are held, and must be scanned again
  */
-export function recoverLostWrites(
-  { emit }: SyncContext,
-  { here, there, held, common }: Sides & Pick<SyncState, "common">,
-): void {
-  const damaged: string[] = [];
-  const empty = Map.groupBy(common.values().filter(({ size }) => size === 0), ({ inode }) => inode);
-  for (const [name, local] of here) {
-    const remote = there.get(name);
-    const damage = remote && lostWriteOf({ local, remote, base: common.get(name) });
-    if (damage === undefined || topOf(name, held) !== undefined) continue;
-    // The user has renamed an empty file over one with the same mtime, as from the same archive.
-    const wasEmpty = (one: CommonFile) => isSameIdentity(one, local) && one.mtime === local.mtime;
-    if (empty.get(local.inode)?.some(wasEmpty)) continue;
-    damaged.push(name);
+export async function recoverLostWrites(
+  { emit, signal }: SyncContext,
+  sides: Listing,
+): Promise<string[]> {
+  const suspects = findLostWrites(sides);
+  if (suspects.length === 0) return [];
+  const bytes = suspects.reduce((most, { formerBytes }) => Math.max(most, formerBytes), 0);
+  const { msMin, msMax, bytesPerMs } = truncation;
+  await waitFor(Math.min(msMax, msMin + bytes / bytesPerMs), signal);
+  signal.throwIfAborted();
+  const [damaged, changed] = [new Array<string>(), new Array<string>()];
+  for (const { name, local, damage } of suspects) {
+    const isDamaged = isAsScanned(local);
+    (isDamaged ? damaged : changed).push(name);
+    if (!isDamaged) sides.held.set(name, {});
     // Forget that a truncated file was synced, so sync keeps it as a conflict copy. Record an
     // emptied file as having no local edit, so sync overwrites it with the pool's version.
-    if (damage === "truncated") common.delete(name);
+    else if (damage === "truncated") sides.common.delete(name);
     else {
       const cid = cidOfDigest(sha256(new Uint8Array(0)), "raw");
-      common.set(name, commonOf(local, { cid, size: 0 }));
+      sides.common.set(name, commonOf(local, { cid, size: 0 }));
     }
   }
-  if (damaged.length === 0) return;
+  if (damaged.length === 0) return changed;
   emit({
     kind: "warning",
     text:
       `${someOf(damaged.sort())} lost content without being edited, probably in a power failure; ` +
       "downloading again from the pool",
   });
+  return changed;
+}
+
+function findLostWrites({ here, there, held, common }: Listing) {
+  const empty = Map.groupBy(common.values().filter(({ size }) => size === 0), ({ inode }) => inode);
+  return [...here].flatMap(([name, local]) => {
+    const [remote, base] = [there.get(name), common.get(name)];
+    const damage = remote && lostWriteOf({ local, remote, base });
+    if (!remote || damage === undefined || topOf(name, held) !== undefined) return [];
+    // The user has renamed an empty file over one with the same mtime, as from the same archive.
+    const wasEmpty = (one: CommonFile) => isSameIdentity(one, local) && one.mtime === local.mtime;
+    if (empty.get(local.inode)?.some(wasEmpty)) return [];
+    return [{ name, local, damage, formerBytes: (base ?? remote).size }];
+  });
+}
+
+function isAsScanned(local: LocalEntry): boolean {
+  try {
+    const now = entryAt(local.path);
+    return now !== undefined && isSameStamp(now, local);
+  } catch {
+    return false; // The next scan reports why the path is unreadable.
+  }
 }
 
 function hasLeftPath([name, file]: Entry, pathOf: (name: string) => string): boolean {

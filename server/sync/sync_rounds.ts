@@ -272,11 +272,12 @@ async function runRound(
   await forgetForeignFiles(rounds, sides);
   await protectLostVersions(rounds, sides);
   holdUnconfirmedUploads(rounds, sides);
-  recoverLostWrites(context, sides);
+  const rewritten = await recoverLostWrites(context, sides);
   const checked = await checkContents(context, sides);
   // Rescan files that have moved since the scan, or their old names would be planned as deletions.
-  rounds.scanner.report(checked.replaced);
-  const isOutdated = checked.replaced.length > 0 && !isLast;
+  const outdated = [...rewritten, ...checked.replaced];
+  rounds.scanner.report(outdated);
+  const isOutdated = outdated.length > 0 && !isLast;
   const survey = { ...checked, ...holdUnsent(checked) };
   const wanted = planRound(survey, { isPaused: rounds.restores.isHolding || state.isUnapproved });
   const permitted = withoutForbidden(rounds, keepingInUse(rounds, { plan: wanted, survey }));

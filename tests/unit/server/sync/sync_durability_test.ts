@@ -36,3 +36,22 @@ Deno.test("sync rewrites a file that the disk could not flush", () =>
     assert.match((await bench.run("sync", "--once", "one", "shared")).said, /downloaded photo/);
     assert.deepEqual(textsOf(one), { photo: "photo" });
   }));
+
+Deno.test("sync makes no conflict copy of a file that a running save has truncated", () =>
+  withVerbs(async (bench) => {
+    const [one, two] = [join(bench.folder, "one"), join(bench.folder, "two")];
+    const path = join(one, "notes");
+    change(one, "notes", "first");
+    await syncBoth(bench);
+    // Linux changes the size first, and the times only when the truncation is complete.
+    changeUnseen(path, "");
+    const { lstatSync: real } = Deno;
+    let saving: ReturnType<typeof setTimeout> | undefined;
+    const lstatSync: typeof real = (asked) => {
+      if (asked === path) saving ??= setTimeout(() => change(one, "notes", "second"));
+      return real(asked);
+    };
+    await withDeno({ lstatSync }, () => syncBoth(bench));
+    for (const side of [one, two]) assert.deepEqual(textsOf(side), { notes: "second" });
+    assert.deepEqual(bench.warnings, []);
+  }));
