@@ -1,7 +1,12 @@
 // The approval of a computer in the browser, and the command that asks for it.
 
 import assert from "node:assert/strict";
-import { loginPath, readLogin, writeLogin } from "../../server/command/login_file.ts";
+import {
+  loginPath,
+  packageKeyPath,
+  readLogin,
+  writeLogin,
+} from "../../server/command/login_file.ts";
 import {
   decideDeviceLogin,
   pollDeviceLogin,
@@ -124,6 +129,7 @@ Deno.test("a request for approval expires, and a later decision deletes its reco
 Deno.test("connect handles an old node, a denial, a lost response and a saved login", () =>
   withOffice(async (office) => {
     let mode: "old" | "deny" | "expire" | "lose" | "approve" = "old";
+    let publicKey = "a".repeat(64);
     const forge: Forge = async (request) => {
       const { pathname } = new URL(request.url);
       if (mode === "old") return Response.json({}, { headers: { "skyring-version": "0.7.0" } });
@@ -133,6 +139,7 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
         await decide(office.anna, started, {}, mode === "deny" ? "deny" : "approve");
         return Response.json(started);
       }
+      if (pathname === "/api/package") return Response.json({ version: "1.0.0", publicKey });
       const response = await office.app.fetch(request);
       if (mode !== "lose") return response;
       mode = "approve";
@@ -156,6 +163,9 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
       mode = "lose";
       assert.equal((await connect("--force")).said, "logged in as anna");
       assert.equal((await connect()).said, "already logged in as anna");
+      const keptKey = () => Deno.readTextFileSync(packageKeyPath(folder))[0];
+      publicKey = "b".repeat(64);
+      assert.match((await connect()).complaints, /keeping the saved signing key/);
       const received = new Set<string | null>();
       await using other = Deno.serve(
         { hostname: "127.0.0.1", port: 0, onListen() {} },
@@ -171,8 +181,10 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
       assert.equal(items.length, 2);
       await office.order(`DELETE /api/users/anna/keys/${items[1].id}`);
       assert.equal((await connect()).said, "logged in as anna");
+      assert.equal(keptKey(), "a");
       const [, previous] = (await office.order("GET /api/users/anna/keys")).items;
       assert.match((await connect("--force")).complaints, RegExp(`key revoke ${previous.id}`));
+      assert.equal(keptKey(), "b");
       await Deno.writeTextFile(loginPath(folder), "damaged");
       assert.doesNotMatch((await connect("--force")).complaints, /previous key/);
     }, forge).finally(() =>

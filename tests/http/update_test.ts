@@ -2,16 +2,20 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { ed25519 } from "@noble/curves/ed25519.js";
 import {
   downloadOffer,
   fetchOffer,
   savePackageKey,
 } from "../../server/apps/cli/base/package_trust.ts";
 import { type Swap, swapProgram } from "../../server/apps/cli/base/program_swap.ts";
+import { packageKeyPath, writeLogin } from "../../server/command/login_file.ts";
+import { packageClaim } from "../../shared/api/package_answers.ts";
+import { toHex } from "../../shared/base/hash.ts";
 import { version } from "../../shared/base/version.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { inFolder } from "../temp_folder.ts";
-import { type Forge, withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
+import { type Forge, type VerbBench, withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { change, textsOf } from "../unit/server/sync/synced_folders.ts";
 import { testToken } from "./token_fetch.ts";
 
@@ -21,7 +25,7 @@ Deno.test("over HTTP, update accepts only a package that the login's pool has si
     const client = new SkyringClient(url, { token: testToken });
     const command = { client, addresses: { urls: [url], tokens: {} } };
     await assert.rejects(fetchOffer(folder, command), /not encrypted, and this login has no key/);
-    await savePackageKey(folder, client);
+    await savePackageKey(folder, { client, urls: [url], warn: assert.fail });
     const offer = await fetchOffer(folder, command);
     assert.equal(offer.version, version);
     await downloadOffer(client, { offer, file: join(folder, "good.tar") });
@@ -44,6 +48,70 @@ Deno.test("over HTTP, update accepts only a package that the login's pool has si
     command.addresses.urls = [stranger];
     assert.equal((await fetchOffer(folder, command)).sha256, offer.sha256);
   }, (request) => forge(request));
+});
+
+/** Runs `use` with the bench's folder as Skyring's home. */
+function withHome(use: (bench: VerbBench) => Promise<void>, forge: Forge): Promise<void> {
+  const home = Deno.env.get("SKYRING_HOME");
+  return withVerbs((bench) => {
+    Deno.env.set("SKYRING_HOME", bench.folder);
+    return use(bench);
+  }, forge).finally(() =>
+    home ? Deno.env.set("SKYRING_HOME", home) : Deno.env.delete("SKYRING_HOME")
+  );
+}
+
+Deno.test("a login over HTTP never replaces the signing key of the same address", () => {
+  let describe: (() => Response) | undefined;
+  return withHome(async ({ run, url, folder }) => {
+    const login = async () => (await run("login", url, "--token", testToken)).complaints;
+    const savedKey = () => Deno.readTextFileSync(packageKeyPath(folder));
+    assert.equal(await login(), "");
+    const [genuine, forged] = [savedKey(), "f".repeat(64)];
+    describe = () => new Response(null, { status: 404 });
+    await login();
+    describe = () => Response.json({ version, publicKey: forged });
+    assert.match(await login(), /keeping the saved signing key.*connect --force/);
+    assert.equal(savedKey(), genuine);
+
+    await writeLogin(folder, { urls: ["http://127.0.0.1:1"], tokens: {} });
+    assert.equal(await login(), "", "the previous login was to another pool");
+    assert.equal(savedKey(), forged);
+    describe = undefined;
+    const client = new SkyringClient(url, { token: testToken });
+    await savePackageKey(folder, { client, urls: ["https://pool.invalid"], warn: assert.fail });
+    assert.equal(savedKey(), genuine);
+  }, ({ url }) => url.includes("/api/package") ? describe?.() : undefined);
+});
+
+Deno.test("update never installs an older release, even if the pool has signed it", () => {
+  const secretKey = ed25519.utils.randomSecretKey();
+  const publicKey = toHex(ed25519.getPublicKey(secretKey));
+  const requested: string[] = [];
+  let [signed, shown] = ["", ""];
+  return withHome(async ({ run, folder }) => {
+    Deno.writeTextFileSync(packageKeyPath(folder), publicKey);
+    // As text, 0.9.0 would come after 0.10.0.
+    for (const older of ["0.9.0", "0.10.0"]) {
+      signed = shown = older;
+      assert.match((await run("update")).said, /^keeping skyring .* newer than the pool's/);
+    }
+    shown = "100.0.0";
+    await assert.rejects(run("update"), /signature is invalid/);
+    signed = shown;
+    await assert.rejects(run("update"), /npm did not install this program|on Windows/);
+    assert.deepEqual(new Set(requested), new Set(["/api/package"]));
+  }, ({ url }) => {
+    const { pathname, searchParams } = new URL(url);
+    requested.push(pathname);
+    const [sha256, nonce] = ["0".repeat(64), searchParams.get("nonce") ?? ""];
+    const signature = toHex(
+      ed25519.sign(packageClaim({ version: signed, sha256, nonce }), secretKey),
+    );
+    const archive = { path: "/api/package/a/skyring.tgz", sha256, signature };
+    const headers = { "skyring-version": version };
+    return Response.json({ version: shown, publicKey, archive }, { headers });
+  });
 });
 
 Deno.test("a failed update leaves the old release installed and running", () =>

@@ -8,32 +8,49 @@ import { ed25519 } from "@noble/curves/ed25519.js";
 import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
 import { packageClaim } from "../../../../shared/api/package_answers.ts";
 import { fromString } from "uint8arrays/from-string";
+import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
 import type { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { packageKeyPath } from "../../../command/login_file.ts";
-import { removeIfThere, writeAll, writeDurably } from "../../../platform/disk/durable_file.ts";
+import { writeAll, writeDurably } from "../../../platform/disk/durable_file.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
 
 const archiveBytesMax = 256 * MiB;
 const keyMsMax = 5_000;
+const advice = (command: string) =>
+  `use only https:// addresses, or run skyring ${command} on a network that you trust`;
+const changedKey = `If the pool's secret has changed, ${advice("connect --force URL")}`;
 
 /** A package whose description is known to come from the pool. */
 export type PackageOffer = Readonly<Record<"version" | "path" | "sha256", string>>;
 
-/** Replaces the saved public key with that of the client's pool. */
-export async function savePackageKey(home: string, client: SkyringClient): Promise<void> {
-  await removeIfThere(packageKeyPath(home));
+/**
+ * Saves the public key of the client's pool. Anyone on the network can forge a response over HTTP,
+ * so a saved key is replaced only if all the client's `urls` use HTTPS.
+ */
+export async function savePackageKey(
+  home: string,
+  { client, urls, warn }: {
+    readonly client: SkyringClient;
+    readonly urls: readonly string[];
+    readonly warn: (text: string) => void;
+  },
+): Promise<void> {
   // A node of 0.10.0 has no key. `update` explains what to do without one.
-  const answer = await callApi(client, pageApi.describePackage, {
-    patienceMs: 0,
-    quietMs: keyMsMax,
-  })
-    .catch(() => undefined);
-  if (answer !== undefined) await writeDurably(packageKeyPath(home), answer.publicKey);
+  const answer = await undefinedIf(
+    isSkyringError,
+    callApi(client, pageApi.describePackage, { patienceMs: 0, quietMs: keyMsMax }),
+  );
+  const saved = readKey(home);
+  if (answer === undefined || answer.publicKey === saved) return;
+  if (saved === undefined || isEncrypted(urls)) {
+    return await writeDurably(packageKeyPath(home), answer.publicKey);
+  }
+  warn(`keeping the saved signing key, although the pool now shows another one. ${changedKey}`);
 }
 
 /** Asks the pool for its package. @throws {CliFailure} if the response could be forged */
@@ -47,20 +64,17 @@ export async function fetchOffer(
   const { version, archive } = await callApi(client, pageApi.describePackage, asked);
   if (archive === undefined) throw refusal("the node described no package");
   // One forged response over HTTP can make the client learn the HTTPS address of a stranger.
-  if (addresses?.urls.every((url) => url.startsWith("https:"))) return { version, ...archive };
-  const key = readTextFile(packageKeyPath(home))?.trim() ?? "";
-  const advice =
-    "use only https:// addresses, or run skyring connect again on a network that you trust";
-  if (!/^[0-9a-f]{64}$/.test(key)) {
-    throw refusal(
-      `an address is not encrypted, and this login has no key to verify the package; ${advice}`,
-    );
+  if (addresses && isEncrypted(addresses.urls)) return { version, ...archive };
+  const key = readKey(home);
+  if (key === undefined) {
+    const reason = "an address is not encrypted, and this login has no key to verify the package";
+    throw refusal(`${reason}; ${advice("connect URL")}`);
   }
   const claim = packageClaim({ version, sha256: archive.sha256, nonce });
   if (ed25519.verify(fromString(archive.signature, "hex"), claim, fromString(key, "hex"))) {
     return { version, ...archive };
   }
-  throw refusal(`the package's signature is invalid. If the pool's secret has changed, ${advice}`);
+  throw refusal(`the package's signature is invalid. ${changedKey}`);
 }
 
 /** Saves the offered archive as a tar file. @throws {CliFailure} if it has another digest */
@@ -79,6 +93,14 @@ export async function downloadOffer(
   }
   if (hash.digest("hex") === offer.sha256) return;
   throw refusal("the package does not match its digest; try again once all nodes are upgraded");
+}
+
+function readKey(home: string): string | undefined {
+  return /^[0-9a-f]{64}$/.exec(readTextFile(packageKeyPath(home))?.trim() ?? "")?.[0];
+}
+
+function isEncrypted(urls: readonly string[]): boolean {
+  return urls.every((url) => url.startsWith("https:"));
 }
 
 function refusal(reason: string): CliFailure {

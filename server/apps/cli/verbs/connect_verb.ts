@@ -10,10 +10,10 @@ import { connect as connectTo } from "../../../../web/client/connection.ts";
 import { poolCaPath } from "../../../api/http/managed_https.ts";
 import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { readLogin, savedCaPath } from "../../../command/login_file.ts";
+import { packageKeyPath, readLogin, savedCaPath } from "../../../command/login_file.ts";
 import { verifyLogin } from "../../../command/login_proofs.ts";
 import { requireConsent } from "../../../command/question.ts";
-import { writeDurably } from "../../../platform/disk/durable_file.ts";
+import { removeIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
 import {
   homeFolder,
   partArguments,
@@ -40,7 +40,7 @@ const connectFlags = {
   "--folder DIR": "local folder (default: ~/Skyring)",
   "--no-sync": "only logs in",
   "--no-browser": "prints the link without opening it",
-  "--force": "replaces a saved login",
+  "--force": "replaces a saved login, and the key that verifies updates",
 };
 type ConnectFlags = FlagsOf<typeof connectFlags>;
 
@@ -74,7 +74,9 @@ async function connect(command: Command<ConnectFlags>): Promise<ExitCode | void>
   const client = saved ?? await logIn(command, { urls, origin });
   if (ca !== undefined) await writeDurably(savedCaPath(homeFolder()), ca);
   const caller = await fetchCaller(client, signal);
-  if (saved !== undefined) await savePackageKey(homeFolder(), saved);
+  if (saved !== undefined) {
+    await savePackageKey(homeFolder(), { client, urls, warn: (text) => terminal.warn(text) });
+  }
   const line = `${saved === undefined ? "" : "already "}logged in as ${caller.name}`;
   if (flags.has("no-sync")) return terminal.report(line, { urls, user: caller.name });
   terminal.remark(line);
@@ -168,6 +170,7 @@ async function logIn(
     texts: new Map([["token", token]]),
   });
   const previousIds = savedKeyIds();
+  if (command.args.flags.has("force")) await removeIfThere(packageKeyPath(homeFolder()));
   await loginVerb.run({ ...command, args, terminal: { ...command.terminal, report: () => {} } });
   // Revoking a key would also revoke its links, and other programs may still use it.
   for (const id of previousIds) {

@@ -18,7 +18,13 @@ import {
   saveLearned,
 } from "../../../command/learned_addresses.ts";
 import { removeIfThere } from "../../../platform/disk/durable_file.ts";
-import { loginPath, readLogin, removeLogin, writeLogin } from "../../../command/login_file.ts";
+import {
+  loginPath,
+  packageKeyPath,
+  readLogin,
+  removeLogin,
+  writeLogin,
+} from "../../../command/login_file.ts";
 import { checkedToken, givenToken, originsOf } from "../base/node_choice.ts";
 import { savePackageKey } from "../base/package_trust.ts";
 import { askHidden, readInputText } from "../../../command/secrets.ts";
@@ -83,6 +89,7 @@ async function login(command: Command<LoginFlags>): Promise<void> {
   }
   requireOnePool(answers);
   const tokens = Object.fromEntries(answers.map(({ url, token }) => [url, token ?? known[0]]));
+  if (isOtherPool(urls)) await removeIfThere(packageKeyPath(homeFolder()));
   await writeLogin(homeFolder(), { urls, tokens });
   const [state] = answers.flatMap((answer) => "pool" in answer && answer.state || []);
   const pinned = state &&
@@ -93,7 +100,13 @@ async function login(command: Command<LoginFlags>): Promise<void> {
   saveLearned(homeFolder(), { login: { urls, tokens }, state: state && { ...state, pinned } });
   const reached = answers.flatMap((one) => "pool" in one ? one.url : []);
   const secure = reached.find((url) => url.startsWith("https:"));
-  await savePackageKey(homeFolder(), new SkyringClient(secure ?? reached, { tokens, signal }));
+  const sources = secure === undefined ? reached : [secure];
+  const client = new SkyringClient(sources, { tokens, signal });
+  await savePackageKey(homeFolder(), {
+    client,
+    urls: sources,
+    warn: (text) => terminal.warn(text),
+  });
   for (const answer of answers) {
     if ("error" in answer) {
       terminal.warn(`${failureOf(answer.error).message}; the login is saved anyway`);
@@ -108,6 +121,17 @@ async function login(command: Command<LoginFlags>): Promise<void> {
     terminal.warn("SKYRING_NODE is set, and overrides the saved login");
   }
   terminal.report(`logged in to ${urls.join(", ")}`, { urls });
+}
+
+/** Judged by the typed addresses, because a response over HTTP could claim any pool. */
+function isOtherPool(urls: readonly string[]): boolean {
+  try {
+    const saved = readLogin(homeFolder());
+    const known = saved ? addressesOf(saved, readLearned(homeFolder(), saved)) : [];
+    return !urls.some((url) => known.includes(url));
+  } catch {
+    return false; // A login must also replace a file that cannot be read.
+  }
 }
 
 function show({ terminal }: Command): void {
