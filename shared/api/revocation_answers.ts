@@ -73,6 +73,9 @@ export const revocationPlanAnswer = answer(
       v.pipe(count, v.description("Files that may lose earlier versions or a copy in the trash")),
     ),
     histories: v.optional(v.pipe(texts, v.description("The first names of those files"))),
+    endsBackups: v.optional(
+      v.pipe(texts, v.description("The targets of the backups that the revoked nodes run")),
+    ),
     paused: v.array(credential),
     kept: v.pipe(v.array(credential), v.description("These also work for whoever has the disk")),
     checklist,

@@ -2,7 +2,8 @@
 
 import type { ChecklistItem, CredentialRow, RevocationPlan } from "../api/revocation_answers.ts";
 import { isoTime } from "../base/times.ts";
-import { counted, listed } from "../base/words.ts";
+import { capital, counted, listed } from "../base/words.ts";
+import { endedBackupsWarning } from "./removal_words.ts";
 
 /** What an admin must do for each item of the checklist. */
 export const checklistActions: Readonly<Record<ChecklistItem, string>> = {
@@ -44,13 +45,15 @@ export function describeRevocation(plan: RevocationPlan): string[] {
 
 /** The same without the first paragraph, which names the nodes that are shut out. */
 export function describeOtherEffects(plan: RevocationPlan): string[] {
-  const { revoked, survivors, expelled, historiesLost = 0, histories = [] } = plan;
+  const { revoked, survivors, expelled, historiesLost = 0, histories = [], endsBackups = [] } =
+    plan;
   const reachable = revoked.filter(({ isOnline }) => isOnline);
   const offline = survivors.filter(({ isOnline }) => !isOnline);
   return [
     historiesLost > 0 &&
     `${counted(historiesLost, "file")} may lose earlier versions or a copy in the trash, ` +
       `such as ${histories[0]}.`,
+    endsBackups.length > 0 && `${capital(endedBackupsWarning(endsBackups))}.`,
     reachable.length > 0 &&
     `Still online: ${names(reachable)}. If you control the machine, ` +
       "use `skyring leave --erase` instead, which hands over its data first.",

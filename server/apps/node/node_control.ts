@@ -137,10 +137,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     name: seat.name,
     look,
     settings: config.settings,
-    backupsOn: (id) =>
-      [...engines.own.localIndex(backupRecords).all()].filter(({ value }) => value.node === id).map(
-        ({ value }) => value.target,
-      ),
+    backupsOn: (id) => backupsOn(engines, id),
     cancelPoolJob: (id, atNode) => bulkJobs.cancel(id, atNode),
     poolJobs: followJobs(engines.catalog),
     self,
@@ -170,6 +167,15 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     lookup: (key, cid) => lookup(lookupPorts(options), { key, cid }),
     stop: async () => void await Promise.all([jobs.stop(), bulkJobs.stop()]),
   };
+}
+
+/** The targets of the backups that a node runs. */
+export function backupsOn(
+  { own }: Pick<NodeControlOptions["engines"], "own">,
+  id: NodeId,
+): string[] {
+  return [...own.localIndex(backupRecords).all()]
+    .flatMap(({ value }) => value.node === id ? [value.target] : []);
 }
 
 function memberFacts(

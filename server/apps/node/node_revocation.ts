@@ -16,6 +16,7 @@ import type { NodeEngines } from "./node_engines.ts";
 import type { NodeHealth } from "./node_health.ts";
 import type { NodeTokens } from "./node_tokens.ts";
 import type { NodeView } from "./node_view.ts";
+import { backupsOn } from "./node_control.ts";
 
 interface RevocationParts extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;
@@ -62,6 +63,7 @@ export function makeRevocations(parts: RevocationParts): Revocations {
     online: () => [self, ...host.connected().filter((id) => netmap.isUsable(id))],
     expelled: () => health.report().expelled,
     isOnlyRelay: (id) => isOnlyRelay(health.report(), id),
+    backupsOn: (id) => backupsOn(parts.engines, id),
     losses: (query) => lossesOf(lossPorts(parts, query.signal), query),
   };
   return {

@@ -5,6 +5,7 @@ import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
 import { assert } from "../../../../shared/base/assert.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
+import { endedBackupsWarning } from "../../../../shared/words/removal_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { processShape } from "../../../../shared/api/cluster_answers.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
@@ -17,7 +18,7 @@ import type { FlagsOf } from "../../../command/verb_flags.ts";
 const root = "/api/cluster/nodes";
 const changes = ["start", "stop", "kill", "pause", "resume", "remove"];
 
-const clusterFlags = { "--force": "removes a node even if it has the last copy of a block" };
+const clusterFlags = { "--force": "removes a node even if it runs a backup, or has a last copy" };
 type ClusterFlags = FlagsOf<typeof clusterFlags>;
 
 /** The verb `cluster`. */
@@ -53,7 +54,7 @@ async function cluster(command: Command<ClusterFlags>): Promise<void> {
   terminal.give({ name, state: "removed" });
 }
 
-/** Asks before stopping a node that has the last copy of a block. @throws {CliFailure} */
+/** Asks before stopping a node that runs a backup, or has a last copy. @throws {CliFailure} */
 async function requireCopiesElsewhere(command: Command<ClusterFlags>, name: string): Promise<void> {
   if (command.args.flags.has("force")) return;
   // Without a process that runs, the others miss nothing more than now.
@@ -75,8 +76,8 @@ async function missedWithout({ client }: Command, name: string): Promise<string 
   try {
     const answer = await callApi(client, nodeApi.leaveNode, asked);
     assert("plan" in answer, "a dry run must return its plan");
-    const { lost, codeNeed } = answer.plan;
-    if (lost === 0) return undefined;
+    const { lost, codeNeed, endsBackups = [] } = answer.plan;
+    if (lost === 0) return endsBackups.length > 0 ? endedBackupsWarning(endsBackups) : undefined;
     if (codeNeed !== undefined) {
       return "too few shards would be left, so files would become unreadable";
     }

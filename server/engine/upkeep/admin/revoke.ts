@@ -56,6 +56,8 @@ export interface RevokePorts extends Omit<ForgetPorts, "jobs"> {
   readonly online: () => readonly NodeId[];
   readonly expelled: () => readonly { readonly id: string; readonly name: string }[];
   readonly isOnlyRelay: (id: NodeId) => boolean;
+  /** The targets of the backups that a node runs. */
+  readonly backupsOn: (id: NodeId) => readonly string[];
 }
 
 type LostHistories = Pick<RevocationPlan, "historiesLost" | "histories">;
@@ -156,6 +158,7 @@ async function planRevocation(
     risks,
     historiesLost,
     histories,
+    endsBackups: revoked.flatMap((id) => ports.backupsOn(id)),
     ...await ports.credentials.preview(request.keepAccess),
     unconfirmed: [],
   };

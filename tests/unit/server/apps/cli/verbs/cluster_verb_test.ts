@@ -17,6 +17,8 @@ Deno.test("cluster remove asks when others may lack the node's blocks", async ()
       return Response.json(problem, { status: 409 });
     };
     await assert.rejects(remove(), /the safety check failed .*might become unreadable/);
+    plan = () => Response.json({ plan: exampleOf(planShape, { lost: 0, endsBackups: ["usb"] }) });
+    await assert.rejects(remove(), /no node would run the backup to usb afterwards/);
     assert.deepEqual(removed, []);
     answers.push("y");
     assert.match((await remove()).complaints, /Remove node-1\?/);

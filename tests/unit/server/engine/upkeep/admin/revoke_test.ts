@@ -32,6 +32,7 @@ function setUp({ online = [self, other], losses = {}, member = true, ...override
     nodes: () => ids.map((id) => ({ id, state: online.includes(id) ? "alive" : "dead" })),
     expelled: () => [],
     isOnlyRelay: () => false,
+    backupsOn: (id) => [`disk of ${id === lost ? "the lost node" : "another"}`],
     losses: () => ({ ...noLoss, ...losses }),
     clock: { now: () => 0, sleep: () => assert.fail("it waits") },
     consensus: {
@@ -60,6 +61,7 @@ Deno.test("revoke() changes nothing in a dry run, and reports lost trash and ver
     describeRevocation(plan).join("\n"),
     /2 files may lose earlier versions or a copy in the trash, such as a\.txt\./,
   );
+  assert.match(describeRevocation(plan).join(), /run the backup to disk of the lost node after/);
   assert.deepEqual(proposed, []);
   assert.equal((await revoke(ports, request)).historiesLost, 2);
   assert.deepEqual(proposed, ["revoke"]);
