@@ -98,6 +98,10 @@ export class Notices {
     const isAftermath = isAnyOffline || isRecent || elsewhere.has(hashOf(["node_down", self.id]));
     const isConsequence = ({ code }: Problem): boolean =>
       code === "copies_missing" ? isAftermath : code === "few_copies" && has("node_expelled");
+    // Such a pool reports only `few_copies`, although its files are still in one place.
+    const hasOneNode = problems.some(({ code, nodes }) =>
+      code === "few_copies" && nodes.length === 1
+    );
     const notices: Notice[] = [];
     const early: Notice[] = [];
     for (const [key, { problem, isOn, since }] of this.#seen) {
@@ -107,6 +111,7 @@ export class Notices {
         const isCounted = ["copies_missing", "blocks_unavailable"].includes(problem.code);
         if (isOn || isApart || has("starting") || isCounted && has("counting")) continue;
         if (isHealing && isOutage(problem)) continue;
+        if (problem.code === "single_zone" && hasOneNode) continue;
         // Nothing was wrong, or the change has turned into an alarm: neither is a resolution.
         // An alarm that was posted before its undo does get one.
         if (![problem, posted].every(isCalmChange)) {

@@ -146,3 +146,10 @@ Deno.test("each mass change is posted, and harmless ones never keep an alarm wai
   assert.deepEqual(pass(20, [change(99, "info")]), [], "the alarm was undone");
   assert.deepEqual(pass(20, []), ["a resolved mass_change"]);
 });
+
+Deno.test("copies in one place are not resolved when the pool shrinks to one node", () => {
+  const { pass } = createPool();
+  assert.deepEqual(pass(20, [about("single_zone")]), ["a problem single_zone"]);
+  assert.deepEqual(pass(20, [about("few_copies")]), ["a problem few_copies"]);
+  assert.deepEqual(pass(20, []), ["a resolved single_zone", "a resolved few_copies"]);
+});
