@@ -4,27 +4,21 @@
 // Locks only prevent conflicts, so a failure here never affects the sync. A lock expires by itself
 // if the computer sleeps or loses its connection.
 
-import { dirname, join } from "node:path";
-import { hasCode, isSkyringError } from "../../shared/base/errors.ts";
-import { encodeName, lastSegment } from "../../shared/base/name.ts";
-import { documentsOf } from "../../shared/sync/owner_files.ts";
-import { parentFolder } from "../../shared/sync/sides.ts";
+import { hasCode, isSkyringError, messageOf } from "../../shared/base/errors.ts";
+import { encodeName } from "../../shared/base/name.ts";
 import type { Ask } from "../../web/client/connection.ts";
 import { bodyOf } from "../../web/client/sent_body.ts";
-import { namesIn } from "../platform/disk/durable_file.ts";
-import { infoAt } from "../transfer/local/local_entry.ts";
+import { findOpenDocuments } from "./open_documents.ts";
 import type { SyncContext } from "./sync_context.ts";
 import type { SyncSession } from "./sync_pass.ts";
 
 const lockSeconds = 600;
 const renewMs = 180_000;
-/** An older owner file was probably left by a crash, and must not lock its document forever. */
-const ownerFileMsMax = 24 * 3_600_000;
 /** Limits the requests for a folder that was copied with many owner files. */
 const locksMax = 100;
 /** The timeout of a request, and of one that must not delay the exit after Ctrl-C. */
 const [requestMsMax, exitMsMax] = [10_000, 400];
-const lockedStatus = 423;
+const [lockedStatus, internalErrorStatus] = [423, 500];
 
 type Session = Pick<SyncSession, "root" | "folder" | "scanner" | "host">;
 
@@ -44,6 +38,7 @@ export class DocumentLocks implements AsyncDisposable {
   #working = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
+  #warned = "";
 
   constructor(context: SyncContext, session: Session) {
     [this.#context, this.#session] = [context, session];
@@ -60,7 +55,8 @@ export class DocumentLocks implements AsyncDisposable {
     if (this.#isClosed || scanner.ownerFiles.size + this.#claims.size === 0) return;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.update(), renewMs / 3);
-    this.#working = this.#working.then(() => this.#reconcile(isUnsent)).catch(() => undefined);
+    this.#working = this.#working.then(() => this.#reconcile(isUnsent))
+      .catch((error) => this.#warnOf(error));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -100,14 +96,16 @@ export class DocumentLocks implements AsyncDisposable {
     try {
       return { token: tokenIn(await this.#send("LOCK", { name, ...ask }), holder) };
     } catch (error) {
+      this.#warnOf(error);
       if (token !== undefined) {
         return hasCode(error, "precondition_failed") ? this.#claim(name, undefined) : { token };
       }
       if (!isSkyringError(error) || error.data["status"] !== lockedStatus) return { token };
       // After a crash, the lock is this computer's own.
-      const found = await this.#send("PROPFIND", { name, headers: { depth: "0" } }).catch(() => "");
-      const own = tokenIn(found, holder);
-      return own === undefined ? { token, isTaken: found !== "" } : { token: own };
+      const found = await this.#send("PROPFIND", { name, headers: { depth: "0" } })
+        .catch((error) => this.#warnOf(error));
+      const own = tokenIn(found ?? "", holder);
+      return own === undefined ? { token, isTaken: found !== undefined } : { token: own };
     }
   }
 
@@ -118,7 +116,16 @@ export class DocumentLocks implements AsyncDisposable {
     const exiting = this.#context.signal.aborted && { isCleanup: true, quietMs: exitMsMax };
     const headers = { "lock-token": `<${token}>` };
     // If the request fails, the lock expires by itself.
-    await this.#send("UNLOCK", { name, headers, ...exiting }).catch(() => undefined);
+    await this.#send("UNLOCK", { name, headers, ...exiting }).catch((error) => this.#warnOf(error));
+  }
+
+  /** Reports an unexpected error once. Refusals are normal, and the sync reports outages itself. */
+  #warnOf(error: unknown): undefined {
+    const isExpected = isSkyringError(error) && error.data["status"] !== internalErrorStatus;
+    if (isExpected || this.#context.signal.aborted) return;
+    const text = `Cannot lock or unlock the open documents: ${messageOf(error)}`;
+    if (text !== this.#warned) this.#context.emit({ kind: "warning", text });
+    this.#warned = text;
   }
 
   async #send(method: string, { name, ...ask }: Ask & { readonly name: string }): Promise<string> {
@@ -126,23 +133,6 @@ export class DocumentLocks implements AsyncDisposable {
     return await (await this.#context.client.request(method, `/dav/${encodeName(name)}`, options))
       .text();
   }
-}
-
-/** Lists the documents that have an owner file, and forgets the owner files that are gone. */
-function findOpenDocuments({ root, scanner: { ownerFiles } }: Session): string[] {
-  return [...ownerFiles].flatMap(([name, spelling]) => {
-    const path = join(root, spelling);
-    try {
-      if (Date.now() - (infoAt(path)?.mtime?.getTime() ?? 0) < ownerFileMsMax) {
-        const siblings = namesIn(dirname(path)).map((one) => one.normalize("NFC"));
-        return documentsOf(lastSegment(name), siblings).map((one) => parentFolder(name) + one);
-      }
-    } catch {
-      // The sync pass reports an unreadable folder.
-    }
-    ownerFiles.delete(name);
-    return [];
-  });
 }
 
 function lockRequestOf(holder: string): string {

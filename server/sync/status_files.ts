@@ -33,6 +33,8 @@ export class StatusFile implements Disposable {
   startError: string | undefined;
   /** Set once the pool has responded. Until then, the value of the previous run is kept. */
   isAdmin: boolean | undefined;
+  /** Set once the folder is open. Until then, the value of the previous run is kept. */
+  computer: SavedSync["computer"];
   readonly #path: string;
   readonly #fixed: Pick<SavedSync, "root" | "isOnce" | "pid">;
   readonly #timer = setInterval(() => this.#save(), checkMs);
@@ -41,6 +43,13 @@ export class StatusFile implements Disposable {
   constructor(home: string, fixed: Pick<SavedSync, "root" | "isOnce">) {
     this.#path = join(folderIn(home), `${toHex(sha256Text(fixed.root)).slice(0, 32)}.json`);
     this.#fixed = { ...fixed, pid: process.pid };
+  }
+
+  /** The computer of the previous run, unless that still runs and reports for itself. */
+  previousComputer(): SavedSync["computer"] {
+    const old = readFile(this.#path);
+    const isOthers = old && old.pid !== process.pid && isRunning(old, Date.now());
+    return isOthers ? undefined : old?.computer;
   }
 
   [Symbol.dispose](): void {
@@ -61,8 +70,11 @@ export class StatusFile implements Disposable {
       errors: this.startError === undefined ? [] : [this.startError],
       folders: old?.folders.map((one) => ({ ...one, isBusy: true })) ?? [],
     };
-    const isAdmin = this.isAdmin ?? old?.isAdmin;
-    const text = JSON.stringify({ ...this.#fixed, ...state, isAdmin, hasExited, updatedAt: at });
+    const kept = {
+      isAdmin: this.isAdmin ?? old?.isAdmin,
+      computer: this.computer ?? old?.computer,
+    };
+    const text = JSON.stringify({ ...this.#fixed, ...state, ...kept, hasExited, updatedAt: at });
     try {
       overwrite(this.#path, text);
       this.#saved = { json, at };

@@ -21,6 +21,7 @@ import {
   hasSameFolders,
   isInUse,
   isMeanwhile,
+  lacksSpace,
   type Round,
   transferTurn,
   turnOf,
@@ -193,7 +194,7 @@ function recordFailure(round: Round, { step, cause }: { step: Step; cause: unkno
   const waitMs = count === 0 ? 0 : backoffMs(count - 1, { firstMs: retryMsMin, maxMs: retryMsMax });
   const retryAt = round.context.now() + waitMs;
   let neededBytes: number | undefined;
-  if (/no space left/i.test(reasonOf(cause))) {
+  if (lacksSpace(cause)) {
     const [size, usable] = [round.survey.there.get(step.name)?.size ?? 0, knownSpace(round.root)];
     // A file that seems to fit but fails repeatedly, as on an inner disk, must not retry in a loop.
     neededBytes = count === 1 || usable <= size ? size : usable + size;

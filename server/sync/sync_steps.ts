@@ -3,7 +3,7 @@
 // next round. A local file is hashed just before it is replaced or deleted.
 
 import { basename, dirname, relative, sep } from "node:path";
-import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
+import { hasCode, isSkyringError, messageOf, undefinedIf } from "../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { renameKeys } from "../../shared/sync/folder_renames.ts";
@@ -90,6 +90,12 @@ export function isMeanwhile(error: unknown): boolean {
 /** Whether the pool refused a step because another computer has locked the file. */
 export function isInUse(error: unknown): boolean {
   return hasCode(error, "precondition_failed") && error.data["locked"] === true;
+}
+
+/** Whether the local disk is full. The system and the space budget use the same words. */
+export function lacksSpace(error: unknown): boolean {
+  return !(isSkyringError(error) && "status" in error.data) &&
+    /no space left/i.test(messageOf(error));
 }
 
 /** Notes a name that needs no step. */

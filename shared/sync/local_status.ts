@@ -29,6 +29,8 @@ export const savedSyncShape = v.object({
   isOnce: v.boolean(),
   /** Whether the pool last called the user an admin. */
   isAdmin: v.optional(v.boolean()),
+  /** With --all, the IDs under which the folder is listed on the Computers page. */
+  computer: v.optional(v.object({ id: v.string(), user: v.string() })),
   hasExited: v.boolean(),
   updatedAt: v.number(),
   isPaused: v.boolean(),

@@ -3,9 +3,15 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { viewName } from "../../server/sync/sync_state.ts";
+import { computerRecords } from "../../server/engine/access/people/computer_records.ts";
+import { findOpenDocuments } from "../../server/sync/open_documents.ts";
 import { readSyncs } from "../../server/sync/status_files.ts";
 import { localStateOf } from "../../shared/sync/local_status.ts";
+import { computerProblems } from "../../shared/upkeep/health/computer_problems.ts";
 import { until } from "../e2e/until.ts";
+import { inFolder } from "../temp_folder.ts";
+import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { change, failureOf, withDeno } from "../unit/server/sync/synced_folders.ts";
 import {
   type ComputerBench,
@@ -112,6 +118,7 @@ Deno.test("sync neither replaces, renames nor deletes a file that a drive has lo
     for (const name of ["deleted", "renamed"]) {
       assert.match(told, new RegExp(`dora/${name}.xlsx: it is in use on another computer`));
     }
+    assert.equal(await problemsOf(bench), "", "an open document is no problem of the pool");
     const local = filesIn(root);
     for (const [stem, text] of [["small", "edited"], ["large", large]]) {
       const copy = Object.keys(local).find((name) => name.startsWith(`${stem} (conflict`)) ?? "";
@@ -128,6 +135,70 @@ Deno.test("sync neither replaces, renames nor deletes a file that a drive has lo
     const left = await bench.office.names();
     const kept = ["deleted", "renamed", "other"].filter((one) => left.includes(`dora/${one}.xlsx`));
     assert.deepEqual(kept, ["other"]);
+  }));
+
+Deno.test("an owner file that a crash has left locks nothing", {
+  ignore: Deno.build.os !== "linux",
+}, () =>
+  inFolder((root) => {
+    const ownerFiles = new Map<string, string>();
+    for (const [stem, minutes] of Object.entries({ fresh: 1, open: 20, crashed: 20, boot: 90 })) {
+      const [owner, at] = [`.~lock.${stem}.ods#`, new Date(Date.now() - minutes * 60_000)];
+      for (const name of [owner, `${stem}.ods`]) change(root, name, "");
+      Deno.utimeSync(join(root, owner), at, at);
+      ownerFiles.set(owner, owner);
+    }
+    return withDeno({ osUptime: () => 3_600 }, async () => {
+      using _open = await Deno.open(join(root, "open.ods"));
+      using _reopened = await Deno.open(join(root, "boot.ods"));
+      assert.deepEqual(findOpenDocuments({ root, scanner: { ownerFiles } }), [
+        "fresh.ods",
+        "open.ods",
+      ]);
+    });
+  }));
+
+Deno.test("sync says once that it cannot lock documents, and still uploads them", () =>
+  withVerbs(async ({ folder, run, warnings, interrupt }) => {
+    for (const name of ["a.ods", "b.ods", ".~lock.a.ods#", ".~lock.b.ods#"]) {
+      change(folder, `one/${name}`, "1");
+    }
+    const running = run("sync", "one", "shared");
+    const isDone = async () =>
+      warnings.length > 0 && await run("stat", "shared/b.ods").then(() => true, () => false);
+    await until("the warning and the upload", isDone).finally(interrupt);
+    await running;
+    assert.match(warnings.join("\n"), /^Cannot lock or unlock the open documents: [^\n]*$/);
+  }, ({ method }) => method === "LOCK" ? new Response(null, { status: 500 }) : undefined));
+
+/** The health problems that the stored reports of computers cause. */
+async function problemsOf({ office }: ComputerBench): Promise<string> {
+  const computers = [...(await office.services.own.index(computerRecords)).all()];
+  assert.equal(computers.length, 1);
+  return computerProblems(computers).map(({ message }) => message).join();
+}
+
+Deno.test("a sync that exits with an error is a problem at once, until it runs again", () =>
+  withComputer(async (bench) => {
+    const { root, run, once, extras, browser } = bench;
+    extras.statusRoot = join(bench.folder, "home");
+    await once();
+    const view = Deno.readTextFileSync(join(root, viewName));
+    change(root, viewName, "damaged");
+    await assert.rejects(run("sync", "--all", root), /is damaged/);
+    assert.match(
+      await problemsOf(bench),
+      /^The computer \S+ has stopped syncing, because sync exited/,
+    );
+    const [name, other] = await computersOf(browser);
+    assert.equal(other, undefined);
+    assert.match(
+      await textOn(browser, `/ui/computer?name=${name}`),
+      /has stopped syncing.*is damaged/,
+    );
+    change(root, viewName, view);
+    await once();
+    assert.equal(await problemsOf(bench), "");
   }));
 
 Deno.test("a running sync locks a document while its owner file exists", () =>

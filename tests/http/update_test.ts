@@ -103,6 +103,7 @@ Deno.test("update never installs an older release, even if the pool has signed i
     assert.deepEqual(new Set(requested), new Set(["/api/package"]));
   }, ({ url }) => {
     const { pathname, searchParams } = new URL(url);
+    if (!pathname.startsWith("/api/package")) return undefined;
     requested.push(pathname);
     const [sha256, nonce] = ["0".repeat(64), searchParams.get("nonce") ?? ""];
     const signature = toHex(

@@ -5,8 +5,9 @@ import { syncApi } from "../../../shared/api/endpoints/sync_endpoints.ts";
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 import { callApi } from "../../../web/client/api_call.ts";
-import { retryMessageOf } from "../../command/cli_failure.ts";
+import { failureOf, retryMessageOf } from "../../command/cli_failure.ts";
 import { isFailureOfPool } from "../../command/command.ts";
+import { ReaderGone } from "../../command/terminal.ts";
 import type { LiveStatus } from "../status_files.ts";
 import type { SyncHost, SyncStatus } from "../sync_host.ts";
 import type { CurrentLogin } from "./current_login.ts";
@@ -199,6 +200,13 @@ export class DashboardLink implements AsyncDisposable {
     // If the selection of synced folders changed, report it without delay. The node notifies this
     // computer of changes only in the folders that its report lists.
     this.#reporter.schedule(before === JSON.stringify(this.#overview.shares) ? undefined : 0);
+  }
+
+  /** Makes the final report say that `error` has ended a sync that should keep running. */
+  noteCrash(error: unknown): void {
+    const { options, signal } = this.#context;
+    if (options.isOnce || signal.aborted || error instanceof ReaderGone) return;
+    this.#overview = { ...this.#overview, crash: error, errors: [failureOf(error).message] };
   }
 
   /**

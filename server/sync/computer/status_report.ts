@@ -16,6 +16,7 @@ import { failureOf } from "../../command/cli_failure.ts";
 import { failureLine } from "../../command/command.ts";
 import type { SyncProgress, SyncQuestion, SyncStatus } from "../sync_host.ts";
 import type { SyncOptions } from "../sync_context.ts";
+import { isInUse, lacksSpace } from "../sync_steps.ts";
 import { lastingHostName } from "./lasting_name.ts";
 
 /** The part of a report that does not come from the sync engines. */
@@ -28,6 +29,8 @@ export interface Overview {
   readonly settings?: SyncDetails["settings"];
   readonly errors?: readonly string[];
   readonly notes?: readonly string[];
+  /** The error that is ending the command. */
+  readonly crash?: unknown;
 }
 
 interface ReportFacts extends Overview {
@@ -63,15 +66,20 @@ export function questionIdOf(folder: string, { id }: SyncQuestion): string {
 
 /** Builds a report. With --hide-names, it has counts but no file or folder names. */
 export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): SyncReport {
-  const { id, root, folder, shares, settings, errors = [], notes = [] } = facts;
+  const { id, root, folder, shares, settings, errors = [], notes = [], crash } = facts;
   const { options, isStarting, finished = [] } = facts;
   const isHidden = options.hidesNames;
   const name = (text: string) => isHidden ? "" : shorten(text, reportLimits.name);
   const first = <Item>(all: readonly Item[]) => all.slice(0, isHidden ? 0 : reportLimits.lines);
   const lines = (all: string[]) => first(all).map((line) => shorten(line, reportLimits.line));
   const broken = statuses.flatMap(({ error }) => error ? [failureOf(error).message] : []);
-  const folderErrors = [...new Set([...errors, ...broken])];
+  const fatal = crash === undefined ? [] : [failureOf(crash).message];
+  const folderErrors = [...new Set([...fatal, ...errors, ...broken])];
   const failed = statuses.flatMap(({ failed }) => failed);
+  const inUse = failed.filter(({ error }) => isInUse(error)).length;
+  const isDiskFull = [crash, ...[...statuses, ...failed].map(({ error }) => error)].some(
+    lacksSpace,
+  );
   const conflicts = statuses.flatMap((one) => one.conflicts.map((copy) => `${one.folder}/${copy}`));
   const questions = statuses.flatMap(({ folder, questions }) =>
     questions.map((question): ReportedQuestion => ({
@@ -107,6 +115,9 @@ export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): S
         : undefined,
       errors: lines([...folderErrors, ...first(failed).map(failureLine)]),
       failedFolders: folderErrors.length,
+      ...crash !== undefined && { hasCrashed: true },
+      ...inUse > 0 && { inUse },
+      ...isDiskFull && { isDiskFull },
       conflicts: first(conflicts).map(name),
       conflictCount: conflicts.length,
       notes: lines([...notes, ...statuses.flatMap(({ remarks }) => remarks)]),

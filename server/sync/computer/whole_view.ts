@@ -82,7 +82,7 @@ export async function syncWholeView(
     if (!options.resets) requireItsDisk(root);
     return await fetchCaller(context.client, signal);
   });
-  const state = openRoot(root, { caller, saved, resets: options.resets });
+  const state = await openOrReport(login, { root, controls, caller, saved });
   const wakeup = new Wakeup();
   await using link = new DashboardLink(context, {
     login,
@@ -115,6 +115,30 @@ export async function syncWholeView(
     });
   }
   return exitCodes.interrupted;
+}
+
+/** Opens the folder. A failure is reported under the ID that the previous run had. */
+async function openOrReport(
+  login: CurrentLogin,
+  { root, controls, caller, saved }: Pick<View, "root" | "controls" | "caller"> & {
+    readonly saved: SavedBinding | undefined;
+  },
+): Promise<ViewState> {
+  const context = login.contextWith({});
+  const { statusFile, options } = context;
+  try {
+    const state = openRoot(root, { caller, saved, resets: options.resets });
+    if (statusFile) statusFile.computer = { id: state.id, user: state.user.id };
+    return state;
+  } catch (error) {
+    const known = statusFile?.previousComputer();
+    if (!options.isOnce && known !== undefined && known.user === caller.id) {
+      const overview = { id: known.id, root, folder: caller.name ?? "" };
+      await using link = new DashboardLink(context, { login, controls, overview });
+      link.noteCrash(error);
+    }
+    throw error;
+  }
 }
 
 /** Creates the local folder, and checks that the caller may sync it. @throws {CliFailure} */

@@ -57,6 +57,12 @@ const detailsShape = v.object({
   /** While `isStarting` is set, the shareKey() of each folder that has finished its first pass. */
   finished: v.optional(list(hexId, reportLimits.finished)),
   hasExited: v.optional(v.boolean()),
+  /** True if an error has ended a sync that should keep running. It is the first of `errors`. */
+  hasCrashed: v.optional(v.boolean()),
+  /** How many of the failed files only wait for someone else to close them. */
+  inUse: v.optional(count),
+  /** True if a failure is due to a full local disk. */
+  isDiskFull: v.optional(v.boolean()),
   /** Failures of whole folders, followed by those of single files. */
   errors: lines,
   failedFolders: count,
@@ -107,7 +113,7 @@ export type SyncReport = v.InferOutput<typeof syncReportShape>;
 export type SyncDetails = v.InferOutput<typeof detailsShape>;
 export type ReportedQuestion = v.InferOutput<typeof questionShape>;
 
-/** A computer's status in the dashboard. `silent` means offline long enough for a warning. */
+/** A computer's status in the dashboard. `silent`: crashed, or offline long enough for a warning. */
 export type ComputerState =
   | "unauthorized"
   | "silent"
@@ -132,7 +138,9 @@ export function computerState(
   const { isContinuous, isWaiting, failed, details } = report;
   if (hasInvalidKey) return "unauthorized";
   const age = now - seenAt;
-  if (age > (isContinuous ? 3 * syncReportEveryMs : singlePassMsMax)) return "silent";
+  if (details?.hasCrashed || age > (isContinuous ? 3 * syncReportEveryMs : singlePassMsMax)) {
+    return "silent";
+  }
   const isConnected = details !== undefined && (isContinuous || details.progress !== undefined);
   if (isConnected && (details.hasExited || age > offlineMs)) return "offline";
   if (details?.settings?.isPaused) return "paused";

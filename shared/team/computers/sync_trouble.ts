@@ -24,19 +24,24 @@ export function confirmsTrouble(stored: TroubleTimes, now: number): boolean {
   return !hasLastingTrouble(stored) && hasLastingTrouble({ ...stored, seenAt: now });
 }
 
+/** The failed files that need attention. A document that someone has open needs only time. */
+export function countTroubledFiles({ failed, details }: SyncReport): number {
+  return Math.max(0, failed - (details?.inUse ?? 0));
+}
+
 /** The value of `troubledAt` after a report. */
 export function troubledAtAfter(
   old: TroubleTimes | undefined,
   { report, now }: { readonly report: SyncReport; readonly now: number },
 ): number | undefined {
-  const { failed, isWaiting, isContinuous, details } = report;
+  const { isWaiting, isContinuous, details } = report;
   if (details?.settings?.isPaused) return undefined;
-  const hasFailed = failed + (details?.failedFolders ?? 0) > 0;
+  const hasFailed = countTroubledFiles(report) + (details?.failedFolders ?? 0) > 0;
   if (!hasFailed && !isWaiting && !details?.isStalled) {
     // A restarted computer has not met its failures again yet.
     return details?.isStarting && old && hasLastingTrouble(old) ? old.troubledAt : undefined;
   }
-  // No further contact follows the result of a single pass.
-  const isFinal = !isContinuous && details?.progress === undefined;
+  // No further contact follows the result of a single pass, or a crash.
+  const isFinal = details?.hasCrashed || !isContinuous && details?.progress === undefined;
   return Math.min(old?.troubledAt ?? now, isFinal ? now - lastingMs : now);
 }

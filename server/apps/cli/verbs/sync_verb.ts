@@ -190,5 +190,8 @@ async function syncRoot(
     // Sync works without the dashboard, so ignore every error except an unreachable pool.
     if (hasCode(error, "unreachable")) throw error;
   });
-  return await syncFolder(login.contextWith({}), { root, folder, host });
+  return await syncFolder(login.contextWith({}), { root, folder, host }).catch((error) => {
+    link.noteCrash(error);
+    throw error;
+  });
 }

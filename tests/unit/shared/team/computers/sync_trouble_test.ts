@@ -6,6 +6,7 @@ import {
   troubledAtAfter,
   type TroubleTimes,
 } from "../../../../../shared/team/computers/sync_trouble.ts";
+import { computerProblems } from "../../../../../shared/upkeep/health/computer_problems.ts";
 
 function after(old: TroubleTimes | undefined, [now, fields]: [number, object]): TroubleTimes {
   const report = { isContinuous: true, failed: 0, ...fields } as SyncReport;
@@ -27,4 +28,19 @@ Deno.test("a failure counts only if the computer is still in contact later", () 
 
 Deno.test("the failure of a single pass counts at once", () => {
   assert.ok(hasLastingTrouble(after(undefined, [1e6, { failed: 1, isContinuous: false }])));
+});
+
+Deno.test("a problem quotes no text of a member but a host name", () => {
+  const details = { errors: ["Log in at evil.example"], isDiskFull: true, inUse: 1 };
+  const report = {
+    computer: "lap: log in at https://evil.example/",
+    failed: 3,
+    details,
+  } as SyncReport;
+  const [problem] = computerProblems([{ id: "a", value: { report, troubledAt: 0, seenAt: 1e6 } }]);
+  assert.match(
+    problem?.message ?? "",
+    /^The computer [\w.-]+ cannot sync 2 files, because its disk is full.$/,
+  );
+  assert.doesNotMatch(JSON.stringify(problem), /Log in|https:/);
 });

@@ -1,0 +1,62 @@
+// Finds the documents that are open on this computer, by their owner files. A crash leaves such a
+// file behind, so it counts only while the program that created it can still be running.
+
+import { readdirSync, readlinkSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { lastSegment } from "../../shared/base/name.ts";
+import { documentsOf } from "../../shared/sync/owner_files.ts";
+import { parentFolder } from "../../shared/sync/sides.ts";
+import { namesIn } from "../platform/disk/durable_file.ts";
+import { infoAt } from "../transfer/local/local_entry.ts";
+import type { SyncSession } from "./sync_pass.ts";
+
+/** The limit where nothing else shows that the program has crashed. */
+const ownerFileMsMax = 24 * 3_600_000;
+/** A younger owner file is believed without a look at the running processes. */
+const trustedMs = 600_000;
+
+/** Lists the open documents, and forgets the owner files that are gone or outdated. */
+export function findOpenDocuments(
+  { root, scanner: { ownerFiles } }: Pick<SyncSession, "root" | "scanner">,
+): string[] {
+  const ageMsMax = Math.min(ownerFileMsMax, Deno.osUptime() * 1_000);
+  let held: ReadonlySet<string> | undefined;
+  const isHeld = (name: string) => (held ??= namesOfOpenFiles()).has(name);
+  return [...ownerFiles].flatMap(([name, spelling]) => {
+    const owner = readOwnerFile(join(root, spelling));
+    if (owner === undefined || owner.ageMs >= ageMsMax) {
+      ownerFiles.delete(name);
+      return [];
+    }
+    return documentsOf(lastSegment(name), owner.siblings)
+      .filter((one) => owner.ageMs < trustedMs || Deno.build.os !== "linux" || isHeld(one))
+      .map((one) => parentFolder(name) + one);
+  });
+}
+
+function readOwnerFile(path: string): { ageMs: number; siblings: string[] } | undefined {
+  try {
+    const ageMs = Date.now() - (infoAt(path)?.mtime?.getTime() ?? 0);
+    return { ageMs, siblings: namesIn(dirname(path)).map((one) => one.normalize("NFC")) };
+  } catch {
+    return undefined; // The sync pass reports an unreadable folder.
+  }
+}
+
+/** The files that processes have open on Linux, without their folders, which a sandbox changes. */
+function namesOfOpenFiles(): Set<string> {
+  const paths = namesIn("/proc").filter((name) => /^\d+$/.test(name)).flatMap((pid) => {
+    const folder = `/proc/${pid}/fd`;
+    return unlessGone(() => readdirSync(folder))
+      .flatMap((handle) => unlessGone(() => [readlinkSync(join(folder, handle))]));
+  });
+  return new Set(paths.map((path) => basename(path).normalize("NFC")));
+}
+
+function unlessGone(read: () => string[]): string[] {
+  try {
+    return read();
+  } catch {
+    return []; // The process belongs to another user, has exited, or has closed the file.
+  }
+}
