@@ -1,5 +1,6 @@
 // The confirmation of "Open to my network" or its undo, the job's progress, and its result.
 
+import { helpPath } from "../../base/help_topics.ts";
 import * as v from "valibot";
 import { reachOf } from "../../../../shared/access/address/reach.ts";
 import type { BucketView } from "../../../../shared/api/bucket_answers.ts";
@@ -325,7 +326,9 @@ export function NetworkOpenedPage({ view, frame }: PageProps<OpenedView>) {
           {serviceCommand !== null && (
             <>
               <p>
-                <b>To keep this node running without a terminal,</b> stop it with Ctrl+C, and run:
+                <b>To keep this node running without a terminal,</b> stop it with Ctrl+C,{" "}
+                <a href={`${helpPath}/docs/install.md`}>install the command</a>{" "}
+                if you have not yet, and run:
               </p>
               <Command text={serviceCommand} />
             </>
