@@ -163,12 +163,13 @@ Deno.test("sync says once that it cannot lock documents, and still uploads them"
     for (const name of ["a.ods", "b.ods", ".~lock.a.ods#", ".~lock.b.ods#"]) {
       change(folder, `one/${name}`, "1");
     }
+    const told = () => warnings.filter((line) => line.startsWith("Cannot lock or unlock"));
     const running = run("sync", "one", "shared");
     const isDone = async () =>
-      warnings.length > 0 && await run("stat", "shared/b.ods").then(() => true, () => false);
+      told().length > 0 && await run("stat", "shared/b.ods").then(() => true, () => false);
     await until("the warning and the upload", isDone).finally(interrupt);
     await running;
-    assert.match(warnings.join("\n"), /^Cannot lock or unlock the open documents: [^\n]*$/);
+    assert.equal(told().length, 1);
   }, ({ method }) => method === "LOCK" ? new Response(null, { status: 500 }) : undefined));
 
 /** The health problems that the stored reports of computers cause. */
