@@ -1,7 +1,6 @@
 // Finds the documents that are open on this computer, by their owner files. A crash leaves such a
 // file behind, so it counts only while the program that created it can still be running.
 
-import { readdirSync, readlinkSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { lastSegment } from "../../shared/base/name.ts";
 import { documentsOf } from "../../shared/sync/owner_files.ts";
@@ -47,8 +46,8 @@ function readOwnerFile(path: string): { ageMs: number; siblings: string[] } | un
 function namesOfOpenFiles(): Set<string> {
   const paths = namesIn("/proc").filter((name) => /^\d+$/.test(name)).flatMap((pid) => {
     const folder = `/proc/${pid}/fd`;
-    return unlessGone(() => readdirSync(folder))
-      .flatMap((handle) => unlessGone(() => [readlinkSync(join(folder, handle))]));
+    return unlessGone(() => namesIn(folder))
+      .flatMap((handle) => unlessGone(() => [Deno.readLinkSync(join(folder, handle))]));
   });
   return new Set(paths.map((path) => basename(path).normalize("NFC")));
 }

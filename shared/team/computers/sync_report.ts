@@ -113,7 +113,7 @@ export type SyncReport = v.InferOutput<typeof syncReportShape>;
 export type SyncDetails = v.InferOutput<typeof detailsShape>;
 export type ReportedQuestion = v.InferOutput<typeof questionShape>;
 
-/** A computer's status in the dashboard. `silent`: crashed, or offline long enough for a warning. */
+/** A computer's status in the dashboard. `silent` means crashed, or offline for too long. */
 export type ComputerState =
   | "unauthorized"
   | "silent"
