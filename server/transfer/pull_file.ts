@@ -2,10 +2,12 @@
 // all bytes are on disk. An interrupted pull continues, unless the file has changed (If-Range).
 
 import { partBytesUsual } from "../../shared/api/part_answers.ts";
+import { only } from "../../shared/base/bytes.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
+import { streamOf } from "../../shared/peer/byte_stream.ts";
 import type { Doubts, KnownFile } from "../../web/client/file_info.ts";
 import type { DecryptWith, FileContent } from "../../web/client/skyring_client.ts";
 import { measureSpace, type SpaceBudget } from "./local/space_budget.ts";
@@ -36,6 +38,8 @@ export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
   readonly progress: Progress;
   readonly claims: Claims;
   readonly decrypt?: DecryptWith | undefined;
+  /** The verified content of `file`, if the caller has fetched it. */
+  readonly fetched?: Uint8Array | undefined;
   /** If given, the download must leave a reserve on the disk. */
   readonly space?: SpaceBudget | undefined;
   readonly pace?: DownloadPace | undefined;
@@ -119,7 +123,7 @@ async function pullLink(context: TransferContext, options: PullOptions): Promise
 /** Gets the missing bytes of a part file and gives it its final name. */
 async function fillPart(
   context: TransferContext,
-  { file, path, progress, part, mark, decrypt, source, space, pace, onAnswer, onPlace }:
+  { file, path, progress, part, mark, decrypt, fetched, source, space, pace, onAnswer, onPlace }:
     & PullOptions
     & {
       readonly part: PartFile;
@@ -145,7 +149,7 @@ async function fillPart(
   const isSmall = pace !== undefined && !copy && file.size - from <= pace.rangeBytes;
   if (isSmall) await pace.admit(file.size - from);
   let [kept, counted] = [0, 0];
-  const content = await context.client.files.get(file.name, {
+  const content = fetched ? wholeOf(file, fetched) : await context.client.files.get(file.name, {
     pace: isSmall ? undefined : pace,
     old: copy ? copyOf(copy) : undefined,
     onProgress: (state) => kept = state.kept ?? 0,
@@ -180,6 +184,14 @@ async function fillPart(
   return { name: file.name, path, size, cid, resumed, ...kept > 0 && { unchanged: kept } };
 }
 
+function wholeOf(
+  { cid, size }: KnownFile,
+  bytes: Uint8Array,
+): Omit<FileContent, "bytes" | "text" | "type"> {
+  const body = streamOf(only(bytes));
+  return { cid, size, start: 0, end: size, stale: false, copiesUnknown: false, body };
+}
+
 function requireRoom(path: string, bytes: number): void {
   if (bytes <= unmeasuredBytesMax || bytes <= measureSpace(path).free) return;
   throw new Error(`no space left on this disk; the file needs ${formatSize(bytes)}`);
@@ -188,7 +200,7 @@ function requireRoom(path: string, bytes: number): void {
 /** The bytes of a file. @throws {CliFailure} when the connection breaks, or a block is missing */
 export async function* bodyOf(
   context: Pick<TransferContext, "client" | "signal">,
-  { body, cid }: FileContent,
+  { body, cid }: Pick<FileContent, "body" | "cid">,
   { name }: KnownFile,
 ): AsyncGenerator<Uint8Array> {
   try {

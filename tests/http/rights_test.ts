@@ -204,6 +204,9 @@ Deno.test("a CID opens only what a member may read by a name", () =>
     for (const answer of await told(bob, cid)) assert.match(answer, /^404/);
     const cached = { headers: { "cache-control": "only-if-cached" } };
     assert.equal((await bob(`GET /ipfs/${cid}`, cached)).status, 412);
+    const batch = ["POST /api/backup/blocks", { body: { cids: [cid] } }] as const;
+    assert.equal((await bob(...batch)).text, "\0\0\0\0");
+    assert.ok((await rita(...batch)).text.endsWith(words));
     // This key has been told no CID, as at another node.
     const reader = await keyOf("rita", { access: "read" });
     assert.equal((await reader(`HEAD /api/blocks/${cid}?quick=1`)).status, 404);

@@ -14,7 +14,10 @@ export interface BufferPool {
   take(bytes: number): Uint8Array<ArrayBuffer>;
   /** The next reader of this array, or of a view of it, is the last one. */
   handOver(bytes: Uint8Array): void;
-  /** The last reader has finished. Idempotent; ignores arrays from elsewhere. */
+  /**
+   * The last reader has finished with these bytes and all before them. The buffer comes back with
+   * the last bytes that were handed over. Idempotent; ignores arrays from elsewhere.
+   */
   giveBack(bytes: Uint8Array): void;
   /** Both at once: nobody reads this array any more. */
   free(bytes: Uint8Array): void;
@@ -27,7 +30,8 @@ export function createBufferPool(sizes: readonly number[]): BufferPool {
   const free = new Map(sizes.map((size) => [size, [] as Uint8Array<ArrayBuffer>[]]));
   // A WeakMap to the arrays would keep each lost buffer until a full collection.
   const taken = new WeakSet<ArrayBufferLike>();
-  const handedOver = new WeakSet<ArrayBufferLike>();
+  /** Where the bytes end that were handed over. */
+  const handedOver = new WeakMap<ArrayBufferLike, number>();
   let freeBytes = 0;
   const pool: BufferPool = {
     take(bytes) {
@@ -39,11 +43,12 @@ export function createBufferPool(sizes: readonly number[]): BufferPool {
       taken.add(pooled.buffer);
       return pooled;
     },
-    handOver({ buffer }) {
-      if (taken.has(buffer)) handedOver.add(buffer);
+    handOver({ buffer, byteOffset, length }) {
+      if (taken.has(buffer)) handedOver.set(buffer, byteOffset + length);
     },
-    giveBack({ buffer }) {
-      if (!handedOver.delete(buffer)) return;
+    giveBack({ buffer, byteOffset, length }) {
+      if (byteOffset + length < (handedOver.get(buffer) ?? Infinity)) return;
+      handedOver.delete(buffer);
       taken.delete(buffer);
       const pooled = new Uint8Array(buffer as ArrayBuffer);
       const same = free.get(pooled.length) ?? [];

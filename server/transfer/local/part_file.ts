@@ -37,7 +37,7 @@ export async function openPart(
     readonly mode?: number;
   },
 ): Promise<PartFile> {
-  await Deno.mkdir(dirname(path), { recursive: true });
+  Deno.mkdirSync(dirname(path), { recursive: true });
   const part = join(dirname(path), partName(basename(path)));
   const file = await openLocked(part, { path, mode });
   const identity = realPathOf(part);
@@ -70,7 +70,10 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
   let end = 0;
   let unfinishedCid: string | undefined;
   let checkpointAt = performance.now();
-  const writeNote = () => Deno.writeTextFileSync(`${part}.cid`, `${unfinishedCid}\n${end}`);
+  const writeNote = () => {
+    Deno.writeTextFileSync(`${part}.cid`, `${unfinishedCid}\n${end}`);
+    hasNote = true;
+  };
   const close = () => {
     if (!isOpen) return;
     isOpen = false;
@@ -89,12 +92,14 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
     length,
     /** Cuts the part to `from` bytes of content `cid` and continues after them. */
     async begin(from: number, cid: string): Promise<void> {
-      await file.truncate(from);
-      await file.seek(from, Deno.SeekMode.Start);
+      if (file.statSync().size !== from) await file.truncate(from);
+      file.seekSync(from, Deno.SeekMode.Start);
       [unfinishedCid, end] = [cid, from];
+      // A part without a progress file starts again anyway, so most small files never need one.
+      if (!hasNote) return;
       writeNote();
       // Flush the progress file, so a power failure cannot bring back its outdated CID and length.
-      if (hasNote) await flushContents([`${part}.cid`]);
+      await flushContents([`${part}.cid`]);
     },
     async write(bytes: Uint8Array): Promise<void> {
       await appendSparse(file, { bytes, length: end });
@@ -118,7 +123,7 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
       unfinishedCid = undefined;
       const now = identityAt(path);
       if (now !== undefined) claims.add(now);
-      await Deno.remove(`${part}.cid`);
+      if (hasNote) await Deno.remove(`${part}.cid`);
     },
     /** Closes and deletes the part. */
     discard(): void {
@@ -145,7 +150,7 @@ async function openLocked(
       break;
     }
     // Inode numbers may be rounded or missing, so the sizes must match too.
-    const [opened, named] = [await file.stat(), infoAt(part)];
+    const [opened, named] = [file.statSync(), infoAt(part)];
     if (named?.isFile && named.ino === opened.ino && named.size === opened.size) return file;
     file.close();
   }

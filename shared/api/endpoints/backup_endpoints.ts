@@ -60,7 +60,7 @@ export const backupApi = declareApi("Backup", {
     at: "POST /api/backup/blocks",
     summary:
       "Several small blocks, each prefixed with its 4-byte length (0 if too large or missing)",
-    access: "admin",
+    access: "member",
     body: blocksBody,
     bodyBytesMax,
     answers: "application/octet-stream",

@@ -146,7 +146,7 @@ export function serveForm<const Spec extends FormSpec>(
       const act = () => runHandler(served, { ...post, values });
       if (!spec.onlyReads) return await actOnce(served, { ...post, act });
       const done = await act();
-      return done instanceof Response ? done : redirectAfter(done, post);
+      return "headers" in done ? done : redirectAfter(done, post);
     } catch (error) {
       if (!isRefusal(error)) throw error;
       return await showRefusal(served, { ...post, error });

@@ -12,7 +12,8 @@ import { jsonOfRecord, recordOfJson } from "../../../engine/upkeep/rescue/saved_
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { serve } from "../../app/serve.ts";
 import { encodeCursor, invalidCursor, pageIn, parseCid } from "../../http/requests.ts";
-import { jsonResponse } from "../../http/responses.ts";
+import { shareOf } from "../../http/plain_request.ts";
+import { bytesResponse, jsonResponse } from "../../http/responses.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 
@@ -24,15 +25,18 @@ export function routeBackup(app: App, services: Services): void {
   serve(app, backupApi.readBackupBlocks, async ({ body, request }) => {
     const cids = body.cids.map(parseCid);
     const pieces: Uint8Array[] = [];
+    let bytesSoFar = 0;
     await forEachConcurrent(cids.entries(), blocksAtOnce, async ([index, cid]) => {
       const found = await undefinedIf(isRefusal, services.pool.block(cid, request.signal));
       const bytes = found && found.length <= blockBatch.blockBytesMax ? found : Buffer.alloc(0);
+      // The blocks are copied once, into the response.
+      shareOf(request)?.cover(2 * (bytesSoFar += bytes.length));
       const length = Buffer.alloc(4);
       length.writeUInt32BE(bytes.length);
       [pieces[2 * index], pieces[2 * index + 1]] = [length, bytes];
     });
     const headers = { "content-type": "application/octet-stream" };
-    return new Response(Buffer.concat(pieces), { headers });
+    return bytesResponse(Buffer.concat(pieces), { status: 200, headers });
   });
   // They follow from the group's secret, which an admin gets with any invite.
   serve(app, backupApi.exportPoolKeys, async () => {

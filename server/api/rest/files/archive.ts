@@ -1,12 +1,12 @@
 // Several files as one download.
 
-import { streamOf } from "../../../../shared/peer/byte_stream.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import type { PickedFile } from "../../../engine/access/links/picked_files.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { numberedName } from "../../../../shared/base/name.ts";
 import { foldersOf } from "../../../../shared/files/lineage.ts";
 import { shareOf } from "../../http/plain_request.ts";
+import { piecesResponse } from "../../http/responses.ts";
 import { zipLength, zipOf } from "./zip.ts";
 
 /** The memory of a listed file, apart from its name. */
@@ -26,10 +26,11 @@ export function archiveOf(
   const listBytes = files.reduce((sum, file) => sum + listedFileBytes + 2 * file.name.length, 0);
   shareOf(request)?.retain(listBytes);
   async function* read({ cid, size }: PickedFile) {
-    const opened = await pool.openCid(cid, signal);
+    const opened = await pool.openCid(cid, signal, { bySums: true });
     yield* opened.read({ start: 0, end: size }, signal);
   }
-  return new Response(streamOf(zipOf(files, read)), {
+  return piecesResponse(zipOf(files, read), {
+    status: 200,
     headers: {
       "content-type": "application/zip",
       "content-length": String(zipLength(files)),

@@ -40,6 +40,8 @@ const deflate = 8;
 const blockHeadBytes = 5;
 const most16 = 0xffff;
 const most32 = 0xffffffff;
+/** Smaller files and records are sent together, because a write costs more than their copy. */
+const gatheredBytesMin = 64 * 1024;
 const none = new Uint8Array(0);
 
 /** The archive's length in bytes. */
@@ -57,19 +59,37 @@ export async function* zipOf<Entry extends ZipEntry>(
   read: (entry: Entry) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const crcs: number[] = [];
+  let gathered: Uint8Array[] = [];
+  let gatheredBytes = 0;
+  const gather = (part: Uint8Array): void => {
+    gathered.push(part);
+    gatheredBytes += part.length;
+  };
+  const flush = (): Uint8Array => {
+    const piece = joined(gathered);
+    [gathered, gatheredBytes] = [[], 0];
+    return piece;
+  };
   for (const one of layOut(entries)) {
     const { size } = one.entry;
-    yield localHeader(one);
+    gather(localHeader(one));
     let [crc, at] = [0, 0];
     for await (const piece of size === 0 ? [] : read(one.entry)) {
       crc = crc32(piece, crc);
-      yield inBlocks(piece, { at, size });
+      const parts = inBlocks(piece, { at, size });
+      if (size < gatheredBytesMin) parts.forEach(gather);
+      else yield* at === 0 ? [flush(), ...parts] : parts;
       at += piece.length;
     }
-    if (size > 0) yield descriptor(one, crc);
+    if (size > 0) gather(descriptor(one, crc));
     crcs.push(crc);
+    if (gatheredBytes >= gatheredBytesMin) yield flush();
   }
-  yield* directory(entries, crcs);
+  for (const part of directory(entries, crcs)) {
+    gather(part);
+    if (gatheredBytes >= gatheredBytesMin) yield flush();
+  }
+  if (gatheredBytes > 0) yield flush();
 }
 
 /** Places one entry at a time, so that a download does not keep a second list of its files. */
@@ -98,7 +118,7 @@ function safeName(name: string): string {
 }
 
 /** A piece that begins `at` a byte of its file, with the heads of the blocks that begin in it. */
-function inBlocks(piece: Uint8Array, { at, size }: { at: number; size: number }): Uint8Array {
+function inBlocks(piece: Uint8Array, { at, size }: { at: number; size: number }): Uint8Array[] {
   const parts: Uint8Array[] = [];
   for (let done = 0; done < piece.length;) {
     const [inBlock, left] = [(at + done) % most16, size - at - done];
@@ -109,8 +129,7 @@ function inBlocks(piece: Uint8Array, { at, size }: { at: number; size: number })
     parts.push(piece.subarray(done, done + most16 - inBlock));
     done += most16 - inBlock;
   }
-  // In one piece: the buffer of a block is used again as soon as any part of it is sent.
-  return joined(parts);
+  return parts;
 }
 
 function record(...fields: readonly Field[]): Uint8Array {

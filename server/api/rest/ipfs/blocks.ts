@@ -10,7 +10,7 @@ import { etagOf, isNotModified } from "../../http/conditions.ts";
 import { knownDigest } from "../../http/digests.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { encodeCursor, pageIn, parseCid, refuseServiceWorker } from "../../http/requests.ts";
-import { jsonResponse } from "../../http/responses.ts";
+import { bytesResponse, jsonResponse } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
 
 /** Type of a block's bytes, as the IPFS trustless gateway names it. */
@@ -48,7 +48,6 @@ export function routeBlocks(app: App, services: Services): void {
     const bytes = await services.pool.block(cid, request.signal);
     const digest = knownDigest(cid);
     if (digest !== undefined) headers["repr-digest"] = digest;
-    headers["content-length"] = String(bytes.length);
-    return new Response(new Uint8Array(bytes), { headers });
+    return bytesResponse(bytes, { status: 200, headers });
   });
 }

@@ -24,6 +24,7 @@ import { type Progress, startProgress, unchangedWords } from "../../../command/p
 import { bodyOf, type Pulled, pullFile, type PullOptions } from "../../../transfer/pull_file.ts";
 import { planPull, type PullPlan, type Wanted } from "../../../transfer/pull_plan.ts";
 import { targetsOf } from "../../../transfer/pull_targets.ts";
+import { SmallFiles } from "../../../transfer/small_files.ts";
 import { someOf } from "../../../command/question.ts";
 import {
   checkedName,
@@ -143,9 +144,15 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
     now: command.now,
     terminal: { ...terminal, quiet },
   });
+  // Only a read by name can confirm the versions in a doubtful list.
+  const isUsed = targets.length > 1 && doubted.size === 0 && !decryptionOf(command);
+  const small = new SmallFiles(command.client, { isUsed });
   const work = async (wanted: Wanted) => {
     const onAnswer = ({ stale }: Doubts) => void (stale && doubted.add(wanted.name));
-    pulled.push(await download(command, { ...wanted, progress, claims, root, onAnswer }));
+    const options = { ...wanted, progress, claims, root, onAnswer };
+    pulled.push(
+      await small.pull(wanted.file, (fetched) => download(command, { ...options, fetched })),
+    );
     progress.label(label());
   };
   let failed: readonly FailedFile[] = [...placed.refused, ...plan.failed];
@@ -155,7 +162,9 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
     for (const kind of ["folder", "file", "link"]) {
       const some = targets.filter(({ file }) => kindOf(file) === kind);
       const isAlone = files.length === 1;
-      failed = failed.concat(await transferEach(some, { work, signal: command.signal, isAlone }));
+      const isBatched = ({ file }: Wanted) => small.includes(file);
+      const { signal } = command;
+      failed = failed.concat(await transferEach(some, { work, signal, isAlone, isBatched }));
     }
     await flushNames([root, ...[...pulled, ...same].map(({ path }) => path)]);
   } finally {

@@ -64,3 +64,13 @@ Deno.test("clear() drops the unused buffers, and the pool keeps later ones again
   pool.free(fresh);
   assert.equal(pool.take(bufferBytes).buffer, fresh.buffer);
 });
+
+Deno.test("giveBack() keeps a buffer until the last of its parts is sent", () => {
+  const pool = createBufferPool([bufferBytes]);
+  const block = pool.take(bufferBytes).subarray(0, 100);
+  pool.handOver(block);
+  pool.giveBack(block.subarray(0, 60));
+  assert.notEqual(pool.take(bufferBytes).buffer, block.buffer);
+  pool.giveBack(block.subarray(60));
+  assert.equal(pool.take(bufferBytes).buffer, block.buffer);
+});

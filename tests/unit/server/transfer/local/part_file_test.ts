@@ -61,7 +61,7 @@ Deno.test("openPart() refuses a part that another process writes", () =>
 /** Runs a test as if the disk had no inode numbers, and ignored capitals if `folds`. */
 async function withoutInodes(folds: boolean, test: () => Promise<void>): Promise<void> {
   const { lstatSync, realPathSync, renameSync } = Deno;
-  const { stat } = Deno.FsFile.prototype;
+  const { statSync } = Deno.FsFile.prototype;
   const found = (path: string | URL) => {
     const [folder, name] = [dirname(String(path)), basename(String(path)).toLowerCase()];
     const names = folds ? [...Deno.readDirSync(folder)].map((entry) => entry.name) : [];
@@ -73,14 +73,14 @@ async function withoutInodes(folds: boolean, test: () => Promise<void>): Promise
   Deno.lstatSync = (path) => ({ ...lstatSync(found(path)), ino: null });
   Deno.realPathSync = (path) => realPathSync(found(path));
   Deno.renameSync = (from, to) => renameSync(from, found(to));
-  Deno.FsFile.prototype.stat = async function () {
-    return { ...await stat.call(this), ino: null };
+  Deno.FsFile.prototype.statSync = function () {
+    return { ...statSync.call(this), ino: null };
   };
   try {
     await test();
   } finally {
     Object.assign(Deno, { lstatSync, realPathSync, renameSync });
-    Deno.FsFile.prototype.stat = stat;
+    Deno.FsFile.prototype.statSync = statSync;
   }
 }
 

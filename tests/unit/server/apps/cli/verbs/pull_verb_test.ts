@@ -123,3 +123,24 @@ Deno.test("download shows no progress while it prints a file to the terminal", (
     output.isTerminal = true;
     assert.equal((await run("download", "a.txt", "-")).complaints, "");
   }));
+
+Deno.test("pull -r fetches small files together, and by name if the batch is wrong", async () => {
+  const paths: string[] = [];
+  let isForged = false;
+  const forge: Forge = ({ url }) => {
+    const { pathname } = new URL(url);
+    paths.push(pathname);
+    const isBatch = pathname === "/api/backup/blocks";
+    return isForged && isBatch ? new Response("\0\0\0\x04evil") : undefined;
+  };
+  await withVerbs(async ({ folder, store, run }) => {
+    const files = Object.fromEntries(Array.from({ length: 100 }, (_, at) => [at, `file ${at}`]));
+    for (const [name, text] of Object.entries(files)) await store(`dir/${name}`, text);
+    await run("pull", "-r", "dir", "back");
+    assert.deepEqual(await textsIn(join(folder, "back")), files);
+    assert.ok(paths.length < 10, `${paths}`);
+    isForged = true;
+    await run("pull", "-r", "dir", "again");
+    assert.deepEqual(await textsIn(join(folder, "again")), files);
+  }, forge);
+});

@@ -32,11 +32,8 @@ export class PoolBlocks {
 
   /** `size` is 0 if it is not known. @throws {SkyringError} bad_block, and as the client */
   async fetch(cid: Cid, size: number): Promise<Uint8Array> {
-    if (this.#hasBatches && size <= blockBatch.blockBytesMax) {
-      const lane = Math.floor(this.#asked++ / blockBatch.blocksMax) % lanes;
-      const bytes = (await this.#batches.add(String(lane), cid)).get(cid);
-      if (bytes !== undefined && matches(cid, bytes)) return bytes;
-    }
+    const small = await this.fetchSmall(cid, size);
+    if (small !== undefined) return small;
     // Only the request for one block tells why the pool cannot give it.
     return await this.#singles.run(async () => {
       const answer = await this.#client.request(
@@ -49,6 +46,14 @@ export class PoolBlocks {
         `Cannot use block ${cid}: its content does not match its hash`,
       );
     });
+  }
+
+  /** @returns undefined if the block needs a request of its own @throws as the client */
+  async fetchSmall(cid: Cid, size: number): Promise<Uint8Array | undefined> {
+    if (!this.#hasBatches || size > blockBatch.blockBytesMax) return undefined;
+    const lane = Math.floor(this.#asked++ / blockBatch.blocksMax) % lanes;
+    const bytes = (await this.#batches.add(String(lane), cid)).get(cid);
+    return bytes !== undefined && matches(cid, bytes) ? bytes : undefined;
   }
 
   async #fetchBatch(cids: readonly Cid[]): Promise<ReadonlyMap<Cid, Uint8Array>> {

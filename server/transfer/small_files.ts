@@ -1,0 +1,39 @@
+// Downloads the small files of a folder with few requests. Each is one block, whose CID the listing
+// has named. A file that a batch does not deliver is requested by name, which reports the reason.
+
+import { blockBatch } from "../../shared/api/backup_answers.ts";
+import { codecOf, isCid } from "../../shared/blocks/cid.ts";
+import { kindOf } from "../../shared/files/file_attributes.ts";
+import type { KnownFile } from "../../web/client/file_info.ts";
+import type { SkyringClient } from "../../web/client/skyring_client.ts";
+import { Semaphore } from "../platform/work/semaphore.ts";
+import { PoolBlocks } from "./pool_blocks.ts";
+
+/** A batch has more files than a process may have open on some systems. */
+const writtenAtOnce = 32;
+
+/** The small files of one download. */
+export class SmallFiles {
+  readonly #blocks: PoolBlocks | undefined;
+  readonly #writes = new Semaphore(() => writtenAtOnce);
+
+  constructor(client: SkyringClient, { isUsed }: { readonly isUsed: boolean }) {
+    this.#blocks = isUsed ? new PoolBlocks(client) : undefined;
+  }
+
+  /** Whether a file shares its request with others. */
+  includes(file: KnownFile): boolean {
+    return this.#blocks !== undefined && kindOf(file) === "file" && isCid(file.cid) &&
+      codecOf(file.cid) === "raw" && file.size <= blockBatch.blockBytesMax;
+  }
+
+  /** Calls `write` with the file's verified content, or without if it must fetch that itself. */
+  async pull<Result>(
+    file: KnownFile,
+    write: (fetched?: Uint8Array) => Promise<Result>,
+  ): Promise<Result> {
+    if (!this.includes(file) || !isCid(file.cid)) return await write();
+    const fetched = await this.#blocks?.fetchSmall(file.cid, file.size);
+    return await this.#writes.run(() => write(fetched));
+  }
+}
