@@ -1,8 +1,7 @@
 // The answers about the versions that buckets keep, and what an import tells of one.
 
 import * as v from "valibot";
-import { isVersionId } from "../files/file_history.ts";
-import { retentionModes } from "../files/file_record.ts";
+import { isVersionId, retentionModes } from "../files/version_values.ts";
 import { answer, bytes, cid, listOf, text, time } from "./fields.ts";
 import { timeInput } from "./inputs.ts";
 

@@ -1,7 +1,10 @@
 // Bytes that come in pieces, and the bytes of texts.
 
 import { allocUnsafe } from "uint8arrays/alloc";
-import { fromString } from "uint8arrays/from-string";
+
+/** Every runtime has it. The library's conversion would add all multibase codecs to a page. */
+declare const TextEncoder: new () => { encode(text: string): Uint8Array };
+const encoder = new TextEncoder();
 
 /** From this length on, the platform encodes a text faster than a loop does. */
 const loopedCharactersMax = 256;
@@ -43,11 +46,11 @@ export function appendPiece(pieces: Uint8Array[], piece: Uint8Array): void {
  * as much as a short text. @throws never
  */
 export function utf8Of(text: string): Uint8Array {
-  if (text.length > loopedCharactersMax) return fromString(text, "utf8");
+  if (text.length > loopedCharactersMax) return encoder.encode(text);
   const bytes = allocUnsafe(text.length);
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
-    if (code > 0x7f) return fromString(text, "utf8");
+    if (code > 0x7f) return encoder.encode(text);
     bytes[at] = code;
   }
   return bytes;

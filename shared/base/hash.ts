@@ -2,7 +2,7 @@
 // the platform's, which blocks use (node:crypto, crypto.subtle).
 
 import { sha256 as nobleSha256 } from "@noble/hashes/sha2.js";
-import { toString } from "uint8arrays/to-string";
+import { bytesToHex } from "@noble/hashes/utils.js";
 import { utf8Of } from "./bytes.ts";
 
 /** SHA-256 of bytes. @returns 32 bytes. Source: FIPS 180-4 */
@@ -17,5 +17,5 @@ export function sha256Text(text: string): Uint8Array {
 
 /** Bytes as lower-case hex. @throws never */
 export function toHex(bytes: Uint8Array): string {
-  return toString(bytes, "hex");
+  return bytesToHex(bytes);
 }

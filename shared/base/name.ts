@@ -4,7 +4,7 @@
 // have names that a newer rule refuses. They can still be read and removed. The mark
 // of a folder keeps an empty one: its name ends in one `/`.
 
-import { fromString } from "uint8arrays/from-string";
+import { utf8Of } from "./bytes.ts";
 import { SkyringError } from "./errors.ts";
 import { nameBytesMax } from "./limits.ts";
 import { controlCharacter, turningCharacter } from "./visible.ts";
@@ -44,7 +44,7 @@ export function checkMark(text: string): NameCheck {
 export function checkOldName(name: string): NameCheck {
   if (name === "") return refuse("empty", "Cannot use name: it is empty");
   if (!name.isWellFormed()) return refuse("not_unicode", "Cannot use name: it is not Unicode text");
-  const bytes = fromString(name, "utf8").length;
+  const bytes = utf8Of(name).length;
   if (bytes > nameBytesMax) {
     return refuse(
       "too_long",

@@ -1,5 +1,6 @@
-// Reads dag-pb nodes, without the names of their links. A proof from a large file set reads ten of
-// them with 174 links each, and the library's CID objects would take most of that time.
+// Reads and writes dag-pb nodes, without the names of their links. A proof from a large file set
+// reads ten of them with 174 links each, and the library's CID objects would take most of that
+// time. They would also add 4 KB to the client library's download.
 //
 //   node   Links (2) { Hash (1), Name (2), Tsize (3) } ... | Data (1)
 //
@@ -43,6 +44,22 @@ export function readDagNode(bytes: Uint8Array): DagNode | undefined {
     }
   }
   return { data, hashes };
+}
+
+/** Writes a node in the canonical form. Its links get empty names, as in IPFS's own files. */
+export function writeDagNode(
+  links: readonly { readonly hash: Uint8Array; readonly totalBytes: number }[],
+  data: readonly number[],
+): Uint8Array {
+  const field = (number: number, bytes: Uint8Array | readonly number[]) => [
+    tagOf(number),
+    ...varintOf(bytes.length),
+    ...bytes,
+  ];
+  const written = links.flatMap(({ hash, totalBytes }) =>
+    field(2, [...field(1, hash), ...field(2, []), tsizeTag, ...varintOf(totalBytes)])
+  );
+  return Uint8Array.from([...written, ...field(1, data)]);
 }
 
 /** The bytes that readVarint() reads as this number. */

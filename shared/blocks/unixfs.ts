@@ -8,8 +8,6 @@
 // its children's sizes. Source: UnixFS specification (specs.ipfs.tech/unixfs), DAG-PB specification
 // (ipld.io).
 
-import { encode as encodeDagPb } from "@ipld/dag-pb";
-import { CID } from "multiformats/cid";
 import type { Cid } from "../base/ids.ts";
 import { blockBytesMax } from "../base/limits.ts";
 import {
@@ -22,7 +20,14 @@ import {
   codeSha256,
   digestBytes,
 } from "./cid.ts";
-import { type Cursor, readBytes, readDagNode, readVarint, varintOf } from "./dag_node.ts";
+import {
+  type Cursor,
+  readBytes,
+  readDagNode,
+  readVarint,
+  varintOf,
+  writeDagNode,
+} from "./dag_node.ts";
 
 const typeRaw = 0;
 const typeFile = 2;
@@ -68,12 +73,8 @@ export type FileNodeOutcome =
 export function encodeFileNode(links: readonly EncodableLink[]): Uint8Array {
   const size = links.reduce((sum, link) => sum + link.size, 0);
   const fields = [0x08, typeFile, 0x18, size, ...links.flatMap((link) => [0x20, link.size])];
-  const Links = links.map(({ cid, totalBytes }) => ({
-    Hash: CID.decode(cidToBytes(cid)),
-    Name: "",
-    Tsize: totalBytes,
-  }));
-  return encodeDagPb({ Data: Uint8Array.from(fields.flatMap(varintOf)), Links });
+  const children = links.map(({ cid, totalBytes }) => ({ hash: cidToBytes(cid), totalBytes }));
+  return writeDagNode(children, fields.flatMap(varintOf));
 }
 
 /** Decodes and checks a dag-pb block as a file node. @throws never */

@@ -41,11 +41,6 @@ export function idOf({ versionId }: Pick<Version, "versionId">): string {
   return versionId ?? nullVersion;
 }
 
-/** Whether a text can be the id of a version. Those of other stores are kept by an import. */
-export function isVersionId(text: string): boolean {
-  return /^[\w.+=-]{1,128}$/.test(text);
-}
-
 /** Finds a version by its id. */
 export function findVersion(
   history: readonly HistoryItem[],

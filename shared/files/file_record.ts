@@ -13,6 +13,7 @@ import type { RecordKey } from "../cluster/consensus/value.ts";
 import { type FileAttributes, knownAttributes, modeMax } from "./file_attributes.ts";
 import { timeMax } from "../base/times.ts";
 import type { Audience } from "../access/people/past_rights.ts";
+import { retentionModes } from "./version_values.ts";
 
 /** What a version of a file consists of. Sizes in bytes. */
 export interface FileContent extends FileAttributes {
@@ -62,9 +63,6 @@ export interface ExpiringVersion extends FileContent, FileLabels {
   /** When the last link to this version expires (linked_versions.ts). */
   readonly linkedUntil?: number | undefined;
 }
-
-/** How strict a retention is. Governance yields to an administrator, and compliance to nobody. */
-export const retentionModes = ["GOVERNANCE", "COMPLIANCE"] as const;
 
 /** Until when a version cannot be removed, in ms since the epoch. */
 export interface Retention {

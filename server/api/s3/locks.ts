@@ -3,7 +3,7 @@
 
 import { managesBuckets } from "../../../shared/access/people/rights.ts";
 import type { DefaultRetention } from "../../../shared/files/buckets/versioning.ts";
-import { retentionModes, type VersionLock } from "../../../shared/files/file_record.ts";
+import { type VersionLock } from "../../../shared/files/file_record.ts";
 import { isoTime } from "../../../shared/base/times.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import type { FileInfo } from "../../engine/files/pool.ts";
@@ -23,6 +23,7 @@ import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { callerOf, nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { changeVersioning } from "./versions.ts";
+import { retentionModes } from "../../../shared/files/version_values.ts";
 
 const bucket = { on: "bucket", when: ["object-lock"] } as const;
 const retention = { on: "object", when: ["retention"], query: ["versionId"] } as const;

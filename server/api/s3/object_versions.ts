@@ -3,14 +3,14 @@
 
 import { managesBuckets } from "../../../shared/access/people/rights.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
-import { isVersionId } from "../../../shared/files/file_history.ts";
-import { retentionModes, type VersionLock } from "../../../shared/files/file_record.ts";
+import { type VersionLock } from "../../../shared/files/file_record.ts";
 import { httpDate, isoTime } from "../../../shared/base/times.ts";
 import type { KnownFile, OpenFile, ReadOptions } from "../../engine/files/pool.ts";
 import { requireBucket } from "./buckets.ts";
 import { noKey, S3Error } from "./s3_error.ts";
 import { nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { headerOf, type WireRequest } from "./signature.ts";
+import { isVersionId, retentionModes } from "../../../shared/files/version_values.ts";
 
 /** An object, or one of its versions. */
 interface VersionPlace {

@@ -5,11 +5,7 @@
 import { hasCode } from "../../../shared/base/errors.ts";
 import type { ListedVersion } from "../../../shared/files/buckets/import_plan.ts";
 import { type Tags, tagsText } from "../../../shared/files/buckets/tags.ts";
-import {
-  type Retention,
-  retentionModes,
-  type VersionLock,
-} from "../../../shared/files/file_record.ts";
+import { type Retention, type VersionLock } from "../../../shared/files/file_record.ts";
 import { childrenOf, type Element, element, parseXml, text, textOf } from "../../api/http/xml.ts";
 import { allUsers } from "../../api/s3/object_acls.ts";
 import { bypassHeader, lockHeaderNames } from "../../api/s3/object_versions.ts";
@@ -19,6 +15,7 @@ import type { Listed } from "./bucket_lists.ts";
 import type { BucketFacts } from "./import_settings.ts";
 import type { Download, S3Ask } from "../s3/s3_store.ts";
 import { statusOf } from "../s3/store_errors.ts";
+import { retentionModes } from "../../../shared/files/version_values.ts";
 
 const subjects = {
   "tagging": { what: "tags", right: "s3:GetObjectTagging" },

@@ -3,9 +3,10 @@
 import * as v from "valibot";
 import { SkyringError } from "../../base/errors.ts";
 import { counted } from "../../base/words.ts";
-import { type Retention, retentionModes } from "../file_record.ts";
+import { type Retention } from "../file_record.ts";
 import { dayMs } from "./lifecycle.ts";
 import { storedQuota } from "./quota_values.ts";
+import { retentionModes } from "../version_values.ts";
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
 
