@@ -1,7 +1,7 @@
 // The shapes of answers about links.
 
 import * as v from "valibot";
-import { answer, bytes, count, link, listOf, text, texts, time } from "./fields.ts";
+import { answer, bytes, cid, count, link, listOf, text, texts, time } from "./fields.ts";
 
 /** Fixed versions of files, a folder as it changes, or uploads into a folder. */
 export const linkKinds = ["files", "folder", "upload"] as const;
@@ -61,6 +61,12 @@ export const linkAnswer = answer("Link", linkShape);
 
 /** The links that work or are paused. */
 export const linkListAnswer = answer("LinkList", listOf(linkShape));
+
+/** The answer to `?view=info` at the address of a link's file. */
+export const linkFileAnswer = answer(
+  "LinkFile",
+  v.object({ name: text, size: bytes, type: text, cid, crowd: v.boolean() }),
+);
 
 /** What the sender of a file is told. */
 export const linkUploadAnswer = answer("LinkUpload", v.object({ size: bytes }));

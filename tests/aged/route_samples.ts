@@ -288,7 +288,7 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "the fixture fakes this store": /\/(policies|sets?|kv|entries|backup)\b|\/ui\/key\b/,
   "it changes every user, and would revoke the sessions of this test": /^DELETE \/api\/logins$/,
   "it is a measured key creation, with one short-lived record": /\/forms\/connect\//,
-  "it reads no records": /\/(static|package|ipns|theme|help|login\.js|worker\.js)\b/,
+  "it reads no records": /\/(static|client|package|ipns|theme|help|login\.js|worker\.js)\b/,
   "it reads and writes one internal record by its name":
     /\/(address|backups|records|repair|password|logout|logins\/end|\w+-factor)\b/,
   "it reads only the records of edge keys": /\/edge\b/,

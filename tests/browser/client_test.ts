@@ -1,8 +1,8 @@
-// The client library in Chromium: the same tests as in Deno and Node.js, from the packed library.
+// The client library in Chromium: the same tests as in Deno and Node.js, as a node serves it.
 
 import assert from "node:assert/strict";
 import { needing } from "../gate/needs.ts";
-import { withClientPackage } from "../client/client_package.ts";
+import { withClientCases } from "../client/client_package.ts";
 import { withClientServer } from "../client/client_server.ts";
 import { withTeam } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
@@ -11,15 +11,15 @@ import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { shoot, withBrowser, withPage } from "./chromium.ts";
 
 Deno.test({
-  ...needing(["chromium"], "the packed client works in a browser"),
+  ...needing(["chromium"], "the served client works in a browser"),
   fn: () =>
-    withClientPackage((folder) =>
+    withClientCases((folder) =>
       withClientServer(async (url) => {
         await withBrowser(async (browser) => {
           const page = await browser.newPage();
           await page.goto(`${url}/package/`);
           const results: [string, string][] = await page.evaluate(`(async () => {
-            const lib = await import("/package/client/skyring_client.js");
+            const lib = await import("/api/client/skyring.js");
             const { runCases } = await import("/package/cases.js");
             return await runCases({ lib, url: ${JSON.stringify(url)}, token: "${testToken}" });
           })()`);

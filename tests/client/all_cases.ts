@@ -3,6 +3,7 @@
 import { encryptionCases } from "./encryption_cases.ts";
 import { fileCases } from "./file_cases.ts";
 import { keyCases } from "./key_cases.ts";
+import { linkCases } from "./link_cases.ts";
 import { setCases } from "./set_cases.ts";
 import type { Bench, ClientTest } from "./test_case.ts";
 import { poolCases } from "./pool_cases.ts";
@@ -12,6 +13,7 @@ export const allCases: readonly ClientTest[] = [
   ...keyCases,
   ...setCases,
   ...poolCases,
+  ...linkCases,
   ...encryptionCases,
 ];
 

@@ -1,22 +1,14 @@
-// The npm package of the client library and its tests as one script, made for a test of its own.
+// The tests of the client library as one script, for runtimes other than Deno.
 
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { testLockPath } from "../gate/lock_files.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** Runs `use` with a folder that has the package in `client/`, and `cases.js`. */
-export async function withClientPackage(use: (folder: string) => Promise<void>): Promise<void> {
+/** Runs `use` with a folder that has `cases.js`. */
+export async function withClientCases(use: (folder: string) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "skyring-client-" });
   try {
-    await run(folder, [
-      "run",
-      "-A",
-      `--lock=${join(root, testLockPath)}`,
-      join(root, "tests/release/client_package_main.ts"),
-      `${folder}/client`,
-    ]);
     const cases = join(root, "tests/client/all_cases.ts");
     await run(folder, ["bundle", "--platform", "browser", "-o", `${folder}/cases.js`, cases]);
     await use(folder);

@@ -36,7 +36,8 @@ const faults: Readonly<Record<string, Fault>> = {
   wrong: async (request, answer, kind) => {
     const right = await answer(request);
     const isBlock = new URL(request.url).searchParams.get("format") === "raw";
-    if (isBlock !== (kind === "block")) return right;
+    const isList = new URL(request.url).searchParams.has("view");
+    if (isList || isBlock !== (kind === "block")) return right;
     const bytes = new Uint8Array(await right.arrayBuffer());
     const at = bytes.length - 1;
     bytes[at] = (bytes[at] ?? 0) ^ 1;
@@ -102,7 +103,7 @@ export async function withClientServer(
     const { pathname } = new URL(request.url);
     if (pathname.startsWith("/package/")) return await fileIn(folder, pathname.slice(8));
     const [, fault = "", kind = "", path] =
-      /^\/(\w+)(?:\/(\w+))??(\/(?:api|ipfs)\/.*)$/.exec(pathname) ?? [];
+      /^\/(\w+)(?:\/(\w+))??(\/(?:api\/|ipfs\/|s\/\w+\.).*)$/.exec(pathname) ?? [];
     if (path === undefined) return await answer(request);
     const inner = new Request(new URL(path + new URL(request.url).search, request.url), request);
     if (fault === "starts") return starts++ === 0 ? refusal("not_ready") : await answer(inner);

@@ -1,6 +1,6 @@
 // The client's tests in Deno, from its sources.
 
-import * as lib from "../../web/client/skyring_client.ts";
+import * as lib from "../../web/library/skyring.ts";
 import { testToken as token } from "../http/token_fetch.ts";
 import { allCases } from "./all_cases.ts";
 import { withClientServer } from "./client_server.ts";

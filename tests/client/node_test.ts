@@ -4,14 +4,18 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import ts from "../packages/typescript.ts";
+import { clientExports } from "../../server/apps/package/client_folder.ts";
+import { builtPackage } from "../e2e/built_command.ts";
+import { checkout } from "../e2e/node_child.ts";
 import { needing } from "../gate/needs.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { run, withClientPackage } from "./client_package.ts";
+import { tempFolder } from "../temp_folder.ts";
+import { run, withClientCases } from "./client_package.ts";
 import { withClientServer } from "./client_server.ts";
 
 /** Runs all cases, and notes the methods that none of them calls. */
 const script = `
-import * as lib from "skyring-client";
+import * as lib from "skyring/client";
 import { runCases } from "./cases.js";
 const [url, token] = process.argv.slice(2);
 const client = new lib.SkyringClient(url);
@@ -45,7 +49,7 @@ interface Ran {
 
 /** What a typed program does with the library. */
 const typed = `
-import { type FileInfo, SkyringClient, SkyringError } from "skyring-client";
+import { type FileInfo, openLink, SkyringClient, SkyringError } from "skyring/client";
 const skyring = new SkyringClient(["http://a", "http://b"], { token: "t" });
 const stored: FileInfo = await skyring.files.put("name", "text", { onlyIf: "absent" });
 try {
@@ -55,6 +59,8 @@ try {
 }
 // @ts-expect-error: the type of a result comes from its schema
 const share: string = (await skyring.nodes.status()).share;
+// @ts-expect-error: progress is in numbers
+await openLink("http://a/s/b/c", { seed: true, onProgress: ({ done }) => done.length });
 // @ts-expect-error: a name is a text
 await skyring.files.get(7);
 `;
@@ -62,16 +68,18 @@ await skyring.files.get(7);
 Deno.test({
   ...needing(["node", "npm"], "the packed client works in Node.js, with types"),
   fn: () =>
-    withClientPackage(async (folder) => {
+    withClientCases(async (folder) => {
       await Deno.writeTextFile(join(folder, "package.json"), '{"type":"module"}');
-      const [packed = ""] = (await run(folder, ["pack", "./client", "--silent"], "npm")).split(
-        "\n",
-      );
-      const flags = ["--offline", "--no-audit", "--no-fund", "--silent"];
-      await run(folder, ["install", ...flags, `./${packed}`], "npm");
+      // npm would also download the package's copy of Deno.
+      const packed = await run(folder, ["pack", builtPackage(), "--silent"], "npm");
+      await Deno.mkdir(join(folder, "node_modules"));
+      await run(folder, ["xzf", packed.trim()], "tar");
+      await Deno.rename(join(folder, "package"), join(folder, "node_modules/skyring"));
       await Deno.writeTextFile(join(folder, "run.js"), script);
       await Deno.writeTextFile(join(folder, "typed.ts"), typed);
       assert.deepEqual(typeErrors(join(folder, "typed.ts")), []);
+      await Deno.writeTextFile(join(folder, "keys.js"), printExports("skyring/client"));
+      assert.match(await run(folder, ["run", "--no-lock", "keys.js"]), /SkyringClient.*openLink/);
       await withClientServer(async (url) => {
         const { results, uncalled, stored }: Ran = JSON.parse(
           await run(folder, ["run.js", url, testToken], "node"),
@@ -83,6 +91,36 @@ Deno.test({
       });
     }),
 });
+
+Deno.test({
+  ...needing(["node", "npm"], "skyring-client has the files of skyring/client"),
+  async fn() {
+    await using temp = await tempFolder();
+    const [folder, own] = [temp.path, join(temp.path, "client")];
+    await run(checkout, ["task", "--quiet", "client", own]);
+    const packed = await run(folder, ["pack", own, "--silent"], "npm");
+    await Deno.writeTextFile(join(folder, "package.json"), '{"type":"module"}');
+    const flags = ["--offline", "--no-audit", "--no-fund", "--silent"];
+    await run(folder, ["install", ...flags, `./${packed.trim()}`], "npm");
+    await Deno.writeTextFile(join(folder, "keys.js"), printExports("skyring-client"));
+    assert.match(await run(folder, ["keys.js"], "node"), /SkyringClient.*openLink/);
+    const inPackage = join(builtPackage(), "client");
+    await run(
+      folder,
+      ["-r", "-x", "package.json", "node_modules/skyring-client", inPackage],
+      "diff",
+    );
+    const exportsOf = (parent: string) =>
+      JSON.parse(Deno.readTextFileSync(join(parent, "package.json"))).exports;
+    assert.deepEqual(exportsOf(own), clientExports("."));
+    // After an installation from a git URL, npm builds the package in that folder.
+    assert.deepEqual(exportsOf(checkout)["./client"], clientExports("./built/skyring/client"));
+  },
+});
+
+function printExports(module: string): string {
+  return `import * as lib from "${module}"; console.log(Object.keys(lib).join());`;
+}
 
 function typeErrors(path: string): string[] {
   const program = ts.createProgram([path], {

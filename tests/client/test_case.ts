@@ -1,7 +1,7 @@
 // What the client's tests need on every platform: a comparison, and bytes that anybody can make
 // again. Nothing here belongs to Deno, Node.js or a browser alone.
 
-import type * as Library from "../../web/client/skyring_client.ts";
+import type * as Library from "../../web/library/skyring.ts";
 
 /** The library as the platform loaded it: from its sources, its package or a bundle. */
 export type Lib = typeof Library;

@@ -2,14 +2,15 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { builtPackage } from "../e2e/built_command.ts";
 import { workerd } from "../edge/runtimes.ts";
 import { needing } from "../gate/needs.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { run, withClientPackage } from "./client_package.ts";
+import { run, withClientCases } from "./client_package.ts";
 import { withClientServer } from "./client_server.ts";
 
 const script = `
-import * as lib from "./client/skyring_client.js";
+import * as lib from "./client/skyring.js";
 import { runCases } from "./cases.js";
 export default {
   async fetch({ method }, { url, token }) {
@@ -20,7 +21,8 @@ export default {
 Deno.test(
   needing(["workerd"], "the packed client works in workerd"),
   () =>
-    withClientPackage(async (folder) => {
+    withClientCases(async (folder) => {
+      await Deno.symlink(join(builtPackage(), "client"), join(folder, "client"));
       await Deno.writeTextFile(join(folder, "main.js"), script);
       await run(folder, ["bundle", "--platform", "browser", "-o", "worker.js", "main.js"]);
       await withClientServer(async (url) => {

@@ -10,6 +10,7 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   "server/apps/playground/main.ts",
   "server/apps/example/main.ts",
   "server/apps/package/package_main.ts",
+  "server/apps/package/client_main.ts",
   "server/apps/package/install_main.ts",
   // Started by the command and by the cluster.
   "server/main.ts",
@@ -27,6 +28,8 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   "web/client/encryption.ts",
   "web/client/hidden_names.ts",
   "web/client/keyring.ts",
+  // The module that packages export and nodes serve.
+  "web/library/skyring.ts",
   // Bundled for edge runtimes.
   "web/edge/edge.ts",
   // Bundled for browsers.

@@ -1,6 +1,5 @@
 // Storage policies: whether the files of the pool or of a folder are copies, or shards of a code.
 
-import { policyApi } from "../../shared/api/endpoints/policy_endpoints.ts";
 import type { Shaped } from "../../shared/api/fields.ts";
 import type { policyListAnswer } from "../../shared/api/policy_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
@@ -39,6 +38,7 @@ export class Policies {
 
   /** All policies, in the order of their folders. */
   async list(options: CallOptions = {}): Promise<readonly PolicyInfo[]> {
+    const { policyApi } = await loadEndpoints();
     return (await callApi(this.#connection, policyApi.listPolicies, options)).items;
   }
 
@@ -56,6 +56,7 @@ export class Policies {
     folder: string,
     { form, dryRun, force, ...call }: PolicyOptions & { readonly form?: Form },
   ): Promise<PolicyChange> {
+    const { policyApi } = await loadEndpoints();
     // A URL would drop the segments of `a/..`, and so name the pool.
     const checked = folder === "" || folder === "/"
       ? ""
@@ -77,4 +78,9 @@ export class Policies {
         : callApi(connection, policyApi.unsetFolderPolicy, ofFolder));
     return { plan: result.plan, job: "id" in result ? result.id : null };
   }
+}
+
+/** Few pages use these operations, so the others do not download their schemas. */
+function loadEndpoints() {
+  return import("../../shared/api/endpoints/policy_endpoints.ts");
 }

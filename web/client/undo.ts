@@ -1,6 +1,5 @@
 // Mass changes whose earlier versions the pool holds, and the restore of a folder as it was.
 
-import { undoApi } from "../../shared/api/endpoints/undo_endpoints.ts";
 import type { Shaped } from "../../shared/api/fields.ts";
 import type { holdListAnswer, RestoreList, UndoPlan } from "../../shared/api/undo_answers.ts";
 import { callApi, requestFor } from "./api_call.ts";
@@ -57,6 +56,7 @@ export class Undo {
 
   /** The holds on the folders that the caller may read. */
   async holds(call: CallOptions = {}): Promise<readonly Hold[]> {
+    const { undoApi } = await loadEndpoints();
     const { items } = await callApi(this.#connection, undoApi.listHolds, call);
     return await Promise.all(
       items.map(async (hold) => ({ ...hold, folder: await this.#shown(hold.folder) })),
@@ -74,6 +74,7 @@ export class Undo {
       readonly change?: string | undefined;
     } = {},
   ): Promise<void> {
+    const { undoApi } = await loadEndpoints();
     const query = { folder: await this.#hidden(folder), always, change };
     const request = requestFor(undoApi.acceptMassChange, { ...call, query });
     await (await this.#connection.ask(...request)).body?.cancel();
@@ -85,6 +86,7 @@ export class Undo {
     at: number,
     { by, trashNewer, ...call }: PlanOptions = {},
   ): Promise<RestorePlan> {
+    const { undoApi } = await loadEndpoints();
     const query = { folder: await this.#hidden(folder), at, by, "trash-newer": trashNewer };
     const plan = await callApi(this.#connection, undoApi.planUndo, { ...call, query });
     const { replaced, deleted, renamed, newer, unknown, authors = [] } = plan;
@@ -108,6 +110,7 @@ export class Undo {
     at: number,
     { by, trashNewer, confirm, onProgress, ...call }: RestoreOptions = {},
   ): Promise<Pick<Job, "id" | "note" | "startedAt">> {
+    const { undoApi } = await loadEndpoints();
     const json = {
       folder: await this.#hidden(folder),
       at,
@@ -131,6 +134,7 @@ export class Undo {
       readonly author?: string | undefined;
     } = {},
   ): Promise<RestoreList> {
+    const { undoApi } = await loadEndpoints();
     const query = { folder: await this.#hidden(folder), since, author };
     const list = await callApi(this.#connection, undoApi.listRestores, { ...call, query });
     const shown = list.items.map(async (one) => ({
@@ -148,4 +152,9 @@ export class Undo {
     const bare = name.replace(/\/$/, "");
     return (await this.#names.show(bare) ?? bare) + name.slice(bare.length);
   }
+}
+
+/** Few pages use these operations, so the others do not download their schemas. */
+function loadEndpoints() {
+  return import("../../shared/api/endpoints/undo_endpoints.ts");
 }

@@ -5,16 +5,12 @@
 
 import { formatSize } from "../../shared/base/units.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import { type KeyValues, openKeyValues } from "../tab/key_values.ts";
-import { createTabHash } from "../tab/tab_hash.ts";
 import { CrowdDownload, type CrowdProgress } from "./crowd_download.ts";
-import { abandonedMs, deleteFiles, LeafStore, StorageFailure, sweep } from "./leaf_store.ts";
+import { abandonedMs, deleteFiles, type LeafStore, StorageFailure, sweep } from "./leaf_store.ts";
 import { LinkApi, Refusal } from "./link_api.ts";
-import { knownQuota } from "../tab/storage_quota.ts";
+import { openCopy, openDatabase } from "./temporary_copy.ts";
 
 const drawEveryMs = 1_000;
-/** Some browsers never answer a request to open a database. */
-const openMsMax = 8_000;
 
 /** Each state's text. The box shows the state in `data-state`. */
 const stateTexts = {
@@ -85,14 +81,10 @@ class CrowdPage {
     this.#show("starting");
     const onError = (error: unknown) => void (signal.aborted || this.#recover(error, isResumed));
     try {
-      const values = await this.#values;
-      if (values === undefined) throw new StorageFailure("Cannot open IndexedDB");
       const api = new LinkApi({ path: location.pathname, cid: this.#cid });
-      const [list, hash] = await Promise.all([api.leaves(signal), createTabHash(crypto.subtle)]);
-      const store = this.#store = new LeafStore(list, { values, hash: hash.whole });
-      await store.resume();
-      await requireSpace(store.size - store.haveBytes);
+      const store = await openCopy(api, { values: await this.#values, signal });
       if (signal.aborted) return;
+      this.#store = store;
       const onComplete = () => void this.#finish(store, signal).catch(onError);
       this.#download = new CrowdDownload({ api, store, onComplete, onError });
       this.#show("loading");
@@ -190,18 +182,6 @@ class CrowdPage {
 /** A screen reader announces each change of the status, so equal text is not written again. */
 function setText(name: string, text: string): void {
   if (part(name).textContent !== text) part(name).textContent = text;
-}
-
-async function openDatabase(): Promise<KeyValues | undefined> {
-  const values = await Promise.race([openKeyValues("skyring-crowd"), waitFor(openMsMax)]);
-  return values && values.kept === "indexeddb" ? values : undefined;
-}
-
-/** Fails before the download instead of during it. Browsers report their quota only over HTTPS. */
-async function requireSpace(bytes: number): Promise<void> {
-  const estimate = await navigator.storage?.estimate?.() ?? {};
-  const freeBytes = (knownQuota(estimate) ?? Infinity) - (estimate.usage ?? 0);
-  if (freeBytes < bytes) throw new StorageFailure("Cannot store the file: it is too large");
 }
 
 /** Deletes unused copies, and later again, since that of a page just closed still seems in use. */

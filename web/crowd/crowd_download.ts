@@ -11,7 +11,7 @@ import { blockBytesMax } from "../../shared/base/limits.ts";
 import { failedParentsMax, servedMax } from "../../shared/base/crowd_limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { type LeafStore, markEveryMs } from "./leaf_store.ts";
-import { type LinkApi, Refusal } from "./link_api.ts";
+import { type LinkApi, Refusal, wrongBlock } from "./link_api.ts";
 import { ChildConnection, ParentConnection } from "./neighbours.ts";
 
 /** Long enough for a class to connect, so that they do not all fill the slow connection at once. */
@@ -36,6 +36,8 @@ export interface CrowdDownloadPorts {
   readonly api: LinkApi;
   readonly store: LeafStore;
   readonly onComplete: () => void;
+  /** A leaf was stored or served, or the visitor has left the room. */
+  readonly onChange?: () => void;
   /** The download cannot continue, and has stopped: a Refusal, a StorageFailure or an outage. */
   readonly onError: (error: unknown) => void;
 }
@@ -176,6 +178,7 @@ export class CrowdDownload {
       onServed: ({ bytes, isFirst }) => {
         this.#served.servedBytes += bytes;
         this.#served.servedPeople += Number(isFirst);
+        this.#ports.onChange?.();
       },
       onClose: () => this.#children.delete(pair),
     });
@@ -191,6 +194,7 @@ export class CrowdDownload {
     for (const child of this.#children.values()) child.close();
     // If this report is lost, the room removes the visitor after a while.
     this.#ports.api.report({ ...this.#report(), isLeaving: true }).catch(() => undefined);
+    this.#ports.onChange?.();
   }
 
   #continueAlone(): void {
@@ -218,10 +222,7 @@ export class CrowdDownload {
     }
     const chunks = counted(api.read({ start: store.haveBytes, end: store.size }, signal));
     store.fill(chunks, ({ newBytes }) => this.#countStored("fromNode", newBytes)).then(
-      (isRight) =>
-        isRight || this.#fail(
-          new Error("A block from the node failed verification"),
-        ),
+      (isRight) => isRight || this.#fail(wrongBlock()),
       (error) => signal.aborted || this.#fail(error),
     );
   }
@@ -234,6 +235,7 @@ export class CrowdDownload {
 
   #countStored(source: "fromNode" | "fromNeighbours", bytes: number): void {
     this.#counts[source] += bytes;
+    this.#ports.onChange?.();
     if (bytes === 0 || !this.#ports.store.isComplete || this.#stopping.signal.aborted) return;
     this.#stopNodeRead();
     this.#dropParent();

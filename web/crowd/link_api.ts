@@ -1,9 +1,13 @@
-// The requests that a crowd's page sends to the address of its link.
+// The requests that a crowd's page and openLink() send to the address of a link.
 
 import type { CrowdOrders, CrowdReport, LeafList } from "../../shared/api/crowd_answers.ts";
+import { blockListView, type BlockPage } from "../../shared/api/edge_protocol.ts";
+import { utf8Of } from "../../shared/base/bytes.ts";
 import { crowdWaitMsMax } from "../../shared/base/crowd_limits.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
+import { errorOfAnswer } from "../client/answer_error.ts";
 
 /** A congested connection may pause for long. A request is retried only after this time. */
 const quietMsMax = 30_000;
@@ -14,37 +18,58 @@ const retryPauseMs = 1_000;
 const probeMsMin = 500;
 const probeBytes = { min: 128 * KiB, max: 8 * MiB, growth: 4, fileShareMax: 1 / 16 } as const;
 
-/** The node has answered, and a retry would get the same answer. */
+/** The address of a link's file, without a query. A link's own page has a cookie as password. */
+export interface LinkTarget {
+  readonly path: string;
+  readonly password?: string | undefined;
+}
+
+type LinkRequest = Omit<RequestInit, "headers" | "signal"> & {
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly signal: AbortSignal | undefined;
+};
+
+/** The node has answered, and a retry would get the same answer. `cause` says why. */
 export class Refusal extends Error {
   readonly status: number;
 
-  constructor(status: number) {
-    super(`Cannot use the link: the node responded with status ${status}`);
+  constructor(status: number, cause: SkyringError) {
+    super(cause.message, { cause });
     this.status = status;
   }
 }
 
-/** A file behind a link. */
+/** One version of a file behind a link. */
 export class LinkApi {
-  readonly #path: string;
-  readonly #cid: string;
+  readonly cid: string;
+  readonly #target: LinkTarget;
 
-  constructor({ path, cid }: { readonly path: string; readonly cid: string }) {
-    this.#path = path;
-    this.#cid = cid;
+  constructor({ cid, ...target }: LinkTarget & { readonly cid: string }) {
+    this.cid = cid;
+    this.#target = target;
   }
 
   /** The file's leaves. @throws {Refusal} and errors of the network */
-  async leaves(signal: AbortSignal): Promise<LeafList> {
-    const response = await this.#ask("view=leaves", { signal });
-    const list: LeafList = await response.json();
-    if (list.cid !== this.#cid) throw new Refusal(412);
-    return list;
+  leaves(signal: AbortSignal): Promise<LeafList> {
+    return this.#list("view=leaves", signal);
+  }
+
+  /** One page of the file's blocks, which every link offers. @throws as read() */
+  async blockPage(page: number, signal: AbortSignal): Promise<BlockPage> {
+    for (const began = performance.now();; await waitFor(retryPauseMs, signal)) {
+      signal.throwIfAborted();
+      try {
+        const watched = AbortSignal.any([signal, AbortSignal.timeout(quietMsMax)]);
+        return await this.#list(`view=${blockListView}&page=${page}`, watched);
+      } catch (error) {
+        if (isFinal(error, began)) throw error;
+      }
+    }
   }
 
   /** Sends a report, and waits for orders. @throws {Refusal} and errors of the network */
   async report(report: CrowdReport): Promise<CrowdOrders> {
-    const response = await this.#ask("view=crowd", {
+    const response = await askLink(this.#target, "view=crowd", {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify(report),
@@ -66,12 +91,13 @@ export class LinkApi {
     while (start < end) {
       try {
         for await (const chunk of this.#readOnce({ start, end }, signal)) {
-          [start, heardAt] = [start + chunk.length, performance.now()];
+          start += chunk.length;
           yield chunk;
+          // Set afterwards, because the time for which the reader pauses is no outage.
+          heardAt = performance.now();
         }
       } catch (error) {
-        const isOver = error instanceof Refusal && error.status !== 429;
-        if (isOver || signal.aborted || performance.now() - heardAt > outageMsMax) throw error;
+        if (signal.aborted || isFinal(error, heardAt)) throw error;
       }
       if (start < end) await waitFor(retryPauseMs, signal);
     }
@@ -103,13 +129,18 @@ export class LinkApi {
     try {
       // A node without a quorum would refuse If-Match, so the version is compared here.
       const headers = { range: `bytes=${start}-${end - 1}` };
-      const response = await watched(this.#ask("raw=1", { headers, signal: request.signal }));
-      if (response.headers.get("etag")?.includes(this.#cid) === false) {
-        if (!response.headers.has("skyring-stale")) throw new Refusal(412);
+      const response = await watched(
+        askLink(this.#target, "raw=1", { headers, signal: request.signal }),
+      );
+      if (response.headers.get("etag")?.includes(this.cid) === false) {
+        if (!response.headers.has("skyring-stale")) throw changedFile();
         throw new Error("Cannot read the file: the node has an outdated version of it");
       }
       // A proxy may ignore the range, and send the file from its start.
-      if (response.status !== 206 && start > 0) throw new Refusal(501);
+      if (response.status !== 206 && start > 0) {
+        const text = "Cannot resume the download: a proxy ignores ranges";
+        throw new Refusal(501, new SkyringError("bad_message", text));
+      }
       const reader = response.body?.getReader();
       while (reader !== undefined) {
         const { value } = await watched(reader.read());
@@ -122,17 +153,52 @@ export class LinkApi {
     }
   }
 
-  async #ask(query: string, init: RequestInit): Promise<Response> {
-    // With a cache, a browser would store the file twice, and read ahead without a limit.
-    const response = await fetch(`${this.#path}?${query}`, { ...init, cache: "no-store" });
-    if (response.ok) return response;
-    await response.body?.cancel();
-    const { status, headers } = response;
-    const isFromNode = headers.get("content-type")?.includes("problem+json") ?? false;
-    // A proxy may answer 403 or 404 while the node restarts. That does not mean a revoked link.
-    const isOutage = status >= 500 || status === 408 ||
-      (!isFromNode && [403, 404].includes(status));
-    if (!isOutage) throw new Refusal(status);
-    throw new Error(`Cannot reach the pool: it responded with status ${status}`);
+  async #list<List extends { readonly cid: string }>(
+    query: string,
+    signal: AbortSignal,
+  ): Promise<List> {
+    const list: List = await (await askLink(this.#target, query, { signal })).json();
+    if (list.cid !== this.cid) throw changedFile();
+    return list;
   }
+}
+
+/** Sends one request. @throws {Refusal} and errors of the network */
+export async function askLink(
+  { path, password }: LinkTarget,
+  query: string,
+  { headers: given, signal, ...init }: LinkRequest,
+): Promise<Response> {
+  const login = password && btoa(String.fromCharCode(...utf8Of(`:${password}`)));
+  const response = await fetch(`${path}?${query}`, {
+    ...init,
+    headers: { ...given, ...login && { authorization: `Basic ${login}` } },
+    signal: signal ?? null,
+    // With a cache, a browser would store the file twice, and read ahead without a limit.
+    cache: "no-store",
+  });
+  if (response.ok) return response;
+  const { status, headers } = response;
+  const cause = errorOfAnswer(status, await response.text());
+  const isFromNode = headers.get("content-type")?.includes("problem+json") ?? false;
+  // A proxy may answer 403 or 404 while the node restarts. That does not mean a revoked link.
+  const isOutage = status >= 500 || status === 408 || (!isFromNode && [403, 404].includes(status));
+  if (!isOutage) throw new Refusal(status, cause);
+  throw new Error(`Cannot reach the pool: it responded with status ${status}`, { cause });
+}
+
+/** The error for bytes from the node that do not match their hash. */
+export function wrongBlock(): SkyringError {
+  return new SkyringError("bad_block", "Cannot verify the file: the node sent a wrong block");
+}
+
+function changedFile(): Refusal {
+  const text = "Cannot continue the download: the file has changed";
+  return new Refusal(412, new SkyringError("precondition_failed", text));
+}
+
+/** Whether a failed request should not be retried. `heardAt`: when the node last sent bytes. */
+function isFinal(error: unknown, heardAt: number): boolean {
+  const isRefused = error instanceof Refusal && error.status !== 429;
+  return isRefused || performance.now() - heardAt > outageMsMax;
 }

@@ -23,7 +23,7 @@ export function waitForScripts(
   const { pathname } = urlOf(request);
   const isPage = /^\/($|(ui|s)\/)/.test(pathname) &&
     request.headers.get("accept")?.includes("text/html");
-  if (!isPage && !/^\/(static\/|ui\/.*\.js$)/.test(pathname)) return undefined;
+  if (!isPage && !/^\/(static\/|api\/client\/|ui\/.*\.js$)/.test(pathname)) return undefined;
   // A browser does not request a script again, so scripts wait for as long as the build takes.
   const ended = isPage ? within(build.then(() => true), waitMsMax) : build.then(() => true);
   return ended.then((hasEnded) => hasEnded ? retry() : buildingPage());

@@ -8,8 +8,10 @@ import icon from "../../../web/static/icon.svg" with { type: "text" };
 import { styleSheet as style } from "../../../web/pages/base/style_sheet.ts";
 import type { FrameView } from "../../../web/pages/base/frame.tsx";
 import { loginScriptPath } from "../../../shared/access/people/session_rules.ts";
+import { pageApi } from "../../../shared/api/endpoints/page_endpoints.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type App, openTo } from "./routes.ts";
+import { serve } from "./serve.ts";
 import { compressed } from "./page_answer.ts";
 import {
   canSeed,
@@ -65,6 +67,12 @@ export function routeStatic(app: App): void {
   openTo(app, "public").get(
     loginScriptPath,
     ({ req }) => assetResponse(builtAsset(requireScript("login.js")), req.raw),
+  );
+  serve(
+    app,
+    pageApi.getClientScript,
+    ({ params: { name }, request }) =>
+      assetResponse(builtAsset(requireScript(`library/${name}`)), request),
   );
 }
 

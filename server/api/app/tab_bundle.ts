@@ -38,12 +38,18 @@ export function bundleEntryOf(name: BundleName): string {
   return `web/${folders[name]}/${name.replace(/\.js$/, ".ts")}`;
 }
 
+/** The source of the client library, and the name of its main script. */
+export const libraryEntry = "web/library/skyring.ts";
+export const libraryName = "skyring.js";
+
 export const decryptPath = "/static/decrypt.js";
 export const offlinePath = "/static/offline.js";
 
 /** The file: each script in brotli and base64. */
 export interface BundleFile {
   readonly scripts: Readonly<Record<string, string>>;
+  /** The files of the client library. */
+  readonly library: Readonly<Record<string, string>>;
 }
 
 /** A script, and its compressed form. */
@@ -54,9 +60,10 @@ export interface TabScript {
   readonly hash: string;
 }
 
-export type TabBundle = ReadonlyMap<BundleName, TabScript>;
+export type TabBundle = ReadonlyMap<BundleName | `library/${string}`, TabScript>;
 
-const fileShape = v.object({ scripts: v.record(v.string(), v.string()) });
+const scriptsShape = v.record(v.string(), v.string());
+const fileShape = v.object({ scripts: scriptsShape, library: scriptsShape });
 const buildPollMs = 50;
 // Both are set at the start. Sources that change later have another stamp, and their build
 // deletes this one.
@@ -69,11 +76,13 @@ export function readTabBundle(): TabBundle | undefined {
   return read ??= readBundleFile();
 }
 
-/** One script. @throws {SkyringError} not_found if the scripts have not been built */
-export function requireScript(name: BundleName): TabScript {
+/** One script. @throws {SkyringError} not_found */
+export function requireScript(name: Parameters<TabBundle["get"]>[0]): TabScript {
   const script = readTabBundle()?.get(name);
   if (script !== undefined) return script;
-  const text = "Cannot find the browser scripts: they were not built when this node started";
+  const text = canSeed()
+    ? "Cannot find that script: if the pool was upgraded, reload the page"
+    : "Cannot find the browser scripts: they were not built when this node started";
   throw new SkyringError("not_found", text);
 }
 
@@ -105,8 +114,13 @@ function findBundlePath(): string | undefined {
 function readBundleFile(): TabBundle | undefined {
   try {
     if (bundlePath === undefined || !existsSync(bundlePath)) return undefined;
-    const { scripts } = v.parse(fileShape, JSON.parse(readFileSync(bundlePath, "utf8")));
-    return new Map(bundleNames.map((name) => [name, scriptOf(v.parse(v.string(), scripts[name]))]));
+    const { scripts, library } = v.parse(fileShape, JSON.parse(readFileSync(bundlePath, "utf8")));
+    return new Map([
+      ...bundleNames.map((name) => [name, scriptOf(v.parse(v.string(), scripts[name]))] as const),
+      ...Object.entries(library).map(([name, text]) =>
+        [`library/${name}`, scriptOf(text)] as const
+      ),
+    ]);
   } catch {
     return undefined; // the dashboard reports that the scripts are missing
   }

@@ -273,6 +273,7 @@ function isOpen(question: AccessQuestion, config: HttpConfig): boolean {
   if (path === "/" && method === "OPTIONS") return true;
   if (path.startsWith("/invitation/")) return true;
   if (/^\/api\/package\/[\w-]+\/skyring\.tgz$/.test(path)) return !changes(method);
+  if (/^\/api\/client\/[\w-]+\.js$/.test(path)) return !changes(method);
   if (path.startsWith("/s/parts/") && ["PATCH", "DELETE"].includes(method)) return true;
   if (path.startsWith("/s/")) return ["GET", "HEAD", "OPTIONS", "PUT", "POST"].includes(method);
   if (path === ssoPath || path === ssoCallbackPath) return method === "GET";

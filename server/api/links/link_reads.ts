@@ -3,6 +3,8 @@
 import { blockListView } from "../../../shared/api/edge_protocol.ts";
 import type { Parsed } from "../../../shared/api/endpoint.ts";
 import { visitApi } from "../../../shared/api/endpoints/visit_endpoints.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
+import type { linkFileAnswer } from "../../../shared/api/link_answers.ts";
 import { pageLimitMax } from "../../../shared/api/parameters.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
@@ -26,6 +28,7 @@ import { parseParameters } from "../http/parameter_values.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { previewKind } from "../http/previews.ts";
 import { encodeCursor, pageIn } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
 import { hasTokenSession } from "../app/login.ts";
 import { answerCrowd, crowdScript, isCrowdRequest, noCrowd } from "./link_crowd.ts";
 import { isLinkVisit } from "../../../shared/peer/link_request.ts";
@@ -45,6 +48,9 @@ export async function answerRead(visit: LinkVisit): Promise<Response> {
   const { record, maker } = link;
   const isFile = name !== "" && !name.endsWith("/") && record?.kind !== "upload";
   if (!isFile && isCrowdRequest(visit.request)) throw noCrowd("it is not a single file");
+  if (!isFile && queryOf(visit.request).view === "info") {
+    throw new SkyringError("bad_request", "Cannot describe this item: it is not a single file");
+  }
   if (record?.kind !== "folder") {
     if (name.endsWith("/")) return await answerList(visit);
     return await answerFile(visit, await fileOfLink(ports, { link, signal }));
@@ -68,12 +74,16 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   if (query.view === blockListView) {
     return await sendBlockList(file, { page: query.page, pool: visit.services.pool });
   }
+  const { size, cid } = file.info;
   if (!isLinkVisit(request)) {
     const type = typeOfFile({ name, type: link.record?.type ?? file.info.type });
+    if (query.view === "info") {
+      const crowd = link.record?.crowd === true;
+      return jsonResponse({ name, size, type, cid, crowd } satisfies Shaped<typeof linkFileAnswer>);
+    }
     const headers = contentHeaders(name, { download: query.download, type });
     return await sendFile({ ...file, info: { ...file.info, name } }, { request, headers });
   }
-  const { size, cid } = file.info;
   const view = {
     name,
     size,

@@ -26,7 +26,7 @@ import { isCheckout, programFolder } from "../../platform/program/program.ts";
 /** The files of the program. Its folder may also contain data, settings and secrets. */
 const programPaths = isCheckout
   ? /^(LICENSE$|deno\.(json|lock)$|package\.json$|(docs|server|shared|web)\/)/
-  : /^(?!node_modules\/)(LICENSE|(package|tab_bundle)\.json$|manual\/|.*(\.js|\/)$)/;
+  : /^(?!node_modules\/)(LICENSE|(package|tab_bundle)\.json$|(manual|client)\/|.*(\.js|\/)$)/;
 const tarBlockBytes = 512;
 /** The fixed date that `npm pack` gives to all files. */
 const fileTimeSeconds = 499_162_500;

@@ -4,7 +4,12 @@
 import { existsSync, readdirSync } from "node:fs";
 import { brotliCompressSync, constants } from "node:zlib";
 import { basename, dirname, join, relative } from "node:path";
-import { bundleEntryOf, type BundleFile, bundleNames } from "../../api/app/tab_bundle.ts";
+import {
+  bundleEntryOf,
+  type BundleFile,
+  bundleNames,
+  libraryEntry,
+} from "../../api/app/tab_bundle.ts";
 import { parseArguments } from "../launch/deno_program.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { flushContents } from "../../platform/disk/flush.ts";
@@ -12,6 +17,7 @@ import { type BuildName, builtPathOf } from "../../platform/program/built_node.t
 import { whenReleased } from "../../platform/work/system.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
 import { checkout } from "./bundled_folder.ts";
+import { withStableNames } from "./chunk_names.ts";
 import { withLazyBuiltins } from "./lazy_builtins.ts";
 import { withMergedImports } from "./merged_imports.ts";
 import { minify } from "./minify.ts";
@@ -79,14 +85,33 @@ async function buildBrowserScripts(folder: string, signal: AbortSignal): Promise
     const text = Deno.readTextFileSync(join(folder, subfolder, name));
     const scoped = modules.includes(name) ? text : `(()=>{${text}\n})();`;
     // The best quality saves 9% and takes seconds. Only the cipher needs it for its size limit.
-    const params = { [constants.BROTLI_PARAM_QUALITY]: name === "cipher.js" ? 11 : 6 };
-    return [name, brotliCompressSync(scoped, { params }).toString("base64")] as const;
+    return [name, packScript(scoped, name === "cipher.js" ? 11 : 6)] as const;
   });
-  const file: BundleFile = { scripts: Object.fromEntries(scripts) };
+  const library = await buildLibrary(join(folder, "library"), signal);
+  const file: BundleFile = { scripts: Object.fromEntries(scripts), library };
   const path = join(folder, "scripts.json");
   await Deno.writeTextFile(path, JSON.stringify(file));
   await flushContents([path]);
   return path;
+}
+
+/** It is split, so that a page loads encryption and seeding only if it uses them. */
+async function buildLibrary(folder: string, signal: AbortSignal): Promise<BundleFile["library"]> {
+  await bundle(
+    folder,
+    ["--platform", "browser", "--minify", "--code-splitting", libraryEntry],
+    signal,
+  );
+  const files = readdirSync(folder).map((name) =>
+    [name, Deno.readTextFileSync(join(folder, name))] as const
+  );
+  const renamed = [...withStableNames(new Map(files))];
+  return Object.fromEntries(renamed.map(([name, text]) => [name, packScript(text, 6)]));
+}
+
+function packScript(text: string, quality: number): string {
+  const params = { [constants.BROTLI_PARAM_QUALITY]: quality };
+  return brotliCompressSync(text, { params }).toString("base64");
 }
 
 function buildNode(parent: string, signal: AbortSignal): Promise<string> {

@@ -1,5 +1,6 @@
 // Makes the npm package of Skyring itself in `built/skyring`, or in the folder that is given. Its
-// command is `skyring`. npm, `deno install`, `deno compile` and the Docker image use this folder.
+// command is `skyring`, and its library `skyring/client`. npm, `deno install`, `deno compile` and
+// the Docker image use this folder.
 // A few places in the bundled scripts differ from the checkout: `changes` below names them.
 
 import "../launch/task_setup_main.ts";
@@ -13,6 +14,7 @@ import { bundleEntryOf, bundleNames, packagedBundleName } from "../../api/app/ta
 import { listManualFiles, packagedManualFolder } from "../../platform/program/manual_files.ts";
 import { builtPathOf } from "../../platform/program/built_node.ts";
 import { buildIfMissing } from "./checkout_build.ts";
+import { clientExports, writeClientFolder } from "./client_folder.ts";
 import { type Change, lazyBuiltins } from "./lazy_builtins.ts";
 import { withMergedImports } from "./merged_imports.ts";
 import { minify } from "./minify.ts";
@@ -75,6 +77,7 @@ if (lost.length > 0) throw new Error(`Cannot find ${lost.join(", ")} in the bund
 await Deno.copyFile(builtPathOf(checkout, "browser"), join(folder, packagedBundleName));
 await copyLibheif();
 await copyManual();
+await writeClientFolder(join(folder, "client"));
 await Deno.writeTextFile(
   join(folder, "package.json"),
   JSON.stringify(
@@ -85,6 +88,7 @@ await Deno.writeTextFile(
       license: "MIT",
       type: "module",
       bin: { skyring: "skyring.js" },
+      exports: { "./client": clientExports("./client"), "./package.json": "./package.json" },
       dependencies: { deno: denoVersion },
       engines: { node: ">=20" },
     },

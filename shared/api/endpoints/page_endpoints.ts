@@ -72,6 +72,14 @@ export const pageApi = declareApi("Pages", {
     query: { nonce: optional(hexOfBytes(16), "A random value, which the signature covers") },
     gives: packageAnswer,
   },
+  getClientScript: {
+    at: "GET /api/client/:name",
+    summary: "The client library as a JavaScript module, for pages without a bundler",
+    access: "public",
+    params: { name: required(text, "`skyring.js`, or a file that it imports") },
+    answers: "text/javascript",
+    statuses: [200, 304],
+  },
   getPackage: {
     at: "GET /api/package/:signature/skyring.tgz",
     summary: "This node's program as an npm archive. “Connect a device” shows the address",

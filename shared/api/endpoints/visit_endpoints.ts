@@ -26,7 +26,7 @@ export const visitApi = declareApi("Link visits", {
     query: {
       download: downloadParameter,
       view: optional(
-        v.picklist(["thumbnail", "preview", blockListView, "leaves"]),
+        v.picklist(["info", "thumbnail", "preview", blockListView, "leaves"]),
         "Returns this view of a file instead of its content",
       ),
       ...thumbnailParameters,

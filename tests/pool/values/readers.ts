@@ -23,6 +23,7 @@ const skipped: Exemptions = {
   "it never ends": /\/events$/,
   "it shows nothing that a request can store":
     /\/(static|package|ipns|docs|help|openapi\.json|offline|skyring-edge\.js|login)\b|\/sso\/test$/,
+  "it is a built script": /^\/api\/client\//,
   "it shows one job or upload, and the office has none": /^\/api\/(jobs|parts|copy|undo)\/:/,
   "it is a part of a page that is read": /^\/ui\/part\/(?!find|times)/,
 };

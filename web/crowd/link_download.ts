@@ -1,0 +1,215 @@
+// A program's download of a link's file. Every block is verified before the stream yields it.
+//
+// A seeded file is read from the browser's temporary copy (seeded_file.ts). All other files come
+// straight from the node, as does the rest of a seeded one if the browser's storage fails.
+
+import { equals } from "uint8arrays/equals";
+import { type BlockPage, blockPageBytes } from "../../shared/api/edge_protocol.ts";
+import { linkFileAnswer } from "../../shared/api/link_answers.ts";
+import { joined } from "../../shared/base/bytes.ts";
+import { crowdFileBytesMin } from "../../shared/base/crowd_limits.ts";
+import { isSkyringError, messageOf, SkyringError } from "../../shared/base/errors.ts";
+import { ByteSource } from "../../shared/blocks/checked_content.ts";
+import { digestOf } from "../../shared/blocks/cid.ts";
+import { orAborted } from "../../shared/peer/wait.ts";
+import { checkAnswer } from "../client/answer_shape.ts";
+import { hashPieces } from "../client/checked_download.ts";
+import { askLink, LinkApi, type LinkTarget, wrongBlock } from "./link_api.ts";
+import type { SeededFile } from "./seeded_file.ts";
+
+/** The path of a link to one file, or of a file in a folder link. */
+const filePath = /\/s\/(?!upload\.)[^/]+\/.*[^/]$/;
+
+/** How to open a link. */
+export interface OpenLinkOptions {
+  /**
+   * Exchanges blocks with the link's other visitors in the same network, until stop(). It requires
+   * a crowd link. If this browser or this file cannot take part, the file comes from the node.
+   */
+  readonly seed?: boolean | undefined;
+  readonly password?: string | undefined;
+  /** Called after each block that was received or served. */
+  readonly onProgress?: ((progress: LinkProgress) => void) | undefined;
+  /** Aborting it has the effect of stop(). */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The state of a download, in verified bytes. */
+export interface LinkProgress {
+  /** Includes the blocks that an earlier visit has left in the browser. */
+  readonly done: number;
+  readonly total: number;
+  readonly fromNode: number;
+  readonly fromNeighbours: number;
+  /** Sent to other visitors. */
+  readonly served: number;
+  /** Whether other visitors can get the file from this page. */
+  readonly isSeeding: boolean;
+}
+
+type LinkFile = Pick<LinkDownload, "name" | "size" | "type" | "cid">;
+
+/** An opened link. Read its `body`, or call blob(), but only once. */
+export class LinkDownload {
+  readonly name: string;
+  readonly size: number;
+  /** The media type. */
+  readonly type: string;
+  readonly cid: string;
+  /** Fails with a SkyringError. Cancelling it has the effect of stop(). */
+  readonly body: ReadableStream<Uint8Array>;
+  readonly #api: LinkApi;
+  readonly #options: OpenLinkOptions;
+  readonly #stopping = new AbortController();
+  readonly #onAbort = () => this.#abandon(this.#options.signal?.reason);
+  #seeded: SeededFile | undefined;
+  /** The bytes that the stream has yielded, and those of them that bypassed the temporary copy. */
+  #position = 0;
+  #directBytes = 0;
+
+  private constructor(file: LinkFile, target: LinkTarget, options: OpenLinkOptions) {
+    ({ name: this.name, size: this.size, type: this.type, cid: this.cid } = file);
+    this.#api = new LinkApi({ ...target, cid: file.cid });
+    this.#options = options;
+    const blocks = this.#blocks();
+    this.body = new ReadableStream({
+      pull: async (controller) => {
+        const { done, value } = await blocks.next();
+        if (done) controller.close();
+        else controller.enqueue(value);
+      },
+      cancel: () => this.stop(),
+    }, { highWaterMark: 0 });
+  }
+
+  /** See openLink(). */
+  static async open(url: string, options: OpenLinkOptions): Promise<LinkDownload> {
+    const { seed, password, signal } = options;
+    const target = { path: url.replace(/[?#].*/s, ""), password };
+    if (!filePath.test(target.path)) {
+      throw new SkyringError("bad_setting", "Cannot open link: it is not a link to a single file");
+    }
+    try {
+      const response = await askLink(target, "view=info", { signal });
+      const file = checkAnswer(linkFileAnswer, await response.json());
+      if (seed && !file.crowd) {
+        throw new SkyringError("bad_setting", "Cannot seed the file: its link is not a crowd link");
+      }
+      const download = new LinkDownload(file, target, options);
+      await download.#start();
+      return download;
+    } catch (error) {
+      throw signal?.aborted ? signal.reason : publicError(error);
+    }
+  }
+
+  get progress(): LinkProgress {
+    const { done = 0, fromNode = 0, fromNeighbours = 0, served = 0, isSeeding = false } =
+      this.#seeded?.progress ?? {};
+    return {
+      done: Math.max(done, this.#position),
+      total: this.size,
+      fromNode: fromNode + this.#directBytes,
+      fromNeighbours,
+      served,
+      isSeeding,
+    };
+  }
+
+  /** Reads the whole file. The result stays usable after stop(). */
+  async blob(): Promise<Blob> {
+    const parts: Blob[] = [];
+    // Response.blob() would replace the stream's error with a TypeError.
+    const reader = this.body.getReader();
+    for (let read = await reader.read(); !read.done; read = await reader.read()) {
+      parts.push(new Blob([read.value as Uint8Array<ArrayBuffer>]));
+    }
+    return new Blob(parts, { type: this.type });
+  }
+
+  /** Stops downloading and seeding, and deletes the browser's temporary copy. */
+  async stop(): Promise<void> {
+    this.#stopping.abort(new SkyringError("stopped", "Cannot read the file: it was stopped"));
+    this.#options.signal?.removeEventListener("abort", this.#onAbort);
+    await this.#seeded?.stop();
+  }
+
+  async #start(): Promise<void> {
+    const { seed, signal } = this.#options;
+    if (seed && this.size >= crowdFileBytesMin && "RTCPeerConnection" in globalThis) {
+      const { SeededFile } = await import("./seeded_file.ts");
+      this.#seeded = new SeededFile(this.#api, () => this.#report());
+    }
+    signal?.throwIfAborted();
+    signal?.addEventListener("abort", this.#onAbort);
+    if (this.#seeded !== undefined) await orAborted(this.#seeded.start(), signal);
+  }
+
+  #abandon(reason: unknown): void {
+    this.#stopping.abort(reason);
+    void this.stop();
+  }
+
+  #report(): void {
+    // An error in the caller's function must not look like a failure of the transfer.
+    const { onProgress } = this.#options;
+    if (onProgress !== undefined) queueMicrotask(() => onProgress(this.progress));
+  }
+
+  async *#blocks(): AsyncGenerator<Uint8Array> {
+    const { signal } = this.#stopping;
+    try {
+      for await (const block of this.#seeded?.leaves() ?? []) {
+        signal.throwIfAborted();
+        this.#position += block.length;
+        yield block;
+      }
+      for await (const block of this.#blocksFromNode()) {
+        signal.throwIfAborted();
+        this.#position += block.length;
+        this.#directBytes += block.length;
+        this.#report();
+        yield block;
+      }
+      if (!this.progress.isSeeding) await this.stop();
+    } catch (error) {
+      const failure = signal.aborted ? signal.reason : publicError(error);
+      this.#abandon(failure);
+      throw failure;
+    }
+  }
+
+  async *#blocksFromNode(): AsyncGenerator<Uint8Array> {
+    const { signal } = this.#stopping;
+    const source = new ByteSource(
+      this.#api.read({ start: this.#position, end: this.size }, signal),
+    );
+    try {
+      for (let at = this.#position; at < this.size;) {
+        const page = await this.#api.blockPage(Math.floor(at / blockPageBytes), signal);
+        for (const { cid, start, end } of blocksFrom(page, at)) {
+          const pieces = await source.take(end - start);
+          if (!equals(await hashPieces(pieces), digestOf(cid))) throw wrongBlock();
+          at = end;
+          yield joined(pieces);
+        }
+      }
+    } finally {
+      await source.stop();
+    }
+  }
+}
+
+function blocksFrom({ blocks }: BlockPage, position: number): NonNullable<BlockPage["blocks"]> {
+  const rest = blocks?.filter(({ start }) => start >= position) ?? [];
+  if (rest[0]?.start === position) return rest;
+  const text = "Cannot verify the file: it was imported from IPFS with an unsupported block layout";
+  throw new SkyringError("bad_request", text);
+}
+
+/** The node's own error if there is one. Anything else is a failure of the network. */
+function publicError(error: unknown): SkyringError {
+  const known = [error, error instanceof Error && error.cause].find(isSkyringError);
+  const text = `Cannot reach the link's node: ${messageOf(error)}`;
+  return known ?? new SkyringError("unreachable", text, { cause: error, retriable: true });
+}
