@@ -49,7 +49,10 @@ export class Keyring {
     this.primitives = primitives;
   }
 
-  /** The recipient that protects one file directly. It must be the file's only one. */
+  /**
+   * The recipient that protects one file directly. It must be the file's only one.
+   * @internal
+   */
   recipientOf(passphrase: string): Recipient {
     return {
       wrapFileKey: async (fileKey) => {
@@ -61,7 +64,10 @@ export class Keyring {
     };
   }
 
-  /** The recipients for a passphrase's key pair: the first one unlocked, or else a new one. */
+  /**
+   * The recipients for a passphrase's key pair: the first one unlocked, or else a new one.
+   * @internal
+   */
   async keyPairOf(passphrase: string): Promise<[string, Recipient]> {
     const pair = this.#current.get(passphrase) ?? this.#create(passphrase);
     this.#current.set(passphrase, pair);
@@ -70,7 +76,10 @@ export class Keyring {
     return [await identityToRecipient(identity), carrier];
   }
 
-  /** The identities with which a passphrase may open the file that has this header. */
+  /**
+   * The identities with which a passphrase may open the file that has this header.
+   * @internal
+   */
   async identitiesOf(passphrase: string, header: Uint8Array): Promise<(Identity | string)[]> {
     const body = new RegExp(`\n-> ${keyStanza}\n([^-]*)`).exec(toString(header, "ascii"))?.[1];
     if (body === undefined) return [this.#identityOf(passphrase)];

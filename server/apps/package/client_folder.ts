@@ -59,6 +59,8 @@ async function compileDeclarations(outDir: string): Promise<string> {
     declaration: true,
     emitDeclarationOnly: true,
     noCheck: true,
+    // A member whose type comes from another package must be marked as internal.
+    stripInternal: true,
     allowImportingTsExtensions: true,
     target: "esnext",
     module: "preserve",
