@@ -31,7 +31,9 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
           ? "Some nodes did not respond, so keys may be missing."
           : "The key-value store keeps small values for programs. Changes are visible on " +
             "every node immediately."}
-      />
+      >
+        {items.length > 0 && <a class="btn" href="#new">New entry</a>}
+      </Head>
       <FormNotice frame={frame} />
       <search>
         <form class="tools block-s" action="/ui/keys">

@@ -65,6 +65,7 @@ type LostHistories = Pick<RevocationPlan, "historiesLost" | "histories">;
 /** A theft is urgent, so a longer check of all files is abandoned, and counts as a risk. */
 const checkMsMax = 15_000;
 const decisionMsMax = 15_000;
+const connectMsMax = 3_000;
 /** The response waits this long for sessions and links to be updated. The work continues anyway. */
 const finishMsMax = 10_000;
 const pollMs = 100;
@@ -129,6 +130,10 @@ async function planRevocation(
     const text = "Cannot revoke yet: this node is still finding out which nodes are online";
     throw new SkyringError("not_ready", text, { retriable: true });
   }
+  // After a restart or a new secret, running nodes need a moment to connect again.
+  const isConnecting = ({ id, state }: { id: string; state: string }): boolean =>
+    state === "alive" && ![...chosen, ...ports.online()].includes(asNodeId(id));
+  await poll(ports, { until: () => !ports.nodes().some(isConnecting), ms: connectMsMax });
   const lacksQuorum = quorumOf(ports) === "lost";
   const roster = requireRoster(ports);
   const online = ports.online();

@@ -118,3 +118,10 @@ Deno.test("revoke() splits off no new pool if nodes return or fail during its ch
     assert.deepEqual(proposed, []);
   }
 });
+
+Deno.test("revoke() does not call a running node offline while it connects again", async () => {
+  const { ports, online } = setUp({ nodes: () => ids.map((id) => ({ id, state: "alive" })) });
+  ports.clock.sleep = () => online.push(lost);
+  const { survivors } = await revoke(ports, { nodes: [], dryRun: true });
+  assert.deepEqual(survivors.map(({ isOnline }) => isOnline), [true, true, true]);
+});
