@@ -167,7 +167,7 @@ export function createFileWrites(ports: FilePorts, pool: Pick<Pool, "open" | "pe
       if ("file" in version) return await restorePast(ports, version, options);
       const source = await earlierVersion(ports, version.cid, options);
       const restore = () => link(ports, source, options);
-      return await (version.isUndo ? restore() : unlessClashing(name, restore));
+      return await (version.allowsClash ? restore() : unlessClashing(name, restore));
     },
 
     adopt(cid, options) {

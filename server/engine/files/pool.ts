@@ -499,8 +499,8 @@ export interface Pool extends IndexedReads, TrashViews {
   restore(
     name: string,
     version:
-      /** The undo of a deletion brings back even names that clash, since they stood together. */
-      | { readonly cid: Cid; readonly isUndo?: boolean }
+      /** `allowsClash` skips the check for names that a disk cannot hold side by side. */
+      | { readonly cid: Cid; readonly allowsClash?: boolean }
       | { readonly versionId: string }
       | PastVersion,
     options?: Omit<NameOptions, "name">,

@@ -13,7 +13,7 @@ import type { DeletedFile, Pool, TrashCursor, TrashPage } from "../../files/pool
 import { nameTaken } from "./file_transfer.ts";
 import { assertMay, forAdmins } from "../../access/people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";
-import { changeEach, isCounted, type Work } from "./work.ts";
+import { changeEach, isCounted, isFolder, type Work } from "./work.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 
 /** What to do with which page. */
@@ -60,12 +60,17 @@ export async function changeTrashPage(
   const { pool, tally, signal, pageSize: limit } = work;
   const { items, next, stale = false } = await pool.deleted({ prefix, limit, after, fresh: true });
   const isUndo = (change.by ?? change.operation) !== undefined;
-  const restore = async ({ name, cid }: DeletedFile): Promise<boolean> => {
+  const restore = async (file: DeletedFile, allowsClash = false): Promise<boolean> => {
+    const { name, cid } = file;
     try {
-      await pool.restore(name, { cid, isUndo }, { condition: { kind: "absent" }, signal });
+      await pool.restore(name, { cid, allowsClash }, { condition: { kind: "absent" }, signal });
       return true;
     } catch (error) {
       if (!hasCode(error, "exists", "precondition_failed")) throw error;
+      const other = isUndo ? error.data["clash"] : undefined;
+      if (typeof other === "string" && await existedBeside(pool, { file, other, due })) {
+        return await restore(file, true);
+      }
       // A repeated attempt may find the file that the first one has restored.
       if ((await pool.peek(name))?.cid === cid) return true;
       if (onTaken === undefined) throw nameTaken(name);
@@ -98,6 +103,19 @@ export async function changeTrashPage(
   const restorePage = (): Promise<void> => changeEach(work, due, restoreAndCount);
   await (change.withResumedAccess?.(restorePage) ?? restorePage());
   return next;
+}
+
+/** Whether a clashing name existed when `file` was deleted. An undo recreates such a pair. */
+async function existedBeside(
+  pool: Pool,
+  { file, other, due }: { file: DeletedFile; other: string; due: readonly DeletedFile[] },
+): Promise<boolean> {
+  const isPart = (name: string) => isFolder(other) ? name.startsWith(other) : name === other;
+  if (due.some(({ name }) => isPart(name))) return true;
+  const { items } = await pool.entries({ prefix: other, limit: 100 });
+  return items.some((item) =>
+    item.kind === "file" && isPart(item.info.name) && item.info.modifiedAt <= file.deletedAt
+  );
 }
 
 /** Refuses a member's request to purge held files. @throws {SkyringError} forbidden */
