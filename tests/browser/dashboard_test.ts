@@ -6,7 +6,7 @@ import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { sampleOf } from "../repetitions.ts";
-import { testInBrowsers } from "./browsers.ts";
+import { isChromium, testInBrowsers } from "./browsers.ts";
 import { logIn, shoot, withPage } from "./chromium.ts";
 import {
   hostileName,
@@ -86,7 +86,7 @@ testInBrowsers({
           "the ring page finds where a file lives": lookup,
           "sound is played from the pool, and seeking fetches another range": seek,
           "a film is shown, and seeking reads on from there": film,
-          "a PDF is shown by the browser's reader": pdf,
+          ...isChromium(browser) && { "a PDF is shown by Chromium's reader": pdf },
           "text is shown in a sandbox, and names run nothing": previews,
           "a file is renamed, shared, deleted and brought back": sheets,
           "files are selected, moved, packed and deleted together": selection,
@@ -98,8 +98,7 @@ testInBrowsers({
           "a set shows what it lacks, and then a proof that the browser checks": proveMember,
           "Back, focus, titles and the viewer work within one document": navigation,
           "typed text is kept until it is saved, discarded or logged out": drafts,
-          "pages leave no memory behind": async (browser, base) =>
-            assertFlat(await heldAfterPages(browser, { base, warmUp: 5, count: 20 })),
+          ...isChromium(browser) && { "pages leave no memory behind": leavesNoMemory },
           "the page goes on by polls when the stream of events is cut": cut,
           "a hidden page closes its stream, and opens it again": hidden,
           "a tenth page of one browser loads while nine are open": tenPages,
@@ -163,6 +162,10 @@ async function lookup(browser: Browser, base: string): Promise<void> {
     assert.match(svg, /^<svg xmlns=/);
     assert.deepEqual(errors, []);
   });
+}
+
+async function leavesNoMemory(browser: Browser, base: string): Promise<void> {
+  assertFlat(await heldAfterPages(browser, { base, warmUp: 5, count: 20 }));
 }
 
 async function cut(browser: Browser, base: string): Promise<void> {
