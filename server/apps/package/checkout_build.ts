@@ -36,6 +36,8 @@ const serverEntries: readonly string[] = [
   "server/platform/disk/reader_worker.ts",
   "server/engine/names/index/index_worker.ts",
 ];
+/** The summary in a minified declaration. Only the API reference reads it. */
+const operationSummary = /(\bat:"[A-Z]+ \/[^"]*"),summary:"[^"\\]*"(?=[,}])/g;
 /** A build that hangs, for example in a download, must not keep pages waiting indefinitely. */
 const buildMsMax = 10 * 60_000;
 
@@ -103,7 +105,7 @@ async function buildLibrary(folder: string, signal: AbortSignal): Promise<Bundle
     signal,
   );
   const files = readdirSync(folder).map((name) =>
-    [name, Deno.readTextFileSync(join(folder, name))] as const
+    [name, Deno.readTextFileSync(join(folder, name)).replace(operationSummary, "$1")] as const
   );
   const renamed = [...withStableNames(new Map(files))];
   return Object.fromEntries(renamed.map(([name, text]) => [name, packScript(text, 6)]));
