@@ -48,6 +48,13 @@ export const planShape = v.object({
   ),
   roomBytes: v.exactOptional(bytes),
   roomAfterBytes: v.exactOptional(bytes),
+  gainedBytes: v.exactOptional(
+    v.pipe(bytes, v.description("About how much a growing node will take from the others")),
+  ),
+  copiesWanted: v.exactOptional(v.pipe(count, v.description("The copies that files should have"))),
+  nodesWanted: v.exactOptional(
+    v.pipe(count, v.description("The nodes that some files need, if more than `copiesWanted`")),
+  ),
   colocation: v.exactOptional(v.object({
     share: v.pipe(
       v.number(),

@@ -6,6 +6,7 @@ import type { FileEntry } from "./file_entry.ts";
 import { spareVersions } from "./file_versions.ts";
 import { retainedFrom } from "./linked_versions.ts";
 import { quotaFolderOf } from "./quota.ts";
+import { formatSize } from "../base/units.ts";
 
 /** `kept` are the object versions of buckets, and `uploads` the parts of unfinished uploads. */
 export const spaceCategories = ["files", "versions", "trash", "kept", "uploads"] as const;
@@ -77,8 +78,29 @@ export function totalSpace(bytes: SpaceBytes): number {
 /** The bytes with all their copies or shards. A node stores at most one of each block. */
 export function spaceOnDisks(forms: readonly StoredBytes[], nodeCount: number): SpaceBytes {
   const sums = { ...noSpace };
-  for (const { category, need, replicas, bytes } of forms) {
-    sums[category] += Math.round(bytes * Math.min(need + replicas - 1, nodeCount) / need);
-  }
+  for (const form of forms) sums[form.category] += bytesOnDisks(form, nodeCount);
   return sums;
+}
+
+/** What content takes on all disks. No node has more than one copy or shard of it. */
+export function bytesOnDisks(
+  { need, replicas, bytes }: Omit<StoredBytes, "category">,
+  nodeCount: number,
+): number {
+  return Math.round(bytes * Math.min(need + replicas - 1, nodeCount) / need);
+}
+
+/** The bytes of files that still fit into a folder, and its top-level folder's quota, if any. */
+export interface FreeSpace {
+  readonly bytes: number;
+  readonly quota?: { readonly bytes: number; readonly used: number; readonly left: number };
+}
+
+/** The free space as a sentence, which names the quota, and the pool if that has less. */
+export function describeFreeSpace({ bytes, quota }: FreeSpace): string {
+  if (quota === undefined) return `${formatSize(bytes)} is free.`;
+  const inQuota = `${formatSize(quota.left)} of the ${formatSize(quota.bytes)} quota is free`;
+  return bytes < quota.left
+    ? `${inQuota}, but the pool has only ${formatSize(bytes)} free.`
+    : `${inQuota}.`;
 }

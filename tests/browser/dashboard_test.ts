@@ -135,13 +135,18 @@ async function overview(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(base);
     await seen(page, "the step", ".next-steps", /Add a second machine.*Open to my network/s);
-    await follow(page.getByRole("button", { name: "Accept the pool as it is" }));
+    await follow(page.getByRole("button", { name: "Accept this warning" }));
     await seen(page, "a healthy pool", ".health .sign", /Healthy/);
     await seen(page, "the count of blocks", "h1", /^Every block has 3 copies/);
     assert.equal(await page.locator(".ring .stars a").count(), 3);
     // What happens elsewhere appears without a click.
     await put(base, "arrived later.txt", new TextEncoder().encode("later"));
     await seen(page, "the event", ".events", /arrived later\.txt was stored/);
+    await page.goto(`${base}/ui/files`);
+    const hint = page.locator("#drop-hint");
+    await hint.evaluate((line) => line.textContent = "outdated");
+    await put(base, "arrived last.txt", new TextEncoder().encode("last"));
+    await seen(page, "the free space", "#drop-hint", /is free/);
     assert.deepEqual(errors, []);
   });
 }

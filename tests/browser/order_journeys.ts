@@ -43,7 +43,7 @@ export async function orders(browser: Browser, base: string): Promise<void> {
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "Stop or remove… n1" }).click();
     await page.getByRole("link", { name: "is being retired" }).click();
-    await seen(page, "the preview", ".plan", /At risk until then/);
+    await seen(page, "the preview", ".plan", /At risk/);
     assert.equal(await page.locator(".order .cmd").count(), 0, "the page has the button");
     assert.equal(await page.locator(".then .ring-mini").count(), 2);
     await shoot(page, "journey-leave");

@@ -180,6 +180,7 @@ Deno.test("a killed node returns to its own folder, by itself or from the dashbo
     await run("kill", "--force", "--for=1h", id);
     await seen("failure drill: starting in 1 hour");
     await untilState("dead");
+    assert.match(await ask(`/ui/node/start?node=${id}`), /is waiting in a failure drill/);
     assert.match(await startFromPage(id), /The node is starting/);
     await untilState("alive");
     assert.deepEqual(await stopAll(), [0, 0]);

@@ -93,6 +93,7 @@ export function createFakeActions(): FakeActions {
       const given = await Promise.resolve(order("kill", node, options));
       return given.kind === "plan" ? given : { kind: "done" };
     },
+    waysToStart: () => Promise.resolve({ start: undefined, isWaiting: false }),
     start: async (node) => void await order("start", node, { dryRun: false, force: false }),
     resize: async (node, bytes, options) =>
       await Promise.resolve(order(`resize ${bytes}`, node, options)),

@@ -36,7 +36,7 @@ export function fixtureHealth(
       memory = followOutage(memory, { ...facts(), ...absences });
       return memory.outage;
     },
-    accept: (isOn) => Promise.resolve(void (acceptance = nextAcceptance(facts(), isOn))),
+    accept: (...change) => Promise.resolve(void (acceptance = nextAcceptance(facts(), ...change))),
   };
 }
 

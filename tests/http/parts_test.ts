@@ -258,7 +258,10 @@ Deno.test("the password, the quota and the end of a link hold for its parts", ()
     await order("PUT /api/files/anna/in/film", film.join(""));
     assert.equal((await begin(stranger, { name: "film" }, way)).status, 401);
     const refused = await begin(visitor, { name: "film", size: size + 11 }, way);
-    assert.equal(refused.json.detail, "Cannot upload the file: the folder has no space left");
+    assert.equal(
+      refused.json.detail,
+      "Cannot upload the file: the folder has too little free space",
+    );
     const upload = await begin(visitor, { name: "film" }, way);
     const cids = await upload.putAll();
     assert.equal((await stranger(`PUT ${upload.path}/3`, { body: "the end" })).status, 401);

@@ -105,7 +105,7 @@ Deno.test("a member follows an invitation, and finds only pages that work and ar
     assert.match(await anna(invitation, twice), /^200 .*Log out anna/s);
     assert.match(await anna(invitation), /^404 .*has already been used/s);
     await fixture.send("PATCH /api/users/anna", { body: { quota: 50 } });
-    assert.match(await anna("/ui/files?prefix=anna/"), / 40 B is free/);
+    assert.match(await anna("/ui/files?prefix=anna/"), / 40 B of the \d+ B quota is free/);
     const link = { name: "anna", kind: "upload", size: "100", days: "1" };
     assert.match(
       await anna("/ui/forms/links/create", { ...link, _page: "/ui/links" }),

@@ -55,6 +55,8 @@ const logLinesMax = 500;
 const simulatedTransports = {
   createHost: (options: never) => SimulatedHost.create(options),
   createHttpServer: (handler: never, options: never) => new SimulatedServer(handler, options),
+  // A simulated kill leaves no process that waits for the end of a drill.
+  awaitsStart: () => Promise.resolve(false),
 } as never;
 /** Simulated ports are not shared with other programs, so they need no claim. */
 const noClaims = { take: () => Promise.resolve(true), release: () => Promise.resolve() } as never;

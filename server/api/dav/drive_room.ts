@@ -4,6 +4,7 @@
 import { topFolderOf } from "../../../shared/base/name.ts";
 import { may } from "../../../shared/access/people/rights.ts";
 import type { Services } from "../app/services.ts";
+import { freeSpaceIn } from "../app/free_space.ts";
 
 /** In bytes. */
 export interface DriveRoom {
@@ -16,11 +17,11 @@ export async function driveRoom(
   { buckets, caller, health }: Pick<Services, "buckets" | "caller" | "health">,
   name: string,
 ): Promise<DriveRoom> {
-  const pool = health.report().room;
+  const pool = health.recentReport().room;
   const seesAll = may(caller, "read", "");
   const roomIn = async (top: string): Promise<DriveRoom> => {
-    const limit = await buckets.quotaOf(top);
-    if (limit !== undefined) return { free: Math.min(pool.free, limit.left), used: limit.used };
+    const { bytes, quota } = await freeSpaceIn({ buckets, health }, `${top}/`);
+    if (quota !== undefined) return { free: bytes, used: quota.used };
     if (seesAll) return pool;
     return {
       free: pool.free,

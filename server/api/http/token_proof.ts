@@ -33,7 +33,7 @@ export class TokenProver {
 
   /** The proof, hex; undefined when the text is no challenge. @throws never */
   async prove({ text, host }: Challenge): Promise<string | undefined> {
-    if (!challengePattern.test(text)) return undefined;
+    if (!isChallenge(text)) return undefined;
     const key = await (this.#key ??= stretch(this.#token, "skyring token"));
     return sign(`${text}\n${host.toLowerCase()}`, key, "hex");
   }
@@ -62,4 +62,9 @@ export function createProver(
 /** Random text for one question. @throws never */
 export function newChallenge(): string {
   return toHex(crypto.getRandomValues(new Uint8Array(16)));
+}
+
+/** Whether a text has the form of newChallenge(). */
+export function isChallenge(text: string): boolean {
+  return challengePattern.test(text);
 }

@@ -15,6 +15,7 @@ import { jsonResponse } from "../http/responses.ts";
 import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { inlineScript } from "../app/tab_bundle.ts";
+import { freeSpaceIn } from "../app/free_space.ts";
 
 /** Answers any request for an upload link. @throws {SkyringError} as LinkUploads.store() */
 export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Promise<Response> {
@@ -57,14 +58,16 @@ export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Prom
 }
 
 async function uploadPage(
-  { ports, link, root, request }: LinkVisit,
+  { ports, link, root, request, services }: LinkVisit,
   { stored, error }: { stored: readonly { name: string; size: number }[]; error?: SkyringError },
 ): Promise<Response> {
   const { record } = request.method === "POST" ? await openLink(ports, link) : link;
+  const allowance = (record?.bytesMax ?? 0) - (record?.bytes ?? 0);
+  const free = await freeSpaceIn(services, record?.folder ?? "");
   const view = {
     folder: lastPart(record?.folder ?? ""),
     maker: record?.maker?.name ?? null,
-    bytesLeft: (record?.bytesMax ?? 0) - (record?.bytes ?? 0),
+    bytesLeft: Math.min(allowance, free.bytes),
     expiresAt: link.expiresAt,
     action: root,
     stored,

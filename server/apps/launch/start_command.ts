@@ -18,6 +18,10 @@ import { readPath } from "../../platform/program/typed_values.ts";
 import { commandLine, type Config, isPinned, minioNames } from "./config.ts";
 import { environmentName, type Setting, settingTable } from "./setting_table.ts";
 import { supervisedVariable } from "./supervisor.ts";
+import {
+  type NodeStart,
+  reportedCommandCharactersMax,
+} from "../../../shared/cluster/membership/node_report.ts";
 
 /** The launcher's Start as JSON. The node of one disk sees only its own folder, name and ports. */
 export const startVariable = "SKYRING_START";
@@ -141,10 +145,31 @@ export function pinnedStart(
   start: Start,
   { folder, port }: { readonly folder: string; readonly port: number },
 ): Start {
+  return basename(folder) === "node-1" ? start : withSeat(start, { folder, port });
+}
+
+function withSeat(start: Start, { folder, port }: Parameters<typeof pinnedStart>[1]): Start {
   const has = (name: string): boolean => start.flags.some((flag) => flag.startsWith(`--${name}=`));
-  if (start.disks.length > 0 || has("name") || basename(folder) === "node-1") return start;
+  if (start.disks.length > 0 || has("name")) return start;
   const flags = has("port") ? start.flags : [...start.flags, `--port=${port}`];
   return { ...start, flags, disks: [folder] };
+}
+
+/** How an admin starts exactly this node again, whichever others are stopped by then. */
+export function nodeStartOf(start: Start, seat: Parameters<typeof pinnedStart>[1]): NodeStart {
+  const { kind, flags, disks } = start;
+  if (kind === "cluster" || kind === "container") return { kind };
+  if (kind === "older service") return { kind: "service" };
+  const name = flags.find((flag) => flag.startsWith("--service="))?.split("=")[1] ?? "skyring";
+  const program = `${flags.includes("--system") ? "sudo " : ""}skyring service restart`;
+  const command = kind === "service"
+    ? shellCommand(program, [name], [])
+    : commandOf({ ...withSeat(start, seat), kind }).command;
+  return {
+    kind,
+    ...command.length <= reportedCommandCharactersMax && { command },
+    ...disks.length > 1 && { isShared: true },
+  };
 }
 
 /** How to restart the same nodes for a way of network access, and their ports afterwards. */

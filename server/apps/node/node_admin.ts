@@ -121,7 +121,9 @@ export function makeAdmin(
         seesAll: view.nodes().every(({ state }) => state === "alive"),
       }),
       "restart.now"(start) {
-        if (start.bootId === bootId) setTimeout(parts.restart, restartDelayMs);
+        if (start.bootId !== bootId) return;
+        parts.network.report.add(() => ({ restarts: true }));
+        setTimeout(parts.restart, restartDelayMs);
       },
       async "restart.job"({ node: only }) {
         const nodes = view.nodes().filter(({ id }) => id === (only ?? id));

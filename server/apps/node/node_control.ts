@@ -150,6 +150,10 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     peers: () => reachable(options),
     losses: (query) => lossesOf(lossPorts(options, query.signal), query),
     requestStart: (id) => startKilledNode(options, id),
+    waysToStart: async (id) => ({
+      start: options.network.healthFile.read().nodes[id]?.start,
+      isWaiting: await options.network.awaitsStart({ id, addresses: lastAddressesOf(options, id) }),
+    }),
     onKilled: options.health.noteKill,
     ...memberFacts(options),
   });
@@ -200,10 +204,13 @@ function memberFacts(
   };
 }
 
-function startKilledNode({ network, tokens }: NodeControlOptions, id: NodeId): Promise<void> {
-  const { netmap, healthFile } = network;
-  const { addresses = [] } = netmap.profileOf(id) ?? healthFile.read().nodes[id] ?? {};
-  const name = netmap.nameOf(id);
+function lastAddressesOf({ network }: NodeControlOptions, id: NodeId): readonly string[] {
+  return (network.netmap.profileOf(id) ?? network.healthFile.read().nodes[id])?.addresses ?? [];
+}
+
+function startKilledNode(options: NodeControlOptions, id: NodeId): Promise<void> {
+  const { network, tokens } = options;
+  const [name, addresses] = [network.netmap.nameOf(id), lastAddressesOf(options, id)];
   return requestStart({ id, name, addresses, tokens: [tokens.own, ...tokens.others] });
 }
 

@@ -35,10 +35,11 @@ import type { CredentialUpkeep } from "../../engine/access/revocation/credential
 import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
 import { recordKinds, subjectOf } from "../../engine/jobs/resets/record_kinds.ts";
 import { computerRecords } from "../../engine/access/people/computer_records.ts";
-import { isStartedByHand } from "../launch/start_command.ts";
+import { isStartedByHand, nodeStartOf, startOf } from "../launch/start_command.ts";
 
 /** The health report of a node, with its loops. */
-export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange" | "noteKill"> {
+export interface NodeHealth
+  extends PoolHealth, Pick<HealthWatch, "roomChange" | "noteKill" | "lastRepair"> {
   readonly workers: Readonly<Record<"health" | "notify", WorkerOptions>>;
   /** Loads the records that reports need, so that they never wait for the disk. */
   preload(): void;
@@ -104,6 +105,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     }),
   });
   const isManual = isStartedByHand(config);
+  const start = nodeStartOf(startOf(config), { folder: seat.lock.folder, port: seat.port });
   const notifier = makeNotifier(parts, watch);
   report.add(() => watch.ownReport());
   report.add(() => taskReport(parts));
@@ -114,6 +116,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     noRelay: config.noRelay || undefined,
     needsDns: needsDns(parts) || undefined,
     staleReads: config.staleReads,
+    start,
     noService: isManual && network.host.addresses().some(isOnNetwork) || undefined,
   }));
   report.add(() => ({ metadataMax: Math.floor(engines.store.use().metadataBytesMax) }));
@@ -122,9 +125,10 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     report: () => withAdvice(watch.report(), parts),
     recentReport: () => withAdvice(watch.recentReport(), parts),
     outage: () => watch.outage(),
+    lastRepair: () => watch.lastRepair(),
     noteKill: (id, by) => watch.noteKill(id, by),
     roomChange: (id, capacity) => watch.roomChange(id, capacity),
-    accept: (isOn) => watch.accept(isOn),
+    accept: (isOn, code) => watch.accept(isOn, code),
     workers: { health: watch.worker(), notify: notifier.worker() },
     preload() {
       for (const load of [backups, computers, earlyPurges, jobs, renames]) load();

@@ -131,6 +131,7 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
     parts.health.workers.notify,
     createHistoryWorker({
       history: parts.history,
+      repair: parts.health.lastRepair,
       nodes: view.nodes,
       roster: netmap.roster,
       settled: () => copiesKnown({ status: view.status, nodes: view.nodes, now: Date.now }),

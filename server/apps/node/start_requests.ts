@@ -11,7 +11,12 @@
 
 import { connect, createServer, type Socket } from "node:net";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type Challenge, newChallenge, TokenProver } from "../../api/http/token_proof.ts";
+import {
+  type Challenge,
+  isChallenge,
+  newChallenge,
+  TokenProver,
+} from "../../api/http/token_proof.ts";
 import {
   dialableAddress,
   hostOf,
@@ -22,6 +27,8 @@ import {
 import type { Log } from "../../platform/work/log.ts";
 
 const exchangeMsMax = 20_000;
+/** A page waits for the answer of a probe. */
+const probeMsMax = 1_000;
 const lineCharactersMax = 1_024;
 const connectionsMax = 64;
 
@@ -72,6 +79,26 @@ export async function listenForStart(
     for (const socket of sockets) socket.destroy();
     return new Promise((resolve) => server.close(resolve));
   };
+}
+
+/** Whether a killed node is waiting for requestStart(). It stays down. */
+export async function awaitsStart(
+  { id, addresses }: Pick<StartRequest, "id" | "addresses">,
+): Promise<boolean> {
+  const sockets = endpointsOf(addresses).map((endpoint) => connect(endpoint));
+  const closeAll = () => sockets.forEach((socket) => socket.destroy());
+  const timer = setTimeout(closeAll, probeMsMax);
+  const replies = await Promise.all(sockets.map(async (socket) => {
+    const lines = readLines(socket);
+    socket.write(`${greetingFor(id)}\n`);
+    // Another node may have taken the port, and answers in its own protocol.
+    const isWaiting = isChallenge((await lines.next()).value ?? "");
+    if (isWaiting) closeAll();
+    return isWaiting;
+  }));
+  clearTimeout(timer);
+  closeAll();
+  return replies.includes(true);
 }
 
 /** Asks a killed node to start. @throws {SkyringError} conflict */

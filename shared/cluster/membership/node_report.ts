@@ -31,6 +31,8 @@ export const reportedTabCharactersMax = 24;
 export const reportedBootCharacters = 8;
 /** Characters of the name of a damaged record. */
 export const reportedRecordCharactersMax = 80;
+/** Characters of the command that starts a node. */
+export const reportedCommandCharactersMax = 400;
 /** Crowd links that a report names. */
 export const reportedCrowdsMax = 4;
 
@@ -54,10 +56,27 @@ export const acceptanceShape = v.object({
   epoch: count,
   /** A hash of the members and their zones; "" when the owner took the decision back. */
   members: v.pipe(v.string(), v.maxLength(16)),
+  /** Limits it to these problem codes, and to the nodes that were removed until this epoch. */
+  only: v.optional(v.object({
+    codes: v.pipe(v.array(v.pipe(v.string(), v.maxLength(32))), v.maxLength(16), v.readonly()),
+    epoch: count,
+  })),
 });
 
 /** See `acceptanceShape`. */
 export type Acceptance = Readonly<v.InferOutput<typeof acceptanceShape>>;
+
+/** How to start a member again on its machine. It has no secrets. */
+export const nodeStartShape = v.object({
+  kind: v.picklist(["terminal", "service", "container", "cluster"]),
+  /** Absent if the node does not know it, or it is too long. */
+  command: v.optional(v.pipe(v.string(), v.maxLength(reportedCommandCharactersMax))),
+  /** Whether the command also starts the nodes of other disks. */
+  isShared: v.optional(v.boolean()),
+});
+
+/** See `nodeStartShape`. */
+export type NodeStart = Readonly<v.InferOutput<typeof nodeStartShape>>;
 
 const namedTab = v.object({
   /** As tabMark(). */
@@ -180,6 +199,9 @@ export const nodeReportShape = v.object({
   links: fact(v.object({ relayed: nodes, direct: nodes })),
   /** Present if it listens on a network, and no service manager has started it. */
   noService: fact(v.literal(true)),
+  start: fact(nodeStartShape),
+  /** Present from a request to restart until the node has stopped. */
+  restarts: fact(v.literal(true)),
   /** Present with --no-relay. */
   noRelay: fact(v.literal(true)),
   /** Present with --https; "lan" if its own addresses have HTTPS too. It then has no `mdns`. */

@@ -6,8 +6,14 @@
 
 import type { Arrival } from "../../names/recent_changes.ts";
 import { isOwnName } from "../../names/own_names.ts";
-import { replicasDefault } from "../../base/limits.ts";
 import type { Liveness } from "./status.ts";
+
+/** The repair that has healed a pool: its blocks, its duration and its end. */
+export interface FinishedRepair {
+  readonly blocks: number;
+  readonly ms: number;
+  readonly at: number;
+}
 
 /** Times in ms since the epoch; null while it goes on. */
 export type Incident =
@@ -18,8 +24,8 @@ export type Incident =
     readonly until: number | null;
     /** When the pool gave the node up. */
     readonly expelledAt: number | null;
-    /** Blocks that got their copies back afterwards, and when the last one had them. */
-    readonly repaired: { readonly blocks: number; readonly at: number } | null;
+    /** The repair that followed. Of nodes that were lost together, only the last one has it. */
+    readonly repaired: FinishedRepair | null;
   }
   | { readonly kind: "joined"; readonly name: string; readonly from: number }
   | { readonly kind: "revoked"; readonly name: string; readonly until: number }
@@ -50,8 +56,10 @@ export interface PoolMoment {
     readonly state: Liveness;
     readonly isLeaving: boolean;
   }[];
-  /** Blocks with too few copies, and the copies of the weakest block; null while not known. */
-  readonly copies: { readonly short: number; readonly least: number } | null;
+  /** The copies of the weakest block; null while not known. */
+  readonly copies: { readonly least: number } | null;
+  /** The repair of the last outage, as the overview reports it. */
+  readonly repair?: FinishedRepair | undefined;
 }
 
 /** One minute. `least` is null if the copies were never known in it. */
@@ -96,7 +104,6 @@ export class PoolHistory {
   #isFirst = true;
   /** The last expelled node, whose copies are still being made again. */
   #repairing: Writable<"away"> | null = null;
-  #mostShort = 0;
   #revocations = 0;
 
   /** Incidents, the last one first. */
@@ -158,7 +165,7 @@ export class PoolHistory {
   }
 
   /** Compares the pool with the moment before. */
-  look({ now, nodes, copies, revocations = 0 }: PoolMoment): void {
+  look({ now, nodes, copies, repair, revocations = 0 }: PoolMoment): void {
     const before = this.#minutes.at(-1);
     const minute = this.#minuteOf(now);
     const least = copies === null ? minute.least : Math.min(minute.least ?? Infinity, copies.least);
@@ -173,9 +180,7 @@ export class PoolHistory {
     }
     this.#revocations = revocations;
     this.#isFirst = nodes.length === 0 && this.#isFirst;
-    // A smaller pool wants fewer copies, so none lacks although none was made.
-    if (nodes.length < replicasDefault) this.#repairing = null;
-    this.#followRepair(copies?.short, now);
+    if (repair !== undefined) this.#noteRepair(repair);
     if (isNews) this.#onMinute(minute.from);
   }
 
@@ -233,15 +238,11 @@ export class PoolHistory {
     this.#repairing = incident;
   }
 
-  #followRepair(short: number | undefined, now: number): void {
-    if (short === undefined) return;
-    this.#mostShort = Math.max(this.#mostShort, short);
-    if (short > 0) return;
-    if (this.#repairing !== null && this.#mostShort > 0) {
-      this.#repairing.repaired = { blocks: this.#mostShort, at: now };
-    }
+  #noteRepair(repair: FinishedRepair): void {
+    const incident = this.#repairing;
+    if (incident === null || repair.at < incident.from) return;
+    incident.repaired = repair;
     this.#repairing = null;
-    this.#mostShort = 0;
   }
 
   #minuteOf(now: number) {

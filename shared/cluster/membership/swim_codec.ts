@@ -194,16 +194,18 @@ const profileShape = v.object({
 const addressesMin = 4;
 
 /**
- * A profile as bytes. If it is too long, its last addresses are left out, and the details of its
- * report. The rest of the report goes before the first address does, since nobody could dial the
- * member without one.
+ * A profile as bytes. If it is too long, its start command is omitted, then its last addresses and
+ * the details of its report. The rest of the report goes before the first address does, since
+ * nobody could dial the member without one.
  * @throws {SkyringError} too_large
  */
 export function encodeProfile(facts: Profile): Uint8Array {
   const { report, ...plain } = facts;
+  const { start: _start, ...health } = report ?? {};
   const forms: [Profile, number][] = report === undefined ? [] : [
-    [facts, addressesMin],
-    [{ ...plain, report: briefReport(report) }, 1],
+    [facts, Infinity],
+    [{ ...plain, report: health }, addressesMin],
+    [{ ...plain, report: briefReport(health) }, 1],
   ];
   const all = Math.min(16, facts.addresses.length);
   for (const [told, least] of [...forms, [plain, 0] as const]) {

@@ -119,6 +119,11 @@ export const planShape = v.pipe(
 export interface RoomChange {
   readonly roomBytes: number;
   readonly roomAfterBytes: number;
+  /** For a new capacity: about how many bytes the node will take from the others. */
+  readonly gainedBytes?: number;
+  /** For a leave: the copies that files should have, and the nodes that some need, if more. */
+  readonly copiesWanted?: number;
+  readonly nodesWanted?: number;
   /** Present if some blocks would then have two copies on one machine. */
   readonly colocation?: ColocationWarning;
 }

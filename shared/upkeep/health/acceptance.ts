@@ -4,6 +4,8 @@
 import { sha256Text, toHex } from "../../base/hash.ts";
 import type { Acceptance } from "../../cluster/membership/node_report.ts";
 import type { MemberFacts, PoolFacts } from "./facts.ts";
+import { isByDesign } from "./problem.ts";
+import { type ProblemCode, problemCodes } from "./problem_kinds.ts";
 
 interface Pool extends Pick<PoolFacts, "roster" | "acceptance"> {
   readonly members: readonly Pick<MemberFacts, "id" | "zone">[];
@@ -11,13 +13,21 @@ interface Pool extends Pick<PoolFacts, "roster" | "acceptance"> {
 
 const markLength = 12;
 
-/** The acceptance that follows the present one. With `isOn` false, it accepts nothing. */
-export function nextAcceptance(pool: Pool, isOn: boolean): Acceptance {
+/**
+ * The acceptance that follows the present one. With `isOn` false, it accepts nothing. With a
+ * `code`, it adds only that problem to the accepted ones.
+ */
+export function nextAcceptance(pool: Pool, isOn: boolean, code?: ProblemCode): Acceptance {
+  const epoch = isOn ? pool.roster?.epoch ?? 0 : 0;
+  const codes = problemCodes.filter(isByDesign)
+    .filter((one) => one === code || isProblemAccepted(pool, one));
+  const only = { codes, epoch: code === "node_expelled" ? epoch : acceptedEpochOf(pool) };
   return {
     version: (pool.acceptance?.version ?? 0) + 1,
     lineage: pool.roster?.lineage.slice(0, markLength) ?? "",
-    epoch: isOn ? pool.roster?.epoch ?? 0 : 0,
+    epoch,
     members: isOn ? markOf(pool) : "",
+    ...isOn && code !== undefined && { only },
   };
 }
 
@@ -43,19 +53,31 @@ export function newerAcceptance(
 ): Acceptance | undefined {
   if (one === undefined || other === undefined) return one ?? other;
   if (one.version !== other.version) return one.version > other.version ? one : other;
-  const textOf = ({ members, lineage, epoch }: Acceptance) => `${members} ${lineage} ${epoch}`;
+  // A node of 0.10.0 passes an acceptance on without `only`, so the one that has it wins.
+  const textOf = ({ members, lineage, epoch, only }: Acceptance) =>
+    `${members} ${lineage} ${epoch}${only ? ` ${only.epoch} ${only.codes}` : ""}`;
   return textOf(one) >= textOf(other) ? one : other;
 }
 
-/** Whether the owner has accepted the present members. */
-export function isPoolAccepted(pool: Pool): boolean {
-  return pool.acceptance !== undefined && pool.acceptance.members === markOf(pool);
+/** Whether the owner has accepted this problem of the pool's design, for the present members. */
+export function isProblemAccepted(pool: Pool, code: ProblemCode): boolean {
+  return isPoolAccepted(pool) && (pool.acceptance?.only?.codes.includes(code) ?? true);
 }
 
 /** Whether the owner has accepted the loss of the nodes that were expelled in this epoch. */
-export function isEpochAccepted({ acceptance, roster }: Pool, epoch: number): boolean {
-  return acceptance !== undefined && epoch <= acceptance.epoch &&
-    roster?.lineage.slice(0, markLength) === acceptance.lineage;
+export function isEpochAccepted(pool: Pool, epoch: number): boolean {
+  return epoch <= acceptedEpochOf(pool);
+}
+
+function acceptedEpochOf({ acceptance, roster }: Pool): number {
+  if (acceptance === undefined || roster?.lineage.slice(0, markLength) !== acceptance.lineage) {
+    return 0;
+  }
+  return acceptance.only?.epoch ?? acceptance.epoch;
+}
+
+function isPoolAccepted(pool: Pool): boolean {
+  return pool.acceptance !== undefined && pool.acceptance.members === markOf(pool);
 }
 
 function markOf({ members }: Pool): string {

@@ -5,7 +5,7 @@
 // Invariant: the status is "ok" only if every member answers and can write, every name has its
 // deciders, and the members have counted all copies of every block. What is not known is a problem.
 
-import { isEpochAccepted, isPoolAccepted } from "./acceptance.ts";
+import { isEpochAccepted, isProblemAccepted } from "./acceptance.ts";
 import { backupProblems } from "./backup_problems.ts";
 import { codeZoneProblems, narrowProblems } from "./code_problems.ts";
 import { copyProblems, designProblems, wellSummary } from "./copy_problems.ts";
@@ -46,7 +46,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
       ...numericAddresses(pool),
     ]
     : [];
-  const accepted = isPoolAccepted(facts) ? design : [];
+  const accepted = design.filter(({ code }) => isProblemAccepted(facts, code));
   const found = !isKnown ? [starting(facts)] : [
     ...memberProblems(pool),
     ...copyProblems(pool),

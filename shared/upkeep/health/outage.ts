@@ -11,13 +11,14 @@
 import { swimPeriodMs, swimSuspicionMinMs } from "../../base/limits.ts";
 import { isOlderRelease } from "../../base/version.ts";
 import { isGone } from "../../cluster/membership/status.ts";
-import { fullMark } from "../replication/copy_count.ts";
+import { enoughCopies, fullMark } from "../replication/copy_count.ts";
 import { isEpochAccepted } from "./acceptance.ts";
 import { isScanning, unreadableBlocks } from "./copy_problems.ts";
 import type { ExpelledNode, MemberFacts, PoolFacts } from "./facts.ts";
 import type { NamedNode } from "./problem.ts";
 import { isFull } from "./room.ts";
 import { brieflyMs, type Survey, surveyOf } from "./survey.ts";
+import type { FinishedRepair } from "../../cluster/membership/pool_history.ts";
 
 /** How long the stage `healed` is shown. */
 export const healedMs = 600_000;
@@ -44,11 +45,15 @@ export interface OutageFacts extends PoolFacts {
 export interface LostNode extends NamedNode {
   readonly state: "offline" | "removed" | "back";
   readonly wasStopped: boolean;
+  /** Whether it stopped for a restart that was requested, and is still expected back from it. */
+  readonly isRestarting?: boolean;
+  /** Whether the pool removed it, even if it has joined again since. */
+  readonly wasRemoved?: boolean;
   /** Whether an admin has revoked or forgotten it. */
   readonly isWrittenOff?: boolean;
   readonly killedBy: string | undefined;
   readonly since: number | undefined;
-  /** When it was removed, or came back. */
+  /** When the wait for it ended, by its removal or its return. */
   readonly until: number | undefined;
 }
 
@@ -242,23 +247,33 @@ function trackNodes(
   const nodes = new Map<string, LostNode>();
   for (const node of known) {
     const isMember = pool.members.some(({ id }) => id === node.id);
-    const state = isMember ? "back" : "removed";
     // A node that came back and then left the pool properly is no loss.
-    const isSame = state === node.state || node.state === "back";
+    if (!isMember && node.state === "back") continue;
     const until = node.state === "offline" ? pool.now : node.until;
-    nodes.set(node.id, isSame ? node : { ...node, state, until });
+    const wasRemoved = !isMember || node.state === "removed" || node.wasRemoved === true;
+    nodes.set(node.id, { ...node, state: isMember ? "back" : "removed", until, wasRemoved });
   }
-  for (const { id, name, state, lastSeenAt } of pool.offline) {
+  for (const { id, name, state, lastSeenAt, report } of pool.offline) {
     const before = known.find((node) => node.id === id && node.state === "offline");
     const killedBy = before?.killedBy ?? pool.killedBy(id);
     const failedAt = killedBy === undefined ? Math.max(lastSeenAt, pool.now - brieflyMs) : pool.now;
     const since = before ? before.since : isWatching ? failedAt : undefined;
     const wasStopped = state === "left";
-    nodes.set(id, { id, name, state: "offline", wasStopped, killedBy, since, until: undefined });
+    const isRestarting = wasStopped && report?.restarts === true &&
+      pool.now - (since ?? -Infinity) < restartMs;
+    const cause = { wasStopped, isRestarting, killedBy };
+    nodes.set(id, { id, name, state: "offline", ...cause, since, until: undefined });
   }
   for (const { id, name } of missed.filter(({ id }) => !nodes.has(id))) {
     const unobserved = { killedBy: undefined, since: undefined, until: undefined };
-    nodes.set(id, { id, name, state: "removed", wasStopped: false, ...unobserved });
+    nodes.set(id, {
+      id,
+      name,
+      state: "removed",
+      wasRemoved: true,
+      wasStopped: false,
+      ...unobserved,
+    });
   }
   const lost = new Set<string>(pool.roster?.lost);
   return [...nodes.values()].map((node) => ({ ...node, isWrittenOff: lost.has(node.id) }));
@@ -290,13 +305,13 @@ function obstacleOf(pool: Pool, { previous, nodes, isStalled }: Course): Obstacl
   const hasFailed = offline.some(({ id, state }) =>
     state === "dead" || pool.killedBy(id) !== undefined
   );
-  const isRestart = !hasFailed &&
+  const mayBeRestart = !hasFailed &&
     nodes.some(({ state, wasStopped, since = -Infinity }) =>
       wasStopped && state !== "removed" && pool.now - since < restartMs
     );
-  if (!isRestart && pool.lacksQuorum) return { kind: "no_quorum" };
+  if (!mayBeRestart && pool.lacksQuorum) return { kind: "no_quorum" };
   const blocks = unreadableBlocks(pool);
-  if (!isRestart && blocks > 0) return { kind: "unreadable", blocks };
+  if (!mayBeRestart && blocks > 0) return { kind: "unreadable", blocks };
   const online = members.length - offline.length;
   // An earlier removal is no obstacle if the remaining members are enough.
   const hasFewerThan = (count: number): boolean =>
@@ -344,11 +359,14 @@ function progressOf(
   { previous, nodes, stage, isRepairing }: Update & { readonly isRepairing: boolean },
 ): RepairProgress | undefined {
   // A node that fails takes more copies with it, and one that returns brings its own back.
+  // A pool that has become too small also lists its earlier removals, which lose nothing more.
+  const isTooSmall = pool.members.length < pool.needed;
   const isSameLoss = nodes.every(({ id, state }) =>
+    isTooSmall && state === "removed" ||
     previous?.nodes.some((old) => old.id === id && (old.state === state || state === "removed"))
   );
   const before = isSameLoss ? previous?.progress : undefined;
-  const short = isCounted(pool) ? pool.copies?.short : undefined;
+  const short = isCounted(pool) ? blocksToRepair(pool) : undefined;
   if (!isRepairing || before === undefined) {
     if (short === undefined) return before;
     return short > 0 ? { total: short, left: short } : undefined;
@@ -360,4 +378,24 @@ function progressOf(
   );
   const backlog = isBacklogKnown && pool.wanted > 0 ? pool.wanted : Infinity;
   return { ...before, left: Math.min(before.left, short ?? Infinity, backlog) };
+}
+
+/** A count expects no more copies than there are members, but the next member will fetch them. */
+function blocksToRepair({ copies, members: { length }, replicas }: Pool): number | undefined {
+  if (copies === undefined || length >= Math.min(replicas, enoughCopies)) return copies?.short;
+  return copies.blocks.slice(0, length + 1).reduce((sum, blocks) => sum + blocks);
+}
+
+/** Whether the pool only waits for requested restarts. */
+export function isRestart({ stage, nodes }: Outage): boolean {
+  return stage === "waiting" &&
+    nodes.every((node) => node.state !== "offline" || node.isRestarting);
+}
+
+/** Undefined until the pool has healed, and if no copy had to be recreated. */
+export function finishedRepairOf(outage: Outage | undefined): FinishedRepair | undefined {
+  if (outage?.stage !== "healed") return undefined;
+  const { progress, repairSince, healedAt: at } = outage;
+  if (progress === undefined || repairSince === undefined) return undefined;
+  return { blocks: progress.total, ms: at - repairSince, at };
 }

@@ -1,10 +1,17 @@
 // The sentences about an outage, for the dashboard and a node's terminal.
 
 import { agreeing } from "../../base/plurals.ts";
-import { counted, sinceText, whole } from "../../base/words.ts";
-import type { LostNode, Obstacle, Outage } from "./outage.ts";
+import { capital, counted, sinceText, whole } from "../../base/words.ts";
+import {
+  finishedRepairOf,
+  isRestart,
+  type LostNode,
+  type Obstacle,
+  type Outage,
+} from "./outage.ts";
 import { namesOf } from "./survey.ts";
 import { byButton, type Wording } from "./remedy.ts";
+import type { FinishedRepair } from "../../cluster/membership/pool_history.ts";
 
 /** The name of each stage. */
 export const stageWords = {
@@ -13,6 +20,11 @@ export const stageWords = {
   healed: "Healed",
   stuck: "Cannot heal",
 } as const;
+
+/** The name of an outage's stage, for a headline. */
+export function stageWordOf(outage: Outage): string {
+  return isRestart(outage) ? "Restarting" : stageWords[outage.stage];
+}
 
 const heal = [byButton("Run `skyring heal`.")];
 const dayMs = 86_400_000;
@@ -38,7 +50,9 @@ export function describeOutage(outage: Outage, viewer?: string): OutageWords {
       const hasFailed = offline.some((node) => !node.wasStopped && node.killedBy === undefined);
       const its = agreeing(offline.length, "its");
       return {
-        sentence: `${describeNodes(offline, viewer)} ${describeWait(outage.repairInMs)}`,
+        sentence: isRestart(outage)
+          ? `${namesOf(offline)} ${agreeing(offline.length, "is")} restarting.`
+          : `${describeNodes(offline, viewer)} ${describeWait(outage.repairInMs)}`,
         background: describeNodes(others, viewer),
         action: hasFailed ? `Check ${its} process, power and network connection.` : "",
       };
@@ -46,17 +60,22 @@ export function describeOutage(outage: Outage, viewer?: string): OutageWords {
     case "repairing":
       return { sentence: describeRepair(outage), background, action: "" };
     case "healed": {
-      const { progress, repairSince, healedAt, copies } = outage;
-      const repair = progress === undefined || repairSince === undefined
-        ? ""
-        : ` The missing copies of ${counted(progress.total, "block")} were recreated in ` +
-          `${sinceText(healedAt - repairSince)}.`;
-      const sentence = `Every file has ${copies ?? "all its"} copies again.`;
-      return { sentence, background: background + repair, action: "" };
+      const repair = finishedRepairOf(outage);
+      return {
+        sentence: `Every file has ${outage.copies ?? "all its"} copies again.`,
+        background: [background, repair && `${capital(describeFinished(repair))}.`]
+          .filter(Boolean).join(" "),
+        action: "",
+      };
     }
     case "stuck":
       return { ...describeObstacle(outage.obstacle, nodes), background };
   }
+}
+
+/** A finished repair, as a clause. */
+export function describeFinished({ blocks, ms }: FinishedRepair): string {
+  return `the missing copies of ${counted(blocks, "block")} were recreated in ${sinceText(ms)}`;
 }
 
 /** The time left of a countdown. A wait of a week starts at 7 days, not at 6. */

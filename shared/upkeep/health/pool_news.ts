@@ -4,8 +4,8 @@
 import { idEnding } from "../../base/ids.ts";
 import { counted, listed } from "../../base/words.ts";
 import type { NodeSnapshot } from "../../cluster/membership/status.ts";
-import { describeOutage, stageWords } from "./outage_words.ts";
-import type { Outage } from "./outage.ts";
+import { describeOutage, stageWordOf } from "./outage_words.ts";
+import { isRestart, type Outage } from "./outage.ts";
 import { type HealthReport, isByDesign, isFault, isOfOutage, type Problem } from "./problem.ts";
 import { plainText } from "./remedy.ts";
 
@@ -92,7 +92,7 @@ export class PoolNews {
     if (!isDue) return [];
     this.#toldStage = isHealed ? undefined : key;
     const { sentence, background, action } = describeOutage(outage);
-    const parts = [`${stageWords[outage.stage]}:`, sentence, background, plainText(action)];
+    const parts = [`${stageWordOf(outage)}:`, sentence, background, plainText(action)];
     return [parts.filter((part) => part !== "").join(" ")];
   }
 
@@ -130,7 +130,11 @@ export class PoolNews {
 /** Changes with the stage, and with the nodes that the pool is waiting for. */
 function stageKeyOf(outage: Outage): string {
   const offline = outage.nodes.filter(({ state }) => state === "offline").map(({ id }) => id);
-  return [outage.stage, ...outage.stage === "stuck" ? [outage.obstacle.kind] : offline].join(" ");
+  return [
+    outage.stage,
+    isRestart(outage),
+    ...outage.stage === "stuck" ? [outage.obstacle.kind] : offline,
+  ].join(" ");
 }
 
 /** A member goes by the end of its id until its profile has come. */

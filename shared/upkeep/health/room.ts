@@ -52,6 +52,17 @@ export function freeRoomAfter(now: Room, then: Parameters<typeof roomOf>[0]): nu
   return Math.max(0, roomOf({ ...then, members }).free - now.used);
 }
 
+/** Of the blocks that a member does not own `now`, the part that it owns `then`: 0 to 1. */
+export function gainedShare(
+  id: string,
+  { now, then }: Readonly<Record<"now" | "then", Pick<PoolFacts, "layout" | "codes">>>,
+): number {
+  const loadIn = ({ layout, codes }: typeof now): number =>
+    (codes.find(({ folders }) => folders.includes(""))?.layout ?? layout).loads.get(id) ?? 0;
+  const [before, after] = [loadIn(now), loadIn(then)];
+  return after > before ? Math.min(1, (after - before) / (1 - before)) : 0;
+}
+
 /** Whether a member takes no more blocks. */
 export function isFull({ phase, report }: MemberFacts): boolean {
   return phase.phase === "full" || report?.diskFull === true;

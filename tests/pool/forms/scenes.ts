@@ -271,7 +271,7 @@ export const scenes: readonly Scene[] = [{
     const { id } = dead.running;
     dead.kill();
     await waitFor(15_000);
-    return { admin: ["/", `/ui/node/start?node=${id}`, `/ui/node?node=${id}&order=forget`] };
+    return { admin: ["/", `/ui/node?node=${id}&order=forget`] };
   },
 }, {
   name: "a running job",

@@ -157,7 +157,7 @@ Deno.test("headlineOf() tells how far a leave has come", () => {
   const phase = { phase: "leaving" as const, since: now, because: "" };
   const headline = headlineOf(view({ of: { c: { phase } } }, { jobs: [handOver] }));
   assert.equal(headline.sentence, "c is moving its copies to other nodes.");
-  assert.match(plainText(headline.because), /So far 130 of 1,901, 14 s left\.$/);
+  assert.match(plainText(headline.because), /So far 130 of 1,901 blocks checked, 14 s left\.$/);
 });
 
 Deno.test("createSteadyHeadline() hides a moment of counting, but no bad news", () => {

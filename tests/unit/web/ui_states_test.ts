@@ -45,7 +45,7 @@ Deno.test("copies are not known, not none, before this node has heard from the o
   assert.ok(!/<b>Offline<\/b>/.test(nodes));
   const settled = createFixture();
   await put(settled);
-  assert.ok(!(await (await settled.ask("/ui/files")).text()).includes("not known yet"));
+  assert.ok(!(await (await settled.ask("/ui/files")).text()).includes(">not known yet<"));
   assert.match(await (await settled.ask("/ui/nodes")).text(), /<b>Offline<\/b>/);
 });
 
@@ -99,8 +99,8 @@ Deno.test("the page of a node has what the node itself tells, and works for a si
   const dead = await page("node-2");
   assert.match(dead, /node-2 is not responding\..*Stop or remove…/s);
   assert.doesNotMatch(dead, /Next blocks to fetch/);
-  assert.match(dead, /Start it again.*deno task node.*systemctl.*docker restart/s);
-  assert.doesNotMatch(alive, /Start it again/);
+  assert.match(dead, /href="\/ui\/node\/start\?node=[^>]*>Start…/);
+  assert.doesNotMatch(alive, /Start…/);
   const none = await ask("/ui/nodes/node-3");
   assert.equal(none.status, 404);
   assert.match(await none.text(), /may have left the pool/);
@@ -191,17 +191,20 @@ Deno.test("a folder has at least the copies of the pool's weakest block", async 
     jobs: [],
     holds: [],
     nodes: 3,
-    room: 1,
+    space: { bytes: 1 },
     copiesKnown: true,
     writable: true,
     folders: [folder],
     level: { rows: 1, files: 2, bytes: 5, isWhole: true },
   };
-  const shown = async (copies: FilesView["copies"]) =>
-    String(await FilesPart({ view: { ...base, copies } }));
+  const shown = async (copies: FilesView["copies"], availability: string | null = null) =>
+    String(await FilesPart({ view: { ...base, copies, availability } }));
   assert.match(await shown({ short: 0, least: 3 }), /Every block .* all its copies.*>all</s);
-  assert.match(await shown({ short: 4, least: 2 }), /too few copies now.*>at least 2</s);
-  assert.match(await shown({ short: 4, least: 0 }), /may be unreadable.*>see inside</s);
+  assert.match(
+    await shown({ short: 4, least: 2 }, "Readable."),
+    /Readable\. .*too few copies now.*>at least 2</s,
+  );
+  assert.match(await shown({ short: 4, least: 0 }, "Unreadable."), /Unreadable\..*>see inside</s);
   assert.match(await shown(null), /The copies are being counted.*>counting…</s);
 });
 

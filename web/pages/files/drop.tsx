@@ -2,10 +2,9 @@
 // Without script, a plain form takes its place.
 
 import type { Child } from "hono/jsx";
-import { formatSize } from "../../../shared/base/units.ts";
-import { counted } from "../base/words.ts";
 import { buttonForm, Form } from "../base/form.tsx";
 import { uploadForm } from "./list_forms.ts";
+import { describeFreeSpace, type FreeSpace } from "../../../shared/files/space_usage.ts";
 
 /** Opens the file dialog. controls.ts enables it once the scripts have loaded. */
 export function UploadButton({ children }: { readonly children?: Child }) {
@@ -17,20 +16,14 @@ export function UploadButton({ children }: { readonly children?: Child }) {
 }
 
 /** The place. `children` are further orders beside its buttons. */
-export function Drop({ folder, nodes, room, writable, lacksScripts, children }: {
+export function Drop({ folder, space, writable, lacksScripts, children }: {
   /** The folder into which files go, with its slash, or "". */
   readonly folder: string;
-  /** undefined for a visitor who is told nothing of copies. */
-  readonly nodes: number | undefined;
-  /** Free bytes for new files, after their copies. */
-  readonly room: number;
+  readonly space: FreeSpace;
   readonly writable: boolean;
   readonly lacksScripts?: boolean | undefined;
   readonly children?: Child;
 }) {
-  const copies = nodes === undefined
-    ? ""
-    : `, with ${counted(Math.min(3, Math.max(1, nodes)), "copy")} of each file`;
   const plainForm = (
     <Form {...buttonForm(uploadForm, { folder })} look="acts">
       <input type="file" name="file" aria-label="Files to upload" multiple required />
@@ -46,12 +39,20 @@ export function Drop({ folder, nodes, room, writable, lacksScripts, children }: 
         </button>
         {children}
       </div>
-      <span class={writable ? "hide-s" : undefined}>
-        {writable
-          ? `Or drop files anywhere on this page. ${formatSize(room)} is free${copies}.`
-          : "Uploads are unavailable because too few nodes are responding."}
+      <span id={dropHintId} class={writable ? "hide-s" : undefined}>
+        {dropHint(space, writable)}
       </span>
       {lacksScripts ? plainForm : <noscript>{plainForm}</noscript>}
     </section>
   );
+}
+
+/** The ID of the line beside the buttons. */
+export const dropHintId = "drop-hint";
+
+/** The text of that line. */
+export function dropHint(space: FreeSpace, writable: boolean): string {
+  return writable
+    ? `Or drop files anywhere on this page. ${describeFreeSpace(space)}`
+    : "Uploads are unavailable because too few nodes are responding.";
 }

@@ -20,7 +20,7 @@ import { AttachedSection, PausedNotice, Reach } from "./attachments.tsx";
 import { sharingHref } from "./share_mark.tsx";
 import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import { newTextName } from "./edit.tsx";
-import { Drop } from "./drop.tsx";
+import { Drop, dropHint, dropHintId } from "./drop.tsx";
 import { FileJobNotice } from "./job.tsx";
 import { type FrameView, Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { EarlierTimes, HoldNotices } from "./times.tsx";
@@ -62,12 +62,12 @@ export function FilesPage(
     >
       <FolderHead view={view} frame={frame} />
       <div class="file-tools">
-        {view.may.write && (
+        {view.space && (
           <Drop
             {...view}
             lacksScripts={frame.lacksScripts}
             folder={folder}
-            nodes={home === undefined ? view.nodes : undefined}
+            space={view.space}
           >
             <details class="menu">
               <summary class="btn">New…</summary>
@@ -249,6 +249,18 @@ function partOf({ prefix, query, cursor, order, look, isGrid, from }: FilesView)
   return filesHref(place, "/ui/part/files");
 }
 
+/** The answer to a poll. The free space is shown outside the list. */
+export function FilesUpdate({ view }: { readonly view: FilesView }) {
+  return (
+    <>
+      <FilesPart view={view} />
+      {view.space && (
+        <span id={dropHintId} hx-swap-oob="innerMorph">{dropHint(view.space, view.writable)}</span>
+      )}
+    </>
+  );
+}
+
 /** The part that a poll replaces. */
 export function FilesPart({ view }: { readonly view: FilesView }) {
   const { items } = view;
@@ -333,19 +345,16 @@ function filesSentence(view: FilesView): string {
     : `${capital(many)} ${agreeing(level.files, "begins")} with “${prefix}”, ${size}.`;
 }
 
-function copiesSentence({ copiesKnown, copies, nodes }: FilesView): string {
+function copiesSentence({ copiesKnown, copies, availability, nodes }: FilesView): string {
   if (!copiesKnown) {
     return "Copy counts are not available yet, because this node has just started.";
   }
+  if (copies?.short) return `${availability ?? ""} Some blocks have too few copies now.`.trim();
+  if (availability !== null) return availability;
   if (copies === null) return "The copies are being counted.";
-  if (copies.short === 0) {
-    return nodes < replicasDefault
-      ? `With ${counted(nodes, "node")}, a file can have at most ${counted(nodes, "copy")}.`
-      : "Every block of the pool has all its copies.";
-  }
-  return copies.least > 0
-    ? "Every file can be read, but some blocks of the pool have too few copies now."
-    : "Some blocks have no available copy, so some files may be unreadable.";
+  return nodes < replicasDefault
+    ? `With ${counted(nodes, "node")}, a file can have at most ${counted(nodes, "copy")}.`
+    : "Every block of the pool has all its copies.";
 }
 
 function NoFiles({ view }: { readonly view: FilesView }) {

@@ -7,6 +7,7 @@ import type { FolderRow, LevelOrder } from "../../../shared/names/folder_level.t
 import type { FileRow, ListView } from "../base/pool_view.ts";
 import type { People } from "../base/words.ts";
 import type { ShownHold } from "./times.tsx";
+import type { FreeSpace } from "../../../shared/files/space_usage.ts";
 
 /** Rows on one page of a level. */
 export const pageRows = 100;
@@ -51,6 +52,8 @@ export interface FilesView extends ListView<FileRow> {
   readonly from: number;
   /** Blocks of the pool with too few copies, and those of its weakest block; null: not counted. */
   readonly copies: { readonly short: number; readonly least: number } | null;
+  /** Whether files can be read and written; null while no node and no copy is missing. */
+  readonly availability: string | null;
   /** What opens the rows to others, by the name of each such row. */
   readonly shares: ReadonlyMap<string, RowShares>;
   /** The visitor, if they are a user. */
@@ -59,9 +62,9 @@ export interface FilesView extends ListView<FileRow> {
   readonly holds: readonly ShownHold[];
   /** The unfinished jobs that the visitor has started. */
   readonly jobs: readonly JobSnapshot[];
-  /** The number of nodes, and the free bytes for new files, after copies. */
   readonly nodes: number;
-  readonly room: number;
+  /** Undefined if the visitor cannot upload here. */
+  readonly space: FreeSpace | undefined;
   /** Whether copies could be counted. Right after its start, a node cannot ask the others. */
   readonly copiesKnown: boolean;
   readonly writable: boolean;

@@ -3,7 +3,7 @@
 import { folderOf } from "../../../shared/base/name.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { foldersOf } from "../../../shared/files/lineage.ts";
-import { totalSpace } from "../../../shared/files/space_usage.ts";
+import { describeFreeSpace, totalSpace } from "../../../shared/files/space_usage.ts";
 import { formWords } from "../../../shared/upkeep/policies/form.ts";
 import { bar } from "../../charts/bar.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
@@ -70,10 +70,10 @@ export function SpacePage({ view, frame }: PageProps<SpaceView>) {
   );
 }
 
-function freeSpaceText({ disks, quota }: SpaceView): string | undefined {
+function freeSpaceText({ disks, free: space }: SpaceView): string | undefined {
   if (disks === undefined) {
-    return quota && `${formatSize(quota.left)} of the quota is free. ` +
-        "Earlier versions and the trash do not count toward it.";
+    const note = space?.quota ? " Earlier versions and the trash do not count toward a quota." : "";
+    return space && describeFreeSpace(space) + note;
   }
   const { free, need, copies } = disks.room;
   return `That includes every copy. Another ${formatSize(free)} of files will fit, with ` +

@@ -68,7 +68,9 @@ export function UsageTable({ view }: { readonly view: SpaceView }) {
 function DiskRows({ disks, view }: { readonly disks: DiskUsage; readonly view: SpaceView }) {
   const { used, bytes, unusedBytes, isEstimate, dueAt, uncountedNodes } = disks;
   const rest = used - totalSpace(bytes) - unusedBytes;
-  const due = dueAt > view.now
+  const due = disks.isConverting
+    ? "The running conversion deletes them when it ends."
+    : dueAt > view.now
     ? (
       <>
         The last are due <Until at={dueAt} now={view.now} />.

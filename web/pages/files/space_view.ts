@@ -1,6 +1,6 @@
 // The data for the "Space" page.
 
-import type { FolderSpace, SpaceBytes } from "../../../shared/files/space_usage.ts";
+import type { FolderSpace, FreeSpace, SpaceBytes } from "../../../shared/files/space_usage.ts";
 import type { Room } from "../../../shared/upkeep/health/problem.ts";
 
 /** The space on the nodes' disks. `used`, `capacity` and `room` are the overview's figures. */
@@ -15,6 +15,8 @@ export interface DiskUsage {
   readonly isEstimate: boolean;
   /** When the last unused block is due for deletion. */
   readonly dueAt: number;
+  /** Whether a conversion is running, which ends by deleting the unused blocks. */
+  readonly isConverting: boolean;
   /** The nodes that have not reported their unused blocks. */
   readonly uncountedNodes: readonly string[];
 }
@@ -29,7 +31,8 @@ export interface SpaceView extends FolderSpace {
   /** The folders that a member has inherited from removed users. */
   readonly inherited: readonly string[];
   readonly retentionMs: number;
-  readonly quota: { readonly used: number; readonly left: number } | undefined;
+  /** Undefined while the index is incomplete. */
+  readonly free: FreeSpace | undefined;
   /** Set only for the whole pool. */
   readonly disks: DiskUsage | undefined;
 }

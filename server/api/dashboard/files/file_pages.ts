@@ -3,7 +3,7 @@
 import { reaches } from "../../../../shared/access/address/reach.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { FileGone, FilePage, FilePart } from "../../../../web/pages/files/file.tsx";
-import { FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
+import { FilesPage, FilesUpdate } from "../../../../web/pages/files/files.tsx";
 import { mayBeOutdated } from "../views/file_views.ts";
 import { RowMenuPage } from "../../../../web/pages/files/row_menu.tsx";
 import { may } from "../../../../shared/access/people/rights.ts";
@@ -34,7 +34,7 @@ export function routeFilePages(app: App, ui: Ui): void {
   });
   openTo(app, "member").get("/ui/part/files", async ({ req }) => {
     return await redirectIfRenamed(ui, req.raw) ??
-      await part(req.raw, FilesPart({ view: await files.list(req.raw) }));
+      await part(req.raw, FilesUpdate({ view: await files.list(req.raw) }));
   });
   openTo(app, "member").get("/ui/files/location", async ({ req }) => {
     const [folder = "", text] = [req.query("folder"), req.query("since")];

@@ -19,6 +19,7 @@ import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { discardUploadsForm, purgeSpaceForm } from "../../../../web/pages/files/past_forms.ts";
 import { type Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { serveForm } from "../base/serve_form.ts";
+import { freeSpaceIn } from "../../app/free_space.ts";
 
 /** How long the page waits for a node's count of unused blocks. */
 const nodeWaitMs = 3_000;
@@ -88,12 +89,9 @@ function folderToChange(services: Services, name: string | undefined): string {
 }
 
 async function spaceView(services: Services, folder: string): Promise<SpaceView> {
-  const { pool, caller, buckets, poolSettings } = services;
+  const { pool, caller, poolSettings } = services;
   const until = services.own.clock.cutoff();
   const space = await pool.space(folder);
-  const top = topFolderOf(folder);
-  // A quota's usage would wait for the index to be complete.
-  const showsQuota = top !== undefined && folder === `${top}/` && space.isWhole;
   return {
     ...space,
     now: services.now(),
@@ -102,7 +100,8 @@ async function spaceView(services: Services, folder: string): Promise<SpaceView>
     home: homeOf(caller),
     inherited: caller.inherited ?? [],
     retentionMs: poolSettings.get("keep-versions"),
-    quota: showsQuota ? await buckets.quotaOf(top) : undefined,
+    // A quota's usage would wait for the index to be complete.
+    free: space.isWhole ? await freeSpaceIn(services, folder) : undefined,
     disks: folder === "" ? await diskUsage(services, space) : undefined,
   };
 }
@@ -118,11 +117,14 @@ async function diskUsage(services: Services, { forms }: FolderSpace): Promise<Di
   return {
     used: nodes.reduce((sum, { used }) => sum + used, 0),
     capacity: nodes.reduce((sum, { capacity }) => sum + capacity, 0),
-    room: services.health.report().room,
+    room: services.health.recentReport().room,
     bytes: spaceOnDisks(forms, nodes.filter(({ capacity }) => capacity > 0).length),
     unusedBytes: unused.reduce((sum, { bytes }) => sum + bytes, 0),
     isEstimate: unused.some(({ isEstimate }) => isEstimate),
     dueAt: Math.max(0, ...unused.map(({ dueAt }) => dueAt)),
+    isConverting: services.policies.known().items.some(({ conversion }) =>
+      conversion?.isStopped === false
+    ),
     uncountedNodes: nodes.filter((_, index) => !replies[index]).map(({ name }) => name),
   };
 }

@@ -35,6 +35,7 @@ import {
 import { acceptForm } from "../../../../web/pages/pool/nodes/remedies.tsx";
 import { atField } from "../base/form_values.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
+import { reachOf } from "../../../../shared/access/address/reach.ts";
 
 /** How long a page waits for the job of `forget` before it shows the job's progress instead. */
 const forgetWaitMs = { preview: 2_000, order: 10_000 } as const;
@@ -56,7 +57,8 @@ export function routeOrders(app: App, ui: Ui): void {
       // A request for the plan alone keeps the slider, or the running check.
       const isPlanOnly = req.header("hx-target")?.endsWith("plan") === true;
       const asked = { actions, kind, node, size, stopHref, isPlanOnly };
-      return OrderPage({ view: await preview(ui, asked), frame });
+      const standIn = standInFor(node, ui.services.nodes());
+      return OrderPage({ view: { ...await preview(ui, asked), standIn }, frame });
     }));
   for (const kind of orderKinds) {
     serveForm(app, {
@@ -70,11 +72,12 @@ export function routeOrders(app: App, ui: Ui): void {
     spec: resizePlanForm,
     run: ({ values: { size } }) => Promise.resolve({ query: { size } }),
   });
-  app.get(
-    startPath,
-    ({ req }) =>
-      page(ui, req.raw, (frame) => StartPage({ frame, view: nodeOf(ui, req.query("node") ?? "") })),
-  );
+  app.get(startPath, ({ req }) =>
+    page(ui, req.raw, async (frame) => {
+      const node = nodeOf(ui, req.query("node") ?? "");
+      const ways = node.state === "alive" ? undefined : await actions.waysToStart(node.id);
+      return StartPage({ frame, view: { node, ...ways } });
+    }));
   serveForm(app, {
     ui,
     spec: startForm,
@@ -86,7 +89,8 @@ export function routeOrders(app: App, ui: Ui): void {
   serveForm(app, {
     ui,
     spec: acceptForm,
-    run: ({ values }) => ui.services.health.accept(values.accepts).then(() => ({})),
+    run: ({ values: { accepts, code } }) =>
+      ui.services.health.accept(accepts, code || undefined).then(() => ({})),
   });
 }
 
@@ -94,6 +98,15 @@ export function routeOrders(app: App, ui: Ui): void {
 function stopHrefOf(node: NodeSnapshot, pool: PoolView): string {
   const process = processOf(node, pool);
   return process === undefined ? orderHref(node.id, "stop") : clusterHref("stop", process.name);
+}
+
+/** A loopback address leads to another node only for a visitor on the same machine. */
+function standInFor(node: NodeSnapshot, nodes: readonly NodeSnapshot[]): OrderView["standIn"] {
+  return nodes.flatMap(({ id, name, state, zone, http }) => {
+    const url = URL.parse(http ?? "");
+    if (id === node.id || state !== "alive" || !url?.protocol.startsWith("http")) return [];
+    return zone === node.zone || reachOf(url.origin) !== "machine" ? { name, url: url.origin } : [];
+  })[0];
 }
 
 function nodeOf(ui: Ui, asked: string): NodeSnapshot {

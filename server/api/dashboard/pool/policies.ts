@@ -17,19 +17,23 @@ import type { App } from "../../app/routes.ts";
 import { page, part, refusalText, type Ui } from "../base/page_routes.ts";
 import { serveForm } from "../base/serve_form.ts";
 import { folderSuggestions } from "../base/typed_folders.ts";
+import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 
 const commonForms = ["2", "3", "2+1", "2+2", "3+2", "4+2", "6+3", "8+3"];
 
 /** Adds the pages. */
 export function routePolicyPages(app: App, ui: Ui): void {
-  const { policies, voters, nodeActions, nodes, now } = ui.services;
+  const { policies, voters, nodeActions, nodes, now, own } = ui.services;
+  const locked = () =>
+    [...own.localIndex(bucketRecords).all()].filter(({ value }) => value.lock !== undefined)
+      .map(({ id }) => `${id}/`);
   const read = (): PoliciesView => {
     const { items, usual } = policies.known();
     const ids = new Set(items.map(({ conversion }) => conversion?.job));
     const jobs = nodeActions.jobs().filter((job) =>
       ids.has(job.id) && (!jobEnded(job) || job.state === "failed")
     );
-    return { now: now(), items, usual, jobs };
+    return { now: now(), items, usual, jobs, locked: locked() };
   };
   const showPolicies = async (request: Request, refusal?: PoliciesPageView["refusal"]) => {
     const query = new URL(request.url).searchParams;
@@ -53,7 +57,7 @@ export function routePolicyPages(app: App, ui: Ui): void {
       const form = formIn(req.query("form") ?? "");
       const order = { form, dryRun: true, force: false, signal: req.raw.signal };
       const { plan } = await policies.change(req.query("folder") ?? "", order);
-      const view = { plan, form, nodes: nodes() };
+      const view = { plan, form, nodes: nodes(), locked: locked() };
       return page(ui, req.raw, (frame) => PlanPage({ view, frame }));
     } catch (error) {
       const field = hasCode(error, "bad_name", "not_found") ? "folder" : "form";

@@ -15,6 +15,8 @@ import {
 import type { App } from "../../app/routes.ts";
 import { createSharedAnswers } from "../views/shared_answers.ts";
 import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { wholeCidOf } from "../../../../shared/blocks/shard_id.ts";
 
 /** Each list costs a message. The other nodes are one click away. */
 const listsMax = 6;
@@ -35,7 +37,9 @@ export function routeWanted(app: App, ui: Ui): void {
 function createReader({ services, views }: Ui): (request: Request) => Promise<WantedPageView> {
   const told = createSharedAnswers<readonly Wanted[] | null>(services.now);
   const held = createSharedAnswers<readonly (readonly string[])[]>(services.now);
-  const sampled = createSharedAnswers<WantedPageView["offline"]>(services.now);
+  const sampled = createSharedAnswers<Awaited<ReturnType<typeof services.offlineBlocks>>>(
+    services.now,
+  );
   const listOf = async (node: NodeSnapshot, rowsMax: number): Promise<WantedList> => {
     const all = node.id === services.status().id
       ? ownBlocks(services)
@@ -61,13 +65,17 @@ function createReader({ services, views }: Ui): (request: Request) => Promise<Wa
       id === pool.status.id ? services.wanted(undefined, 1).items.length > 0 : blocks.wanted > 0;
     const busy = pool.nodes.filter((node) => node.state === "alive" && wants(node))
       .toSorted((one, other) => other.blocks.wanted - one.blocks.wanted);
-    const only = busy.find(({ id }) => id === asked);
-    const shown = only === undefined ? busy.slice(0, listsMax) : [only];
+    const only = pool.nodes.find(({ id }) => id === asked);
+    if (asked !== null && only === undefined) {
+      throw new SkyringError("not_found", "Cannot find that node in this pool");
+    }
+    const shown = busy.filter((node) => node === (only ?? node)).slice(0, listsMax);
     const rowsMax = shown.length === 1 ? lookRowsMax : rowsOfManyMax;
     const lists = await Promise.all(shown.map((node) => listOf(node, rowsMax)));
     const hasOffline = only === undefined && pool.nodes.some(({ state }) => state !== "alive");
     const offline = hasOffline ? await sampled("", services.offlineBlocks) : [];
-    return { pool, lists, offline, only: only?.id ?? null };
+    const withKind = offline.map((block) => ({ ...block, kind: kindOf(block.cid) }));
+    return { pool, lists, offline: withKind, only: only?.id ?? null };
   };
 }
 
@@ -87,7 +95,10 @@ async function blocksOf(
   if (look === undefined) return null;
   return look.wanted.flatMap(({ cid, file }) => {
     if (!isCid(cid)) return [];
-    const kind = codecOf(cid) === "raw" ? "leaf" : "inner";
-    return [{ cid, file, kind, replicas: null, lost: true, againAt: null }];
+    return [{ cid, file, kind: kindOf(cid), replicas: null, lost: true, againAt: null }];
   });
+}
+
+function kindOf(id: Cid): WantedRow["kind"] {
+  return codecOf(wholeCidOf(id)) === "raw" ? "leaf" : "inner";
 }

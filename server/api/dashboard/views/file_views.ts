@@ -20,7 +20,7 @@ import { freshCopies, takesChanges } from "../../../../web/pages/pool/status/hea
 import type { PieceRow } from "../../../../web/pages/base/pool_view.ts";
 import { sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
 import type { Attachment } from "../../../../shared/jobs/folders/attachment.ts";
-import { topFolderOf } from "../../../../shared/base/name.ts";
+import { freeSpaceIn } from "../../app/free_space.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
 import {
   attachmentsOfRows,
@@ -110,7 +110,6 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const { level, page, folders, isGrid } = query === ""
         ? await levelPage(pool, { prefix, order, from, look: look || lookOf(asked.get("shown")) })
         : { level: null, ...await foundPage(pool, request, prefix), isGrid: look === "grid" };
-      const quotaLeft = may(caller, "write", folder) ? await roomInQuota(services, folder) : 0;
       const seen = views.pool();
       const copies = freshCopies(seen);
       const uncovered = seen.ring?.uncovered ?? 0;
@@ -136,11 +135,9 @@ export function createFileViews(services: Services, views: Views): FileViews {
           short: copies.short + uncovered,
           least: uncovered > 0 ? 0 : copies.blocks.findIndex((blocks) => blocks > 0),
         },
+        availability: homeOf(caller) !== undefined ? null : views.availability(request),
         nodes: views.members().size,
-        // It takes a whole health report, and a poll does not show it.
-        get room() {
-          return Math.min(views.room(), quotaLeft);
-        },
+        space: may(caller, "write", folder) ? await freeSpaceIn(services, folder) : undefined,
         copiesKnown: views.copiesKnown(),
         may: { read: may(caller, "read", folder), write: may(caller, "write", folder) },
         ...await visitorOf(services),
@@ -239,12 +236,6 @@ async function attachedView(
   });
   const paused = await viewPaused(services, prefix.normalize("NFC"));
   return { ...known, paused, mayDetach: mayEndSome && level.isWhole && level.files === 0 };
-}
-
-/** The bytes that the quota of a folder's top folder still takes. */
-async function roomInQuota({ buckets }: Services, folder: string): Promise<number> {
-  const top = topFolderOf(folder);
-  return (top === undefined ? undefined : await buckets.quotaOf(top))?.left ?? Infinity;
 }
 
 async function foundPage(pool: Pool, { url }: Request, prefix: string) {

@@ -17,6 +17,7 @@ import { copiesKnown, isSettled } from "../../rest/files/copies_known.ts";
 import { homeOf } from "../../../../shared/access/people/rights.ts";
 import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
 import {
+  availabilityOf,
   createSteadyHeadline,
   type Headline,
   headlineOf,
@@ -45,8 +46,8 @@ export interface Views {
   copiesKnown(): boolean;
   /** Names of members by id, and whether they answer. */
   members(): ReadonlyMap<string, { readonly name: string; readonly answers: boolean }>;
-  /** Free space for new files, after their copies are counted. */
-  room(): number;
+  /** Whether files can be read and written, in the overview's words; null if nothing is amiss. */
+  availability(request: Request): string | null;
 }
 
 /** The views of a node's services. @throws never */
@@ -116,7 +117,7 @@ export function createViews(services: Services): Views {
     copiesKnown: () => copiesKnown(services),
     members: () =>
       new Map(nodes().map(({ id, name, state }) => [id, { name, answers: state === "alive" }])),
-    room: () => services.health.report().room.free,
+    availability: (request) => availabilityOf(briefView(services, request)),
   };
 }
 

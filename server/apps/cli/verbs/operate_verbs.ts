@@ -5,7 +5,6 @@ import * as v from "valibot";
 import type { Input } from "../../../../shared/api/endpoint.ts";
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
-import { replicasDefault } from "../../../../shared/base/limits.ts";
 import {
   durationAdvice,
   formatDuration,
@@ -33,6 +32,7 @@ import { downtimeShape } from "../../../../shared/upkeep/admin/drill.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 import { warningOf } from "../../../../shared/base/consent.ts";
 import { requireConsent } from "../../../command/question.ts";
+import { describeGain, describeLostCopies } from "../../../../shared/words/plan_words.ts";
 
 const planSchema = allFieldsOf(planShape);
 
@@ -332,9 +332,9 @@ function rowsOf(plan: Plan): string[][] {
     const shards = `${plan.remaining} of ${plan.codeShards}`;
     rows.push(["shards afterwards", `${shards}, and a read needs ${plan.codeNeed}: add a node`]);
   }
-  if (plan.action === "leave" && plan.remaining < replicasDefault) {
-    rows.push(["copies afterwards", `${plan.remaining} of ${replicasDefault}: add a node`]);
-  }
+  const [copies, gain] = [describeLostCopies(plan), describeGain(plan)];
+  if (copies !== undefined) rows.push(["copies afterwards", copies]);
+  if (gain !== undefined) rows.push(["will fetch", gain]);
   if (plan.colocation) {
     rows.push(["warning", plan.colocation.message], ["", `-> ${plan.colocation.action}`]);
   }

@@ -366,7 +366,9 @@ function throwForVisitor(error: unknown): never {
   if (ownFaults.includes(error.code)) throw error;
   const isFull = ["full", "metadata_full"].includes(error.code);
   const code = ["exists", "precondition_failed"].includes(error.code) ? "busy" : error.code;
-  const why = isFull ? "the folder has no space left" : "the pool cannot store it now; try again";
+  const why = isFull
+    ? "the folder has too little free space"
+    : "the pool cannot store it now; try again";
   const data = error.data["sendWhole"] === true ? { sendWhole: true } : {};
   throw new SkyringError(code, `Cannot upload the file: ${why}`, { cause: error, data });
 }

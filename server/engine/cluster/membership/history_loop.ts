@@ -3,7 +3,10 @@
 
 import { counted } from "../../../../shared/base/words.ts";
 import { copyBasis, poolCopies } from "../../../../shared/upkeep/replication/copy_count.ts";
-import type { PoolHistory } from "../../../../shared/cluster/membership/pool_history.ts";
+import type {
+  FinishedRepair,
+  PoolHistory,
+} from "../../../../shared/cluster/membership/pool_history.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { WorkerOptions } from "../../../platform/work/workers.ts";
@@ -17,9 +20,10 @@ export function createHistoryWorker(options: {
   readonly roster: () => Pick<Roster, "lineage" | "epoch" | "revocation"> | undefined;
   /** Whether this node has heard from the others since its start. */
   readonly settled: () => boolean;
+  readonly repair: () => FinishedRepair | undefined;
   readonly now: () => number;
 }): WorkerOptions {
-  const { history, nodes, roster, settled, now } = options;
+  const { history, nodes, roster, settled, repair, now } = options;
   let isSettled = false;
   return {
     name: "history",
@@ -46,7 +50,8 @@ export function createHistoryWorker(options: {
           state,
           isLeaving: phase.phase === "leaving",
         })),
-        copies: pool === undefined || least < 0 ? null : { short: pool.short, least },
+        copies: least < 0 ? null : { least },
+        repair: repair(),
       });
       return Promise.resolve({ more: false, progress: `${counted(rows.length, "node")} seen` });
     },

@@ -25,6 +25,7 @@ import { currentSettings, knownSettings } from "./settings.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
+import type { FreeSpace } from "../../../../shared/files/space_usage.ts";
 
 export interface BucketRulesPorts {
   readonly catalog: Catalog;
@@ -46,7 +47,7 @@ export interface Buckets extends Pick<BucketRules, "lockMsMax"> {
   /** The bytes of files, and of earlier versions and the trash, with other nodes' last changes. */
   freshUsage(bucket: string): Promise<Usage>;
   /** The bytes that are used and left of a quota, for display; undefined without a readable one. */
-  quotaOf(bucket: string): Promise<{ readonly used: number; readonly left: number } | undefined>;
+  quotaOf(bucket: string): Promise<FreeSpace["quota"]>;
   /**
    * Checks new settings. @returns the edit for changeSettings(),
    * which throws `conflict` if a lock would be without versioning
@@ -86,7 +87,7 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
       const { quota } = await undefinedIf("corrupt", known(bucket)) ?? {};
       if (quota === undefined) return undefined;
       const { bytes: used } = await usage.of(bucket);
-      return { used, left: Math.max(0, quota - used) };
+      return { bytes: quota, used, left: Math.max(0, quota - used) };
     },
     async trashMsOf(name) {
       const bucket = bucketOf(name);

@@ -28,6 +28,7 @@ import { createHolderLookup, loadHeldPages, loadPageByPlace } from "../replicati
 import { type PresumedBlocksPorts, presumePlacings } from "../replication/presumed_blocks.ts";
 import { type Delivered, deliverPage, type OutgoingBlock } from "./block_delivery.ts";
 import { LastCopies, type LastCopiesOptions, type LastCopiesPorts } from "./last_copies.ts";
+import type { JobReport } from "../../../../shared/upkeep/admin/job.ts";
 
 export interface HandOffPorts extends LastCopiesPorts, PresumedBlocksPorts {
   readonly store: VerifiableStore;
@@ -46,6 +47,8 @@ export interface HandOffOptions extends PassRun, Pick<LastCopiesOptions, "quaran
    * confirmed before it gives them up.
    */
   readonly stillOwns?: boolean;
+  /** Called for each block that another node has accepted. */
+  readonly onSent?: (cid: Cid) => void;
 }
 
 interface Pass extends HandOffOptions {
@@ -103,6 +106,27 @@ const offlineRetryMs = 30_000;
 /** Whether an earlier run of the job has passed its plan, and may have sent blocks. */
 export function hasBegunHandOff({ checkpoints }: PassRun): boolean {
   return checkpoints?.load("transfer", transferSchema) !== undefined;
+}
+
+/**
+ * Counts what the hand-offs of a job send. While they run, the job's figures are those of all
+ * checked blocks; `result` replaces them with what has moved, as the plan announced it.
+ */
+export function countMoves(
+  { store }: HandOffPorts,
+  run: PassRun,
+): { readonly onSent: (cid: Cid) => void; readonly result: () => JobReport } {
+  const isResumed = hasBegunHandOff(run);
+  let [blocks, bytes] = [0, 0];
+  // What an earlier process sent is unknown, and a total of 0 is not shown.
+  const whole = (total: number) => isResumed ? { done: 0, total: 0 } : { done: total, total };
+  return {
+    onSent(cid) {
+      blocks += 1;
+      bytes += store.sizeOf(cid) ?? 0;
+    },
+    result: () => ({ blocks: whole(blocks), bytes: whole(bytes) }),
+  };
 }
 
 /**
@@ -270,6 +294,7 @@ async function handOffPage(
   for (let attempt = 1;; attempt++) {
     const members = pass.members();
     const last = await deliverPage(ports, await locate(members), { ...pass, members, onDelivered });
+    for (const cid of last.sent.difference(sent)) pass.onSent?.(cid);
     sent = sent.union(last.sent);
     await pass.lastCopies.noteDamaged(last.damaged);
     // A page that needs no other node would otherwise never yield to requests.

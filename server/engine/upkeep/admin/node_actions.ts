@@ -25,11 +25,20 @@ import { killRisks } from "../../../../shared/upkeep/admin/kill_risks.ts";
 import { assert } from "../../../../shared/base/assert.ts";
 import { confirmationNeeded } from "../../../../shared/base/consent.ts";
 import { endedBackupsWarning } from "../../../../shared/words/removal_words.ts";
+import type { NodeStart } from "../../../../shared/cluster/membership/node_report.ts";
 
 /** The result of an order: a plan, a started job, or done. */
 export type Ordered =
   | Extract<ControlReply, { kind: "job" | "done" }>
   | { readonly kind: "plan"; readonly plan: MovePlan };
+
+/** How a node that does not run can be started. */
+export interface WaysToStart {
+  /** What it last reported. */
+  readonly start: NodeStart | undefined;
+  /** Whether it is waiting in a failure drill, which start() can end. */
+  readonly isWaiting: boolean;
+}
 
 export interface OrderOptions {
   readonly dryRun: boolean;
@@ -55,6 +64,7 @@ export interface NodeActions extends KnownJobs {
   kill(node: string, options: OrderOptions): Promise<Ordered>;
   /** Ends the failure drill of a killed node, even if the pool has removed it meanwhile. */
   start(node: string): Promise<void>;
+  waysToStart(node: string): Promise<WaysToStart>;
   resize(node: string, bytes: number, options: OrderOptions): Promise<Ordered>;
   forget(
     node: string,
@@ -83,6 +93,7 @@ export interface NodeActionsOptions extends KnownJobPorts, ForgetPorts {
   readonly settings: readonly NodeSetting[];
   readonly obey: (order: Order) => Promise<ControlReply>;
   readonly requestStart: (id: NodeId) => Promise<void>;
+  readonly waysToStart: (id: NodeId) => Promise<WaysToStart>;
   /** Called after a member has accepted a kill. `by` is "" for the admin token. */
   readonly onKilled: (id: NodeId, by: string) => void;
   /** Whether some members reach each other only through this one. */
@@ -129,6 +140,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
       order(resolveToEnd(options, node, given), { kind: "stop", dryRun: given.dryRun }),
     kill: (node, given) => kill({ ...options, order }, resolve(options, node), given),
     start: (node) => start(options, node),
+    waysToStart: async (node) => await options.waysToStart(resolvePast(options, node)),
     resize: (node, bytes, { dryRun, force }) =>
       order(resolve(options, node), { kind: "resize", bytes, dryRun, force }),
     async forget(node, given) {

@@ -14,7 +14,13 @@ import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
 import { diskCapacityOf } from "../../../../shared/upkeep/health/room.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
-import { assertDecidable, handOff, type HandOffPorts, hasBegunHandOff } from "./hand_off.ts";
+import {
+  assertDecidable,
+  countMoves,
+  handOff,
+  type HandOffPorts,
+  hasBegunHandOff,
+} from "./hand_off.ts";
 import type { JobRun } from "./jobs.ts";
 import {
   awaitReferences,
@@ -79,6 +85,7 @@ export async function runResize(ports: ResizePorts, run: JobRun): Promise<void> 
   const force = run.params["force"] === true;
   const { signal, report } = run;
   const shrinks = bytes < ports.store.use().capacityBytes;
+  const { onSent, result } = countMoves(ports, run);
   try {
     if (shrinks && run.mark !== proposedMark) {
       // If this node confirmed its copies, the receivers would drop theirs as surplus.
@@ -92,7 +99,7 @@ export async function runResize(ports: ResizePorts, run: JobRun): Promise<void> 
       }
       ports.setHandingOff(true);
       const members = () => offering(ports, bytes);
-      await handOff(ports, { ...run, members, force, stillOwns: true });
+      await handOff(ports, { ...run, members, force, onSent, stillOwns: true });
     }
     await run.setMark(proposedMark, { final: true });
     await ports.keep(bytes);
@@ -103,14 +110,14 @@ export async function runResize(ports: ResizePorts, run: JobRun): Promise<void> 
     if (!isTrimming && ports.store.use().blockBytes > bytes) {
       ports.setHandingOff(true);
       await awaitReferences(ports, { signal, withinMs: Infinity });
-      await handOff(ports, { ...run, members: () => membersOf(ports), force });
+      await handOff(ports, { ...run, members: () => membersOf(ports), force, onSent });
       if (hasBegunHandOff(run)) await run.checkpoints.save("trim", () => true);
     }
   } finally {
     ports.setHandingOff(false);
   }
   await untilTrimmed(ports, bytes, run);
-  report({ note: "done" });
+  report({ note: "done", ...result() });
 }
 
 function presentOf({ consensus, ring }: ResizePorts): number {

@@ -7,7 +7,10 @@ import { join } from "node:path";
 import * as v from "valibot";
 import { problemAnswer } from "../../../../shared/api/health_answers.ts";
 import { problemCodes } from "../../../../shared/upkeep/health/problem_kinds.ts";
-import { acceptanceShape } from "../../../../shared/cluster/membership/node_report.ts";
+import {
+  acceptanceShape,
+  nodeStartShape,
+} from "../../../../shared/cluster/membership/node_report.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
 import { ledgerShape } from "../../../../shared/base/task_ledger.ts";
@@ -29,10 +32,15 @@ export interface HealthFile {
 }
 
 const memoryShape = v.object({
-  /** By id: the node's name, and the last epoch and addresses that it reported. */
+  /** By id: the node's name, and the last epoch, addresses and start that it reported. */
   nodes: v.record(
     v.string(),
-    v.object({ name: v.string(), epoch: v.number(), addresses: v.optional(v.array(v.string())) }),
+    v.object({
+      name: v.string(),
+      epoch: v.number(),
+      addresses: v.optional(v.array(v.string())),
+      start: v.fallback(v.optional(nodeStartShape), undefined),
+    }),
   ),
   acceptance: v.optional(acceptanceShape),
   badBlocks: v.optional(

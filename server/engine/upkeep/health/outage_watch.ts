@@ -9,11 +9,13 @@ import {
 } from "../../../../shared/cluster/membership/node_report.ts";
 import type { PoolFacts } from "../../../../shared/upkeep/health/facts.ts";
 import {
+  finishedRepairOf,
   followOutage,
   type Outage,
   type OutageMemory,
 } from "../../../../shared/upkeep/health/outage.ts";
 import type { Netmap } from "../../cluster/membership/netmap.ts";
+import type { FinishedRepair } from "../../../../shared/cluster/membership/pool_history.ts";
 
 /** The parts of a node that know about absences. */
 export interface OutagePorts {
@@ -46,6 +48,11 @@ export class OutageWatch {
       lacksNothing: (id) => netmap.lacksNothing(asNodeId(id)),
     });
     return this.#memory.outage;
+  }
+
+  /** The repair of an outage that has just healed. It costs no update. */
+  lastRepair(): FinishedRepair | undefined {
+    return finishedRepairOf(this.#memory.healed);
   }
 
   /** Follows the pool while nobody is looking. A calm pool costs almost nothing. */

@@ -16,7 +16,7 @@ import type { CodeFacts, PoolFacts } from "../../../../shared/upkeep/health/fact
 import { healthOf } from "../../../../shared/upkeep/health/health.ts";
 import { type Layout, layoutOf } from "../../../../shared/upkeep/health/layout.ts";
 import type { HealthReport } from "../../../../shared/upkeep/health/problem.ts";
-import { freeRoomAfter, roomOf } from "../../../../shared/upkeep/health/room.ts";
+import { freeRoomAfter, gainedShare, roomOf } from "../../../../shared/upkeep/health/room.ts";
 import { repairBacklog } from "../../../../shared/upkeep/health/copy_problems.ts";
 import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import { copiesOf } from "../../../../shared/upkeep/health/survey.ts";
@@ -42,6 +42,7 @@ import { type OutagePorts, OutageWatch } from "./outage_watch.ts";
 import type { Outage } from "../../../../shared/upkeep/health/outage.ts";
 import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
 import { colocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
+import type { ProblemCode } from "../../../../shared/upkeep/health/problem_kinds.ts";
 
 /** The health of the pool, for the API and the pages. */
 export interface PoolHealth {
@@ -51,10 +52,10 @@ export interface PoolHealth {
   /** The current outage, or one that has just healed. */
   outage(): Outage | undefined;
   /**
-   * Accepts the pool as it is, or takes that back.
+   * Accepts the pool as it is, or only the problems with `code`, or takes all that back.
    * @throws {SkyringError} not_ready, disk_failed
    */
-  accept(isOn: boolean): Promise<void>;
+  accept(isOn: boolean, code?: ProblemCode): Promise<void>;
 }
 
 /** The parts of a node that know the facts. */
@@ -166,6 +167,10 @@ export class HealthWatch implements PoolHealth {
     return this.#outages.current();
   }
 
+  lastRepair(): ReturnType<OutageWatch["lastRepair"]> {
+    return this.#outages.lastRepair();
+  }
+
   /** Records who has killed a member through this node; "" is the admin token. */
   noteKill(id: NodeId, by: string): void {
     this.#outages.noteKill(id, by);
@@ -191,21 +196,27 @@ export class HealthWatch implements PoolHealth {
     // On a single machine, no change can separate the copies, and health already says so.
     const colocation = new Set(members.map(({ zone }) => zone)).size > 1 &&
       colocationWarning(colocationOf(then.members, question), { ...question, nodes: then.members });
+    const widest = Math.max(...members.map(({ report }) => report?.widest ?? 0));
+    const gainedBytes = gainedShare(id, { now: facts, then }) *
+      (now.used / (now.need ?? 1) - (members.find((node) => node.id === id)?.used ?? 0));
     return {
+      ...capacity === 0
+        ? { copiesWanted: replicas, ...widest > replicas && { nodesWanted: widest } }
+        : { gainedBytes: Math.round(Math.max(0, gainedBytes)) },
       roomBytes: now.free,
       roomAfterBytes: freeRoomAfter(now, then),
       ...colocation && { colocation },
     };
   }
 
-  async accept(isOn: boolean): Promise<void> {
+  async accept(isOn: boolean, code?: ProblemCode): Promise<void> {
     const facts = this.#facts();
     if (facts.roster === undefined) {
       const text =
         "Cannot change which warnings are dismissed: this node has not joined a pool yet";
       throw new SkyringError("not_ready", text, { retriable: true });
     }
-    await this.#ports.file.save({ acceptance: nextAcceptance(facts, isOn) });
+    await this.#ports.file.save({ acceptance: nextAcceptance(facts, isOn, code) });
   }
 
   /** The fields of this node's report that come from here. */
@@ -339,7 +350,8 @@ export class HealthWatch implements PoolHealth {
       const known = netmap.profileOf(id) ?? file.read().nodes[id];
       if (known === undefined) return [];
       const { name, epoch, addresses = [] } = known;
-      return [[id, { name, epoch, addresses: [...addresses] }]];
+      const start = netmap.profileOf(id)?.report?.start ?? file.read().nodes[id]?.start;
+      return [[id, { name, epoch, addresses: [...addresses], start }]];
     }));
   }
 }

@@ -7,7 +7,6 @@ import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/er
 import {
   assertMembersFor,
   checkedForm,
-  costOfForm,
   type Form,
   formOf,
   formWords,
@@ -36,6 +35,7 @@ import { conversionKind } from "./conversion_job.ts";
 import { pagesBelow, type WorkPorts } from "./conversion_work.ts";
 import type { PolicyStore } from "./policy_store.ts";
 import type { KnownPolicies } from "./policy_table.ts";
+import { bytesOnDisks } from "../../../../shared/files/space_usage.ts";
 
 export interface PolicyPorts extends Pick<WorkPorts, "catalog" | "converter" | "clock"> {
   readonly self: string;
@@ -168,7 +168,12 @@ async function planFor(
     throw new SkyringError("conflict", text, { data: { limit: policiesMax } });
   }
   const formIn = (table: PolicyTable) => formOf(policyFor(table, folder) ?? usual);
-  const { hasFiles, ...stored } = await storedBelow(ports, { folder, table: after, signal });
+  const { hasFiles, ...stored } = await storedBelow(ports, {
+    folder,
+    table: after,
+    members: pool.members.length,
+    signal,
+  });
   const { freeBytes, full = [] } = pool;
   return planOf(pool, {
     folder,
@@ -185,7 +190,8 @@ async function planFor(
 /** What would be converted below a folder under these policies. */
 async function storedBelow(
   ports: PolicyPorts,
-  { folder, table, signal }: {
+  { folder, table, members, signal }: {
+    readonly members: number;
     readonly folder: string;
     readonly table: PolicyTable;
     readonly signal: AbortSignal;
@@ -209,8 +215,8 @@ async function storedBelow(
       for (const { size, from, to } of pending ?? []) {
         sum.files++;
         sum.bytes += size;
-        sum.diskBefore += Math.round(size * costOfForm(from));
-        sum.diskAfter += Math.round(size * costOfForm(to));
+        sum.diskBefore += bytesOnDisks({ ...from, bytes: size }, members);
+        sum.diskAfter += bytesOnDisks({ ...to, bytes: size }, members);
         if (to.replicas < from.replicas) sum.weakened++;
       }
       if (clock.now() > until) return { ...sum, hasFiles, isComplete: false };

@@ -23,6 +23,7 @@ import type { PoolView } from "../../base/pool_view.ts";
 import { counted, percent, roundTrip, sizeOf, whole } from "../../base/words.ts";
 import { withZoneNames } from "../../../../shared/cluster/membership/zone_names.ts";
 import { orderHref } from "../orders/order.tsx";
+import { startHref } from "./start_help.tsx";
 
 /** A node, and the pool that it belongs to. */
 export interface NodeView {
@@ -106,8 +107,8 @@ function ordersFor({ node, view }: NodeView): readonly [OrderLink[], OrderLink[]
 /** Links to orders. Each leads to a page that first shows what would happen. */
 export function OrderLinks({ node, view, all = false }: NodeView & { readonly all?: boolean }) {
   const [first, rest] = ordersFor({ node, view });
-  const help = { label: "Start…", href: `${nodeHref(node, view.nodes)}#start` };
-  const shown = all ? [...first, ...rest] : needsStart(node, view) ? [help, ...first] : first;
+  const start = needsStart(node, view) ? [{ label: "Start…", href: startHref(node.id) }] : [];
+  const shown = [...start, ...first, ...all ? rest : []];
   if (shown.length === 0) return null;
   return (
     <div class={`acts${all ? "" : " acts-tight"}`}>

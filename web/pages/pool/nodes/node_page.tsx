@@ -12,11 +12,10 @@ import { doingWords } from "../status/health.ts";
 import { IncidentList } from "../status/incident_list.tsx";
 import { Job } from "../status/jobs.tsx";
 import { barOf, Figures, Moves, type NodeView, OrderLinks, PhaseWords } from "./node_card.tsx";
-import { answers, isPaused, needsStart, nodeHref, signIn } from "../status/node_sign.ts";
+import { answers, isPaused, nodeHref, signIn } from "../status/node_sign.ts";
 import { Ago, Details, Fact, Glyph, Picture, Section, Term } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { NodeSettings } from "./node_settings.tsx";
-import { StartHelp } from "./start_help.tsx";
 import { wantedHref } from "../status/wanted.tsx";
 import {
   counted,
@@ -76,7 +75,6 @@ export function NodePart({ node, view, look }: LookedAt) {
       {jobs.length > 0 && (
         <ul class="jobs">{jobs.map((job) => <Job job={job} now={view.now} />)}</ul>
       )}
-      {needsStart(node, view) && <StartHelp node={node} />}
       <div class="cols cols-2">
         <div class="facts">
           <Disk node={node} />

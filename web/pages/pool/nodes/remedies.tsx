@@ -14,18 +14,22 @@ import { orderHref } from "../orders/order.tsx";
 import { Notice } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { fileHref } from "../../base/words.ts";
-import { startPath } from "./start_help.tsx";
+import { startHref } from "./start_help.tsx";
 import { clusterForm } from "../orders/cluster.tsx";
 import { ActionButton, buttonForm, Form } from "../../base/form.tsx";
 import type { FormSpec } from "../../base/form_spec.ts";
 import { type Link, links } from "../../../../shared/upkeep/health/remedy.ts";
-import { problemKinds } from "../../../../shared/upkeep/health/problem_kinds.ts";
+import {
+  type ProblemCode,
+  problemCodes,
+  problemKinds,
+} from "../../../../shared/upkeep/health/problem_kinds.ts";
 
-/** Accepts the pool's design as it is, or asks for its warnings again. */
+/** Accepts the problems with one code, or asks for all warnings again. */
 export const acceptForm = {
   action: "/ui/forms/health/accept",
   subject: [],
-  fields: { accepts: v.boolean() },
+  fields: { accepts: v.boolean(), code: v.picklist(["", ...problemCodes.filter(isAcceptable)]) },
 } as const satisfies FormSpec;
 
 /** More buttons would crowd out the text. The Nodes page has all. */
@@ -82,7 +86,7 @@ export function Remedies({ problem, view }: ProblemProps) {
           {forget.length === 1 ? "Forget…" : `Forget ${name}…`}
         </a>
       ))}
-      {isAcceptable(code) && <AcceptButton />}
+      {isAcceptable(code) && <AcceptButton code={code} />}
     </div>
   );
 }
@@ -94,11 +98,11 @@ export function RemedyButton(
   return <a class={isMain ? "btn btn-main" : "btn"} href={href}>{label}</a>;
 }
 
-/** Dismisses the warnings about the pool's design and its removed nodes. */
-export function AcceptButton() {
-  const label = "Accept the pool as it is";
+/** Dismisses one warning about the pool's design or its removed nodes. */
+export function AcceptButton({ code }: { readonly code: ProblemCode }) {
+  const label = `Accept this warning: ${problemKinds[code].title}`;
   return (
-    <Form {...buttonForm(acceptForm, { accepts: true })} look="">
+    <Form {...buttonForm(acceptForm, { accepts: true, code })} look="">
       <button type="submit" class="btn btn-bare" aria-label={label} title={label}>Accept</button>
     </Form>
   );
@@ -121,7 +125,7 @@ export function startable<Node extends NamedNode>(nodes: readonly Node[], view: 
 /** A cluster starts its own process at once. For any other node, a page offers the ways. */
 export function StartButton({ node, view }: { readonly node: NamedNode; readonly view: Pool }) {
   if (!hasEnded(node.name, view)) {
-    return <RemedyButton remedy={[`Start ${node.name}…`, `${startPath}?node=${node.id}`]} />;
+    return <RemedyButton remedy={[`Start ${node.name}…`, startHref(node.id)]} />;
   }
   return (
     <ActionButton spec={clusterForm("start")} given={{ node: node.name }}>

@@ -1,10 +1,11 @@
 // How to start a node that does not run. Another node can do that only during a failure drill.
 
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { Command, Section } from "../../base/picture.tsx";
+import { Command } from "../../base/picture.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
 import { buttonForm, Form, FormNotice } from "../../base/form.tsx";
 import type { FormSpec } from "../../base/form_spec.ts";
+import type { NodeStart } from "../../../../shared/cluster/membership/node_report.ts";
 
 /** The page's address. */
 export const startPath = "/ui/node/start";
@@ -16,61 +17,87 @@ export const startForm = {
   fields: {},
 } as const satisfies FormSpec;
 
-const ways = [
-  [
-    "If the node ran in a terminal, use the same flags as before, such as --data:",
-    "deno task node",
-  ],
-  [
-    "If the node is a service (for a system service, use sudo and omit --user):",
-    "systemctl --user start skyring",
-  ],
-  ["If the node is a container, restart it by name:", "docker restart NAME"],
-] as const;
+interface StartView {
+  readonly node: NodeSnapshot;
+  /** What the node last reported. A node of 0.10.0 reports nothing. */
+  readonly start?: NodeStart | undefined;
+  /** Whether it is waiting in a failure drill. */
+  readonly isWaiting?: boolean;
+}
+
+/** The page for one node. */
+export function startHref(id: string): string {
+  return `${startPath}?node=${id}`;
+}
 
 /** A page of its own, because a node that the pool has removed has no other. */
-export function StartPage({ view: node, frame }: PageProps<NodeSnapshot>) {
+export function StartPage({ view, frame }: PageProps<StartView>) {
+  const { node } = view;
   const title = `Start ${node.name}`;
   return (
     <Page view={frame} title={title} page="nodes" look="order">
       <Head above={<Crumbs href="/ui/nodes" group="Nodes" here={node.name} />} title={title} />
       <FormNotice frame={frame} />
-      {frame.forms.sent?.action !== startForm.action
-        ? <StartHelp node={node} />
-        : <a class="btn" href="/ui/nodes">Back to Nodes</a>}
+      {frame.forms.sent?.action !== startForm.action && (
+        // A node that was just killed waits for a start only some seconds later.
+        <div
+          id="start"
+          class="block-end"
+          hx-get={startHref(node.id)}
+          hx-trigger="every 3s"
+          hx-select="#ways"
+          hx-swap="innerMorph"
+        >
+          <div id="ways">
+            <Ways {...view} />
+          </div>
+        </div>
+      )}
+      <a class="btn" href="/ui/nodes">Back to Nodes</a>
     </Page>
   );
 }
 
-/** The section on the node's page. */
-export function StartHelp({ node }: { readonly node: NodeSnapshot }) {
+function Ways({ node, start, isWaiting }: StartView) {
+  if (node.state === "alive") return <p>{node.name} is online.</p>;
+  const rejoins = "It rejoins with its existing data and fetches what it missed.";
+  if (isWaiting) {
+    return (
+      <Form {...buttonForm(startForm, { node: node.id })} look="">
+        <p class="block-end">{node.name} is waiting in a failure drill. {rejoins}</p>
+        <button type="submit" class="btn btn-main">Start {node.name}</button>
+      </Form>
+    );
+  }
   const host = /^https?:\/\/(\[.*?\]|[^:/]+)/.exec(node.http ?? "")?.[1];
-  const mayBeKilled = node.state !== "left";
   const isNamed = host !== undefined && !/^(127\.|localhost$|\[::1\])/.test(host);
   return (
-    <Section id="start" title="Start it again">
-      {mayBeKilled && (
-        <Form {...buttonForm(startForm, { node: node.id })} look="block-end">
-          <p class="block-end">
-            If you killed it for a limited time or in a container, you can end the failure drill
-            now.
-          </p>
-          <button type="submit" class="btn btn-main">Start {node.name}</button>
-        </Form>
-      )}
+    <>
       <p class="block-end">
-        {mayBeKilled ? "Otherwise, start" : "Start"} {node.name}{" "}
-        on its machine{isNamed ? `, ${host}` : ""}. It rejoins with its existing data and fetches
-        what it missed.
+        Start {node.name} on its machine{isNamed ? `, ${host}` : ""}. {rejoins}
       </p>
-      <div class="starts">
-        {ways.map(([when, command]) => (
-          <div>
-            <p class="caption">{when}</p>
-            <Command text={command} />
-          </div>
-        ))}
-      </div>
-    </Section>
+      <p class="caption">{instructionOf(start)}</p>
+      {start?.command !== undefined && <Command text={start.command} />}
+    </>
   );
+}
+
+function instructionOf(start: NodeStart | undefined): string {
+  const sameFolder = "with --data set to its data folder. Otherwise another node may start.";
+  switch (start?.kind) {
+    case "terminal":
+      if (start.command === undefined) return `Run its usual command, ${sameFolder}`;
+      return start.isShared
+        ? "This command starts all disks of that machine, so first stop it if it still runs:"
+        : "Run this command in Skyring's folder:";
+    case "service":
+      return `Restart its service${start.command === undefined ? "." : ":"}`;
+    case "container":
+      return "Restart its container.";
+    case "cluster":
+      return "It belongs to a cluster. Press Start on the Nodes page at the cluster's own " +
+        "address, or start the cluster again.";
+    case undefined:
+      return `Restart its service or container, or run its usual command ${sameFolder}`;
+  }
 }

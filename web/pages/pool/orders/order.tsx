@@ -12,7 +12,7 @@ import { Hidden } from "../../base/fields.tsx";
 import { Crumbs, type FrameView, Head, Page, type PageProps } from "../../base/frame.tsx";
 import { Picture, Refusal, Section, Term, TextNotice } from "../../base/picture.tsx";
 import type { RingSummary } from "../../base/pool_view.ts";
-import { gainedBytes, ResizeEffect } from "./resize_effect.tsx";
+import { ResizeEffect } from "./resize_effect.tsx";
 import { Deed, orderForm, type OrderKind } from "./order_forms.tsx";
 import { LastNodeNotice } from "./last_node.tsx";
 import { SizeChoice } from "./size_choice.tsx";
@@ -25,6 +25,7 @@ import {
 import { ColocationNotice } from "./disk_notices.tsx";
 import { bindForm, Form, type FormProps } from "../../base/form.tsx";
 import { Advice } from "../status/advice.tsx";
+import { describeGain, describeLostCopies } from "../../../../shared/words/plan_words.ts";
 
 export interface OrderView {
   readonly kind: OrderKind;
@@ -43,6 +44,8 @@ export interface OrderView {
   readonly checking?: string;
   /** Whether other nodes would lose each other by this order. */
   readonly cutsOthers?: boolean;
+  /** Another node whose dashboard the visitor can probably open. */
+  readonly standIn?: { readonly name: string; readonly url: string } | undefined;
   /** The page that stops the node for now: a cluster has its own. */
   readonly stopHref: string;
   /** The new size as the user typed it. */
@@ -208,11 +211,7 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
         </TextNotice>
       )}
       {form.props.refused === undefined && <EndedBackups targets={view.endsBackups} />}
-      {kind === "kill" && node.id === frame.node.id && (
-        <TextNotice sign="suspect" tone="wanted">
-          <b>{node.name} serves this page.</b> Watch the repair through another node or a gateway.
-        </TextNotice>
-      )}
+      {kind !== "resize" && node.id === frame.node.id && <ServesThisPage view={view} />}
       {view.plan?.colocation && (
         <ColocationNotice warning={view.plan.colocation} href={orderHref(node.id, kind)} />
       )}
@@ -291,13 +290,13 @@ export function Plan({ view, plan }: { readonly view: PlanView; readonly plan: M
     .filter(({ id, sign }) => id !== node.id && (sign === "dead" || sign === "stopped")).length;
   const online = Math.max(0, plan.remaining - offline);
   const nodes = counted(online, offline > 0 ? "online node" : "node");
-  const due = Math.min(view.replicas, online);
   const shards = online < (plan.codeShards ?? 0) ? `, ${online} of ${plan.codeShards} shards` : "";
   // A stop moves nothing. The plan shows what happens if the node stays away.
   const stops = kind === "stop";
   const needed = stops ? plan.heldBytes : plan.neededBytes;
   const bytes = view.bytes ?? node.capacity;
-  const gained = kind === "resize" ? gainedBytes(view, plan) : 0;
+  const { copiesWanted = view.replicas, gainedBytes = 0 } = plan;
+  const due = Math.min(copiesWanted, online);
   return (
     <>
       {shape !== null && kind !== "stop" && <BeforeAfter view={view} shape={shape} />}
@@ -306,26 +305,24 @@ export function Plan({ view, plan }: { readonly view: PlanView; readonly plan: M
           {counted(plan.held, "block")}, {formatSize(plan.heldBytes)}
         </Term>
         <Term name={kind === "stop" ? "Copies to recreate if it stays offline" : "What moves"}>
-          {gained > 0
-            ? `about ${formatSize(Math.round(gained))} from the others to ${node.name}`
-            : stops
+          {stops
             ? describeRecreation(plan)
-            : `${counted(plan.blocks, "block")}, ${formatSize(plan.bytes)}`}
+            : describeGain(plan) ?? `${counted(plan.blocks, "block")}, ${formatSize(plan.bytes)}`}
         </Term>
         <Term name="Free space on the others" class={needed > plan.freeBytes ? "is-risk tone" : ""}>
           {formatSize(plan.freeBytes)} free, {formatSize(needed)} needed
         </Term>
-        <dt>At risk until then</dt>
+        <dt>At risk</dt>
         <Risk kind={kind} plan={plan} bytes={bytes} />
         <Term
           name="Afterwards"
           class={kind === "resize" && plan.keptBytes > bytes ? "is-risk tone" : ""}
         >
           {kind === "resize"
-            ? `${node.name} uses ${formatSize(Math.round(plan.keptBytes + gained))} of ${
+            ? `${node.name} uses ${formatSize(plan.keptBytes + gainedBytes)} of ${
               formatSize(bytes)
             }`
-            : `${nodes}, ${due} of ${view.replicas} copies${shards}`}
+            : `${nodes}, ${due} of ${copiesWanted} copies${shards}`}
         </Term>
         <RoomChange plan={plan} />
         {plan.estimated && (
@@ -373,6 +370,10 @@ function Risk({ kind, plan, bytes }: {
   }
   if (kind === "resize" && keptBytes > bytes) {
     return <dd class="is-risk tone">{formatSize(keptBytes - bytes)} would not fit</dd>;
+  }
+  const copies = describeLostCopies(plan);
+  if (copies !== undefined) {
+    return <dd class="is-risk tone">the number of copies falls permanently to {copies}</dd>;
   }
   const why = kind === "leave" ? ": each old copy is kept until its replacement is verified" : "";
   return <dd>nothing{why}</dd>;
@@ -435,6 +436,19 @@ export function NowAndThen({ now, after }: { readonly now: Side; readonly after:
       </svg>
       {shown("After", after)}
     </div>
+  );
+}
+
+function ServesThisPage({ view: { kind, node, standIn } }: { readonly view: OrderView }) {
+  return (
+    <TextNotice sign="suspect" tone="wanted">
+      <b>{node.name} serves this page.</b> Its dashboard stops with it. {standIn && (
+        <>
+          To watch what follows,{" "}
+          <a href={standIn.url + orderHref(node.id, kind)}>continue on {standIn.name}</a>.
+        </>
+      )}
+    </TextNotice>
   );
 }
 

@@ -1,7 +1,7 @@
 // The top of the overview: the state of the pool in one word and one sentence. It is no live
 // region, because its figures change with every poll. The header announces the word.
 
-import type { Outage } from "../../../../shared/upkeep/health/outage.ts";
+import { isRestart, type Outage } from "../../../../shared/upkeep/health/outage.ts";
 import { Glyph } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
 import { UploadButton } from "../../files/drop.tsx";
@@ -62,13 +62,13 @@ function Buttons({ view, headline: { problem, outage } }: HeadlineProps) {
 }
 
 function outageButton(outage: Outage, view: PoolView) {
-  if (outage.stage === "repairing" || outage.stage === "healed") return null;
+  if (outage.stage === "repairing" || outage.stage === "healed" || isRestart(outage)) return null;
   const obstacle = outage.stage === "stuck" ? outage.obstacle : undefined;
   const full = obstacle?.kind === "full" ? obstacle.nodes[0] : undefined;
   if (full) return <RemedyButton remedy={[`Resize ${full.name}…`, orderHref(full.id, "resize")]} />;
   if (obstacle?.kind === "stalled") return <RemedyButton remedy={links.heal} />;
-  const missing = outage.nodes.filter(({ state }) =>
-    state === "offline" || state === "removed" && obstacle !== undefined
+  const missing = outage.nodes.filter(({ state, isWrittenOff }) =>
+    state === "offline" || state === "removed" && obstacle !== undefined && !isWrittenOff
   );
   // A killed node still counts as online for a moment, and its button must not change meanwhile.
   const node = startable(missing, view).at(-1) ??

@@ -23,6 +23,7 @@ import {
   signIn,
 } from "../status/node_sign.ts";
 import { orderHref } from "../orders/order.tsx";
+import { startHref } from "../nodes/start_help.tsx";
 
 /** A connected tab that has reported its name and blocks. */
 export interface SeedingTab {
@@ -195,7 +196,7 @@ function commandsOf(node: NodeSnapshot, view: PoolView): (readonly [string, stri
     if (node.phase.phase === "leaving") return [];
     return [["Resize…", orderHref(node.id, "resize")], ["Kill…", orderHref(node.id, "kill")]];
   }
-  if (needsStart(node, view)) return [["Start…", `${nodeHref(node, view.nodes)}#start`]];
+  if (needsStart(node, view)) return [["Start…", startHref(node.id)]];
   const process = processOf(node, view);
   if (process === undefined) return [];
   return ordersByState[process.state].filter((name) => name === "start" || name === "resume")

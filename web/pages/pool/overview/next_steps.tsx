@@ -150,13 +150,14 @@ function problemStep(problem: Problem, view: PoolView): Step {
 function trialSteps(design: readonly Problem[], view: PoolView): Step[] {
   if (design.length === 0) return [];
   const look = { sign: "joining", tone: "wanted" } as const;
-  const oneMachine: Step = {
-    code: design.find(({ code }) => code === "single_zone")?.code,
+  const code = design.find(({ code }) => code === "single_zone")?.code;
+  const oneMachine: Step[] = code === undefined && view.nodes.length > 1 ? [] : [{
+    code,
     look,
     title: "Add a second machine.",
     text: "Every copy is on this one.",
-    buttons: buttonFor(["Open to my network…", networkPath], <AcceptButton />),
-  };
+    buttons: buttonFor(["Open to my network…", networkPath], code && <AcceptButton code={code} />),
+  }];
   const command = "deno task node";
   const others = design.filter(({ code }) => code !== "single_zone").map((problem): Step => {
     const { length } = view.nodes;
@@ -165,8 +166,13 @@ function trialSteps(design: readonly Problem[], view: PoolView): Step[] {
     }
     const step = { code: problem.code, look, title: "Start another node." };
     const text = `Files have only ${counted(length, "copy")}.`;
+    const accept = <AcceptButton code={problem.code} />;
     if (view.cluster !== null) {
-      return { ...step, text, buttons: buttonFor(["Add a node…", "/ui/cluster?order=add"]) };
+      return {
+        ...step,
+        text,
+        buttons: buttonFor(["Add a node…", "/ui/cluster?order=add"], accept),
+      };
     }
     return {
       ...step,
@@ -175,10 +181,15 @@ function trialSteps(design: readonly Problem[], view: PoolView): Step[] {
           {text} Run <code>{command}</code> again.
         </>
       ),
-      buttons: <button class="btn" type="button" data-copy={command} hidden>Copy command</button>,
+      buttons: (
+        <div class="acts">
+          <button class="btn" type="button" data-copy={command} hidden>Copy command</button>
+          {accept}
+        </div>
+      ),
     };
   });
-  return [...others, oneMachine];
+  return [...others, ...oneMachine];
 }
 
 function backupStep(): Step {
@@ -260,7 +271,7 @@ function acceptedStep(accepted: readonly Problem[]): Step {
     title: "You have accepted this:",
     text: accepted.map(({ message }) => message).join(" "),
     buttons: (
-      <Form {...buttonForm(acceptForm, { accepts: false })} look="acts">
+      <Form {...buttonForm(acceptForm, { accepts: false, code: "" })} look="acts">
         <button type="submit" class="btn">Warn me again</button>
       </Form>
     ),

@@ -1,6 +1,6 @@
 // The four stages of an outage side by side, each with a bar: failure, wait, repair and result.
 
-import type { LostNode, Outage } from "../../../../shared/upkeep/health/outage.ts";
+import { isRestart, type LostNode, type Outage } from "../../../../shared/upkeep/health/outage.ts";
 import { countdownText, stageWords } from "../../../../shared/upkeep/health/outage_words.ts";
 import { bar } from "../../../charts/bar.ts";
 import { Picture } from "../../base/picture.tsx";
@@ -17,8 +17,10 @@ interface Stage {
 
 /** How far an outage has come. */
 export function OutageStages({ outage }: { readonly outage: Outage }) {
-  const node = outage.nodes.findLast(({ state }) => state === "offline") ?? outage.nodes.at(-1);
-  if (node === undefined) return null;
+  const node = outage.nodes.findLast(({ state }) => state === "offline") ??
+    outage.nodes.findLast(({ wasRemoved, since }) => wasRemoved && since !== undefined) ??
+    outage.nodes.at(-1);
+  if (node === undefined || isRestart(outage)) return null;
   const stages = [failure(node, outage), wait(node, outage), repair(outage), result(outage)];
   return (
     <ol class="stages" aria-label="Stages of the outage">
@@ -46,7 +48,7 @@ function failure({ killedBy, wasStopped, since }: LostNode, { at }: Outage): Sta
   };
 }
 
-function wait({ state, since, until }: LostNode, outage: Outage): Stage {
+function wait({ state, since, until, wasRemoved }: LostNode, outage: Outage): Stage {
   if (outage.stage === "waiting") {
     const { repairInMs: leftMs, at } = outage;
     if (leftMs === undefined) {
@@ -58,7 +60,7 @@ function wait({ state, since, until }: LostNode, outage: Outage): Stage {
   }
   if (state === "offline") return { title: "Wait", detail: "until it returns", state: "current" };
   const time = since === undefined || until === undefined ? "" : `${sinceText(until - since)}, `;
-  const detail = time + (state === "back" ? "came back" : "removed");
+  const detail = time + (wasRemoved ? "removed" : "came back");
   return { title: "Waited", detail, state: "done" };
 }
 
@@ -66,7 +68,11 @@ function repair(outage: Outage): Stage {
   const { stage, progress } = outage;
   const title = "Repair";
   if (stage === "healed") {
-    const detail = progress ? counted(progress.total, "block") : "nothing missing";
+    // A repair can finish before any count has shown its size.
+    const uncounted = outage.nodes.some(({ wasRemoved }) => wasRemoved)
+      ? "done"
+      : "nothing missing";
+    const detail = progress ? counted(progress.total, "block") : uncounted;
     return { title, detail, state: "done" };
   }
   const href = "/ui/wanted";

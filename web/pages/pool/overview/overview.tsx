@@ -91,15 +91,14 @@ export function OverviewPart({ past, lanes, gain, crowds = [], ...pool }: Overvi
 }
 
 function FirstUpload(
-  { view: { nodes, status, health: { room } }, lanes }: Pick<Overview, "view" | "lanes">,
+  { view: { status, health: { room } }, lanes }: Pick<Overview, "view" | "lanes">,
 ) {
   return (
     <Section id="first" title="Upload your first file" look="">
       <Drop
         lacksScripts={!lanes.canSeed}
         folder=""
-        nodes={nodes.length}
-        room={room.free}
+        space={{ bytes: room.free }}
         writable={takesChanges(status)}
       />
     </Section>

@@ -38,12 +38,16 @@ export const policyForm = {
   fields: { force: v.boolean() },
 } as const satisfies FormSpec;
 
+const lockRule = "locked versions never get fewer copies than they had";
+
 /** The policies, and the jobs that convert for them. */
 export interface PoliciesView {
   readonly now: number;
   readonly items: readonly Policy[];
   readonly usual: StorageForm;
   readonly jobs: readonly JobSnapshot[];
+  /** The folders of the buckets with an object lock. */
+  readonly locked: readonly string[];
 }
 
 /** What the whole page has besides. */
@@ -61,7 +65,7 @@ export interface PoliciesPageView extends PoliciesView {
 }
 
 /** A change that waits for the operator. Without a form, the policy is unset. */
-export interface PlanView {
+export interface PlanView extends Pick<PoliciesView, "locked"> {
   readonly plan: PolicyPlan;
   readonly nodes: readonly ZonedNode[];
   readonly form: StorageForm | undefined;
@@ -161,7 +165,7 @@ export function PoliciesPart({ view }: { readonly view: PoliciesView }) {
           label="Policies"
           columns={["For", "Stored as", "Stored files", ["Actions", "num sr"]]}
         >
-          {items.map((policy) => <Row policy={policy} />)}
+          {items.map((policy) => <Row policy={policy} hasLocks={hasLocks(policy.folder, view)} />)}
         </Table>
       )}
       {jobs.length > 0 && (
@@ -171,7 +175,11 @@ export function PoliciesPart({ view }: { readonly view: PoliciesView }) {
   );
 }
 
-function Row({ policy }: { readonly policy: Policy }) {
+function hasLocks(folder: string, { locked }: Pick<PoliciesView, "locked">): boolean {
+  return locked.some((bucket) => folder.startsWith(bucket) || bucket.startsWith(folder));
+}
+
+function Row({ policy, hasLocks }: { readonly policy: Policy; readonly hasLocks: boolean }) {
   const { folder, isUnset, conversion } = policy;
   return (
     <tr>
@@ -183,7 +191,7 @@ function Row({ policy }: { readonly policy: Policy }) {
       <td class="nowrap">{isUnset ? "unset" : formWords(policy)}</td>
       <td class="soft">
         {conversion === null
-          ? "converted"
+          ? `converted${hasLocks ? `, but ${lockRule}` : ""}`
           : conversion.isStopped
           ? <a href={planHref(folder, isUnset ? undefined : policy)}>cancelled; resume…</a>
           : "converting"}
@@ -203,7 +211,7 @@ function Row({ policy }: { readonly policy: Policy }) {
 }
 
 /** The plan of a change, with the button that makes it. */
-export function PlanPage({ view: { plan, form, nodes }, frame }: PageProps<PlanView>) {
+export function PlanPage({ view: { plan, form, nodes, locked }, frame }: PageProps<PlanView>) {
   const { folder, after, warnings, notes } = plan;
   const named = (text: string): string => withZoneNames(text, nodes);
   const isRisky = warnings.length > 0;
@@ -222,6 +230,9 @@ export function PlanPage({ view: { plan, form, nodes }, frame }: PageProps<PlanV
         </TextNotice>
       ))}
       {notes.map((text) => <TextNotice sign="fetching" tone="wanted">{text}.</TextNotice>)}
+      {after.replicas < plan.before.replicas && hasLocks(folder, { locked }) && (
+        <TextNotice sign="readonly">{capital(lockRule)}.</TextNotice>
+      )}
       <div class="block-s">
         <Table label="The plan" columns={[["Fact", "sr"], "Now", "Afterwards"]}>
           {planRows(plan).map((row) => row.map(named)).map(([label = "", now, then]) => (

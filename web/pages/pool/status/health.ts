@@ -2,11 +2,11 @@
 // well. It only chooses words and colours. The verdicts come from shared/upkeep/health/.
 
 import { type Reach, reachOf } from "../../../../shared/access/address/reach.ts";
-import type { Outage } from "../../../../shared/upkeep/health/outage.ts";
+import { isRestart, type Outage } from "../../../../shared/upkeep/health/outage.ts";
 import {
   countdownText,
   describeOutage,
-  stageWords,
+  stageWordOf,
 } from "../../../../shared/upkeep/health/outage_words.ts";
 import {
   isByDesign,
@@ -139,7 +139,7 @@ function outageHeadline(view: HeadlineView, viewer: string): Words | undefined {
   return {
     tone: isHealed ? "held" : "wanted",
     sign: stageSigns[outage.stage],
-    word: stageWords[outage.stage],
+    word: stageWordOf(outage),
     figure: figureOf(outage),
     isNews: true,
     sentence,
@@ -151,6 +151,7 @@ function outageHeadline(view: HeadlineView, viewer: string): Words | undefined {
 
 function figureOf(outage: Outage): string | undefined {
   const { stage, progress } = outage;
+  if (isRestart(outage)) return undefined;
   if (stage === "waiting") return outage.repairInMs ? countdownText(outage.repairInMs) : undefined;
   if (stage !== "repairing" || progress === undefined) return undefined;
   return percent(Math.min(0.99, 1 - progress.left / progress.total));
@@ -172,6 +173,14 @@ function withAvailability(words: Words, view: HeadlineView): Words {
 
 function hasProblem({ health }: HeadlineView, codes: readonly ProblemCode[]): boolean {
   return health.problems.some(({ code }) => codes.includes(code));
+}
+
+/** The overview's verdict on reads and writes, for other pages; null while there is no doubt. */
+export function availabilityOf(view: HeadlineView): string | null {
+  const { outage, nodes, health } = view;
+  const isInDoubt = outage !== undefined && outage.stage !== "healed" || !!health.blocksShort ||
+    nodes.some((node) => !answers(node, view)) || hasProblem(view, mayBlockReads);
+  return isInDoubt ? describeAvailability(view) : null;
 }
 
 /** Says whether files can be read and written. During a recount, it gives the last verdict. */
@@ -238,13 +247,15 @@ function problemHeadline(view: HeadlineView, isTrial: boolean): Words {
 /** Copies are also missing while a small pool grows, until its new nodes have fetched them. */
 function isRoutine({ code, nodes }: Problem, view: HeadlineView): boolean {
   if (code !== "copies_missing") return routineCodes.includes(code);
-  const isFilling = ({ id, name }: Problem["nodes"][number]): boolean =>
-    view.incidents.find((one) => one.kind !== "files" && one.name === name)?.kind === "joined" &&
-    view.nodes.some((node) => node.id === id && node.phase.phase === "fetching blocks");
-  if (nodes.length > 0 && nodes.every(isFilling)) return true;
-  // A count can show the gap before a new node reports it, and after that node has filled it.
+  // A count can show the gap before a new node reports it, and after that node has filled it. A
+  // new node has not seen itself join.
   const last = view.incidents.find(({ kind }) => kind !== "files");
-  return nodes.length === 0 && last?.kind === "joined" && view.now - last.from < joinMs;
+  const isNew = view.now - view.status.startedAt < joinMs;
+  const joinedAt = last?.kind === "joined" ? last.from : isNew && !last ? view.now : -Infinity;
+  const hasJoined = ({ name }: Problem["nodes"][number]): boolean =>
+    view.incidents.find((one) => one.kind !== "files" && one.name === name)?.kind === "joined";
+  const isCalm = view.nodes.every(({ state, phase }) => !isGone(state) && phase.phase !== "full");
+  return isCalm && (view.now - joinedAt < joinMs || nodes.length > 0 && nodes.every(hasJoined));
 }
 
 function routineHeadline(
@@ -312,7 +323,7 @@ function progressOf({ code, nodes }: Problem, { jobs = [] }: HeadlineView): stri
   const job = jobs.find(({ kind, node }) => kind === "leave" && node === nodes[0]?.id);
   if (code !== "node_leaving" || job === undefined || job.blocks.total === 0) return "";
   const left = job.timeLeftMs === null ? "" : `, ${sinceText(job.timeLeftMs)} left`;
-  return ` So far ${whole(job.blocks.done)} of ${whole(job.blocks.total)}${left}.`;
+  return ` So far ${whole(job.blocks.done)} of ${whole(job.blocks.total)} blocks checked${left}.`;
 }
 
 /** Whether files can be stored, changed and deleted through this node. */

@@ -7,7 +7,8 @@ import { filesHref } from "../../files/file_list.tsx";
 import { nodeHref } from "./node_sign.ts";
 import { Ago, Glyph } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
-import { counted, fileHref, sinceText, whole } from "../../base/words.ts";
+import { fileHref, sinceText, whole } from "../../base/words.ts";
+import { describeFinished } from "../../../../shared/upkeep/health/outage_words.ts";
 
 interface Said {
   readonly sign: Sign;
@@ -95,9 +96,7 @@ function awaySaid(
   }
   const away = `was offline for ${sinceText(until - from)}`;
   if (expelledAt === null) return { ...line, sign: "seeding", words: `${away}.` };
-  const after = repaired === null ? "." : "; the missing copies of " +
-    `${counted(repaired.blocks, "block")} were recreated in ` +
-    `${sinceText(repaired.at - expelledAt)}.`;
+  const after = repaired === null ? "." : `; ${describeFinished(repaired)}.`;
   const sign = repaired === null ? "dead" : "seeding";
   return { ...line, sign, words: `${away} and was removed from the pool${after}` };
 }

@@ -92,9 +92,7 @@ export function Job({ job, now }: { readonly job: JobSnapshot; readonly now: num
       )}
       <span class="soft">
         <Advice text={job.error === null ? job.note : `${job.error.detail}.`} />
-        {job.blocks.total > 0 && !isFileJob(job) &&
-          ` · ${whole(job.blocks.done)} of ${counted(job.blocks.total, "block")}, ` +
-            `${formatSize(done)} of ${formatSize(total)}`}
+        {job.blocks.total > 0 && !isFileJob(job) && ` · ${describeBlocks(job)}`}
       </span>
       {job.cancellable && !ended && (
         <ActionButton spec={cancelJobForm} given={{ id: job.id }} look="btn btn-bare">
@@ -103,4 +101,13 @@ export function Job({ job, now }: { readonly job: JobSnapshot; readonly now: num
       )}
     </li>
   );
+}
+
+/** A hand-off checks every block of its node, but sends only those that others lack. */
+function describeBlocks({ kind, state, blocks, bytes }: JobSnapshot): string {
+  const all = counted(blocks.total, "block");
+  if (kind === "capacity" && state === "done") return `${all}, ${formatSize(bytes.total)} moved`;
+  const verb = kind === "capacity" || kind === "leave" ? " checked" : "";
+  return `${whole(blocks.done)} of ${all}${verb}, ` +
+    `${formatSize(bytes.done)} of ${formatSize(bytes.total)}`;
 }

@@ -19,8 +19,9 @@ export interface WantedPageView {
   /** Those of the nodes that want most. */
   readonly lists: readonly WantedList[];
   /** A sample of the blocks that lack copies because their owners are offline. */
-  readonly offline:
-    readonly (Pick<WantedRow, "cid" | "file"> & { readonly offlineOwners: readonly string[] })[];
+  readonly offline: readonly (Pick<WantedRow, "cid" | "file" | "kind"> & {
+    readonly offlineOwners: readonly string[];
+  })[];
   /** The id of the node whose list alone was asked for. */
   readonly only: string | null;
 }
@@ -77,63 +78,77 @@ export function WantedPage({ view, frame }: PageProps<WantedPageView>) {
 /** The part that a poll replaces. */
 export function WantedPart({ view }: { readonly view: WantedPageView }) {
   const { traffic, nodes } = view.pool;
-  // The lists are newer than the last reports.
-  const rowCount = view.lists.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
-  const wanted = Math.max(wantedOf(nodes), rowCount);
-  if (wanted === 0) {
-    const { problems } = view.pool.health;
-    const problem = problems.find(({ code }) => aboutCopies.includes(code)) ??
-      problems.find(({ code }) => code === "counting" || code === "starting");
-    if (view.offline.length > 0) {
-      return (
-        <>
-          <Head
-            title={problem?.message ?? "Some copies are on offline nodes."}
-            says="No node is fetching copies right now."
-          />
-          {problem && (
-            <p>
-              <Advice text={wordingOf(problem)} />
-            </p>
-          )}
-          <Files view={view} />
-        </>
-      );
-    }
-    if (problem !== undefined) {
-      return (
-        <div class="empty">
-          <h1>{problem.message}</h1>
-          <p>
-            No node is fetching copies right now. <Advice text={wordingOf(problem)} />
-          </p>
-        </div>
-      );
-    }
+  const only = nodes.find(({ id }) => id === view.only);
+  if (only !== undefined && view.lists.length === 0) {
     return (
       <div class="empty">
-        <h1>No copies are missing.</h1>
-        <p>Every online node has all the blocks that it should have.</p>
+        <h1>{only.name} {only.state === "alive" ? "wants no blocks" : "is offline"}.</h1>
+        <a class="btn" href="/ui/wanted">The lists of all nodes</a>
       </div>
     );
   }
+  // The lists are newer than the last reports.
+  const rowCount = view.lists.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
+  const wanted = Math.max(wantedOf(nodes), rowCount);
+  if (wanted === 0) return <NothingWanted view={view} />;
   const held = nodes.reduce((sum, { blocks }) => sum + blocks.held, 0);
   const left = traffic.copiesPerSecond > 0
     ? `At ${counted(Math.max(1, Math.round(traffic.copiesPerSecond)), "copy")} per second, the ` +
       `repair finishes in about ${sinceText(wanted / traffic.copiesPerSecond * 1_000)}.`
     : "The nodes fetch the blocks with the fewest copies first.";
+  const moving = view.pool.health.blocksShort === 0
+    ? "No file lacks a copy: these blocks only move to their new owners. "
+    : "";
   return (
     <>
       <Head
         title={`${whole(wanted)} of ${counted(held + wanted, "copy")} still ` +
           `${agreeing(wanted, "has")} to be made.`}
-        says={left}
+        says={moving + left}
       />
       <NodeBars pool={view.pool} />
       <Files view={view} />
       {view.lists.map((list) => <List {...list} view={view} />)}
       {view.only !== null && <a class="btn" href="/ui/wanted">The lists of all nodes</a>}
     </>
+  );
+}
+
+function NothingWanted({ view }: { readonly view: WantedPageView }) {
+  const { problems } = view.pool.health;
+  const problem = problems.find(({ code }) => aboutCopies.includes(code)) ??
+    problems.find(({ code }) => code === "counting" || code === "starting");
+  if (view.offline.length > 0) {
+    return (
+      <>
+        <Head
+          title={problem?.message ?? "Some copies are on offline nodes."}
+          says="No node is fetching copies right now."
+        />
+        {problem && (
+          <p>
+            <Advice text={wordingOf(problem)} />
+          </p>
+        )}
+        <Files view={view} />
+      </>
+    );
+  }
+  if (problem !== undefined) {
+    return (
+      <div class="empty">
+        <h1>{problem.message}</h1>
+        <p>
+          No node is fetching copies right now. <Advice text={wordingOf(problem)} />
+        </p>
+      </div>
+    );
+  }
+  return (
+    <div class="empty">
+      <h1>No copies are missing.</h1>
+      <p>Every online node has all the blocks that it should have.</p>
+    </div>
   );
 }
 
@@ -152,12 +167,19 @@ function Files({ view: { pool, lists, offline } }: { readonly view: WantedPageVi
   const files = [...Map.groupBy(copies, ({ file }) => file && isOwnRecord(file) ? null : file)]
     .sort(([, one], [, other]) => other.length - one.length);
   const blocksIn = (some: typeof copies) => new Set(some.map(({ cid }) => cid)).size;
+  // A file's own page counts only the blocks of its content.
+  const describeBlocks = (some: typeof copies): string => {
+    const leaves = blocksIn(some.filter(({ kind }) => kind === "leaf"));
+    const amount = `${isSample ? "at least " : ""}${counted(leaves, "block")}`;
+    if (leaves === blocksIn(some)) return amount;
+    return leaves === 0 ? "its list of blocks" : `${amount} and their list`;
+  };
   const isSample = blocksIn(copies) < (pool.health.blocksShort ?? Infinity) ||
     copies.length < wantedOf(pool.nodes);
   return (
     <Section
       id="files"
-      title="Files that lack copies"
+      title="Files with wanted blocks"
       small={isSample ? `a sample of ${counted(blocksIn(copies), "block")}` : undefined}
     >
       <Table
@@ -171,8 +193,7 @@ function Files({ view: { pool, lists, offline } }: { readonly view: WantedPageVi
               {file === null ? <span class="quiet">other data</span> : <FileLink name={file} />}
             </td>
             <td class="soft">
-              {isSample && "at least "}
-              {counted(blocksIn(own), "block")}, wanted by{" "}
+              {describeBlocks(own)}, wanted by{" "}
               {listed([...new Set(own.map(({ node }) => node.name))])}
             </td>
             <td class="soft">

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { listenForStart, requestStart } from "../../../../../server/apps/node/start_requests.ts";
+import {
+  awaitsStart,
+  listenForStart,
+  requestStart,
+} from "../../../../../server/apps/node/start_requests.ts";
 import { freePort } from "../../../../e2e/free_port.ts";
 
 Deno.test("listenForStart() starts only the named node, and only for the admin token", async () => {
@@ -15,6 +19,8 @@ Deno.test("listenForStart() starts only the named node, and only for the admin t
     await assert.rejects(fetch(`http://127.0.0.1:${port}/health`));
     await assert.rejects(requestStart({ ...request, id: "b" }), /not waiting in a failure drill/);
     await assert.rejects(requestStart({ ...request, tokens: ["wrong"] }), /current admin token/);
+    assert.equal(await awaitsStart(request), true);
+    assert.equal(await awaitsStart({ ...request, id: "b" }), false);
     assert.equal(starts, 0);
     await requestStart(request);
     await started.promise;
@@ -22,4 +28,5 @@ Deno.test("listenForStart() starts only the named node, and only for the admin t
     await close();
   }
   await assert.rejects(requestStart(request), /Cannot start attic/);
+  assert.equal(await awaitsStart(request), false);
 });

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import {
+  type FinishedRepair,
   type Incident,
   PoolHistory,
 } from "../../../../../shared/cluster/membership/pool_history.ts";
@@ -14,6 +15,7 @@ function pass(history: PoolHistory, span: readonly [from: number, to: number], p
   readonly nodes: Readonly<Record<string, Liveness | "leaving">>;
   readonly short?: number;
   readonly revocations?: number;
+  readonly repair?: FinishedRepair;
 }) {
   for (let second = span[0]; second < span[1]; second++) {
     history.look({
@@ -25,7 +27,8 @@ function pass(history: PoolHistory, span: readonly [from: number, to: number], p
         isLeaving: state === "leaving",
         state: state === "leaving" ? "alive" : state,
       })),
-      copies: { short: pool.short ?? 0, least: pool.short === undefined ? 3 : 2 },
+      copies: { least: pool.short === undefined ? 3 : 2 },
+      repair: pool.repair,
     });
   }
 }
@@ -41,25 +44,26 @@ Deno.test("PoolHistory makes one incident of a death, the expulsion and the repa
   assert.equal(history.silentSince("b"), start + 10_000);
   pass(history, [13, 52], { nodes: { ...three, b: "dead" }, short: 1_331 });
   pass(history, [52, 72], { nodes: three, short: 900 });
-  pass(history, [72, 74], { nodes: three });
+  const repair = { blocks: 1_331, ms: 20_000, at: start + 72_000 };
+  pass(history, [72, 74], { nodes: three, repair });
   const incident: Incident = {
     kind: "away",
     name: "node-b",
     from: start + 10_000,
     until: start + 52_000,
     expelledAt: start + 52_000,
-    repaired: { blocks: 1_331, at: start + 72_000 },
+    repaired: repair,
   };
   assert.deepEqual(history.incidents(), [incident]);
   assert.deepEqual(history.minutes().map(({ least }) => least), [2, 2]);
   assert.deepEqual(history.minutes()[0]?.went, ["node-b"]);
 });
 
-Deno.test("PoolHistory claims no repair when too few nodes are left for it", () => {
+Deno.test("PoolHistory does not give a removal the repair of an earlier outage", () => {
   const history = new PoolHistory();
   const two = { a: "alive", b: "alive" } as const;
   pass(history, [0, 40], { nodes: { ...two, c: "dead" }, short: 13 });
-  pass(history, [40, 45], { nodes: two });
+  pass(history, [40, 45], { nodes: two, repair: { blocks: 13, ms: 1, at: start - 1 } });
   const [incident] = history.incidents();
   assert.ok(incident?.kind === "away");
   assert.deepEqual([incident.expelledAt, incident.repaired], [start + 40_000, null]);

@@ -2,7 +2,7 @@
 
 import type { PoolFacts } from "../../../../../shared/upkeep/health/facts.ts";
 import { followOutage, type OutageMemory } from "../../../../../shared/upkeep/health/outage.ts";
-import { describeOutage, stageWords } from "../../../../../shared/upkeep/health/outage_words.ts";
+import { describeOutage, stageWordOf } from "../../../../../shared/upkeep/health/outage_words.ts";
 import { type Changes, named, now, poolOf } from "./sample_pool.ts";
 import { plainText } from "../../../../../shared/upkeep/health/remedy.ts";
 
@@ -64,7 +64,7 @@ export class OutageFollower {
     });
     if (this.outage === undefined) return "";
     const { sentence, background, action } = describeOutage(this.outage, this.#viewer);
-    return [`${stageWords[this.outage.stage]}:`, sentence, background, plainText(action)].filter(
+    return [`${stageWordOf(this.outage)}:`, sentence, background, plainText(action)].filter(
       Boolean,
     )
       .join(" ");

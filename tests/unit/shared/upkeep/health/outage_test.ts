@@ -286,3 +286,24 @@ Deno.test("followOutage() waits for a new count when a full node returns", () =>
   });
   assert.match(pool.see("a b c d", { members }), /^Healed/);
 });
+
+Deno.test("followOutage() counts every block that a replacement fetches, if it is counted late", () => {
+  const pool = new OutageFollower("a b c");
+  pool.see("a b", { ...removed("c"), count: { blocks: [0, 0, 10, 0], short: 0 } });
+  assert.match(pool.see("a b x", { count: short(1) }), /9 of 10 blocks/);
+  assert.match(pool.see("a b x"), /copies of 10 blocks were recreated/);
+});
+
+Deno.test("followOutage() remembers a removal, and forgets a node that returns and leaves", () => {
+  const pool = healedPool();
+  assert.match(pool.see("a b c d"), /d is back/);
+  assert.equal(pool.outage?.nodes[0]?.wasRemoved, true);
+  assert.match(pool.see("a b c"), /^Healed: Every file has 3 copies again\. The missing/);
+});
+
+Deno.test("followOutage() shows no countdown for a requested restart, unless it takes long", () => {
+  const pool = new OutageFollower("a b c d");
+  const of = { d: { state: "left", report: { restarts: true } } } as const;
+  assert.equal(pool.see("a b c d", { of }), "Restarting: d is restarting.");
+  assert.match(pool.see("a b c d", { of, afterMs: restartMs }), /^Waiting: d is stopped\. Repair/);
+});
