@@ -84,11 +84,12 @@ async function rm(command: Command<RmFlags>): Promise<ExitCode | void> {
   }
   const removed = [...new Set(removals.flatMap((one) => one.removed))];
   const ended = removals.flatMap((one) => one.ended);
-  const [what = ""] = removed.length === 1 ? removed : [counted(removed.length, "file")];
   const markers = new Set(
     [...listed.values()].flat().filter((file) => !isFile(file)).map(({ name }) => name),
   );
   const files = removed.filter((name) => !markers.has(name) && !name.endsWith("/")).length;
+  const count = files > 0 ? counted(files, "file") : counted(removed.length, "empty folder");
+  const [what = ""] = removed.length === 1 ? removed : [count];
   const undo = shellCommand("restore", [commonPath(operands)], ["--undo", `${operation}-${files}`]);
   // `restore` does not bring back permissions or links that --detach removed. If there were any,
   // the hint promises only to restore the files.

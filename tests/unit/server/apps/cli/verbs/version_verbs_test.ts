@@ -84,8 +84,8 @@ Deno.test("trash restores a folder, and asks before anything goes for good", asy
     await pool.push(ReadableStream.from([]), { name: "d/", mode: 0o040700 });
     assert.match(
       (await run("rm", "-r", "d/")).said,
-      /^moved 3 files .*; restore d\/ --undo \S+ undoes it$/,
+      /^moved 2 files .*; restore d\/ --undo \S+ undoes it$/,
     );
-    assert.match((await run("restore", "d/")).said, /restored 3 files, 6 B/);
+    assert.match((await run("restore", "d/")).said, /restored 2 files, 6 B/);
   });
 });
