@@ -146,7 +146,8 @@ Deno.test("no operation gives another origin what a cookie, a cached login or an
     assert.ok(app.operations.length > 150);
     const others = ["PUT /dav/a", "PROPFIND /dav/", "GET /ui/file", "POST /ui/forms/links/new"];
     for (const { at, access } of [...app.operations, ...others.map((at) => ({ at }))]) {
-      if (/ \/s\//.test(at) || at === "GET /health") continue;
+      // These are meant for every page. The client library is the same in every pool.
+      if (/ \/s\//.test(at) || ["GET /health", "GET /api/client/:name"].includes(at)) continue;
       const request = at.replace(/:\w+(\{.*\})?|\*/g, "a");
       const what = `${request} at ${base}`;
       for (const headers of [{ cookie, ...page }, { cookie, ...pages[1] }, cached]) {
@@ -162,6 +163,7 @@ Deno.test("no operation gives another origin what a cookie, a cached login or an
       const response = await asking(base, { ...page, authorization: "Bearer any" })(request);
       assert.ok(!isReadable(response) && (at.startsWith("GET") || response.status === 403), what);
     }
+    assert.ok(isReadable(await asking(base, page)("GET /api/client/skyring.js")));
     const names = "range, x-forwarded-for, forwarded, cf-connecting-ip, skyring-address-proof";
     const { headers } = await preflight(base, "GET /health", names);
     assert.equal(headers.get("access-control-allow-headers"), "range");
