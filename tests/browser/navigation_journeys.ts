@@ -117,6 +117,7 @@ export async function drafts(browser: Browser, base: string): Promise<void> {
     assert.doesNotMatch(await page.evaluate(storages), /mine/);
 
     await keepsNoPassword(page, base);
+    await carriesSecret(page, base);
     await page.goto(editor);
     await text.fill("private");
     await logInAs("other");
@@ -131,6 +132,19 @@ export async function drafts(browser: Browser, base: string): Promise<void> {
     await logInAs("other");
     assert.equal(await text.inputValue(), "mine");
   });
+}
+
+async function carriesSecret(page: Page, base: string): Promise<void> {
+  await page.goto(`${base}/ui/settings`);
+  const [address, typed] = [page.locator("[data-secret][name=url]"), "http://hook.invalid/topic"];
+  await address.fill(typed);
+  await follow(page.getByRole("button", { name: /Save.*Retention/ }));
+  assert.equal(await address.inputValue(), typed, "another form was saved");
+  await seen(page, "the notice", ".draft-notice", /input was restored/);
+  assert.doesNotMatch(await page.evaluate(storages), /hook.invalid/);
+  await follow(menu(page, "Overview"));
+  await follow(menu(page, "Settings"));
+  assert.equal(await address.inputValue(), "");
 }
 
 async function keepsNoPassword(page: Page, base: string): Promise<void> {

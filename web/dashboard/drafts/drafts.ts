@@ -24,6 +24,8 @@ export function startDrafts(): void {
   const store = new DraftStore(document.body.dataset["user"] ?? "");
   const tracked = new WeakMap<Element, Tracked>();
   let sentKey: string | undefined;
+  /** The other forms at a submission, with their secrets. Only the page that follows gets them. */
+  const carried = new Map<string, Draft>();
 
   function track(isRefusal: boolean): void {
     for (const form of all<HTMLFormElement>(keptForms)) {
@@ -33,7 +35,7 @@ export function startDrafts(): void {
       const key = (confirms ? sentKey : undefined) ?? keyOf(form);
       const own: Tracked = { key, isRefused: isRefusal && key === sentKey };
       tracked.set(form, own);
-      const draft = store.get(key);
+      const draft = carried.get(key) ?? store.get(key);
       if (draft === undefined || own.isRefused) continue;
       if (editedFields(form, draft).length === 0) store.set(key, undefined);
       else own.undo = restore(form, { draft, onDiscard: () => discard(form) });
@@ -65,6 +67,12 @@ export function startDrafts(): void {
   document.addEventListener("input", keep);
   document.addEventListener("submit", ({ target }) => {
     sentKey = tracked.get(target as Element)?.key;
+    carried.clear();
+    for (const form of all<HTMLFormElement>(keptForms)) {
+      const key = tracked.get(form)?.key;
+      if (key === undefined || key === sentKey || draftOf(form).omitted.length === 0) continue;
+      carried.set(key, draftOf(form, { withSecrets: true }));
+    }
   }, true);
   document.addEventListener("click", (event) => {
     const form = closest(event, keptForms);
@@ -78,8 +86,12 @@ export function startDrafts(): void {
   on("page", ({ isRefusal }) => {
     store.resume();
     track(isRefusal);
+    carried.clear();
   });
-  onLogout(() => store.logOut());
+  onLogout(() => {
+    store.logOut();
+    carried.clear();
+  });
   for (const name of ["pagehide", "pageshow", "storage"]) {
     addEventListener(name, () => store.save());
   }

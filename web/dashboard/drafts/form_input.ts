@@ -22,13 +22,14 @@ export function keyOf(form: HTMLFormElement): string {
   return fingerprint(JSON.stringify([form.getAttribute("action"), subject]));
 }
 
-/** The form's input as a draft. */
-export function draftOf(form: HTMLFormElement): Draft {
+/** The form's input as a draft. One `withSecrets` must not be stored. */
+export function draftOf(form: HTMLFormElement, { withSecrets = false } = {}): Draft {
   const values: Record<string, string> = {};
   const omitted: string[] = [];
   for (const [key, field] of fieldsOf(form)) {
-    if (!isSecret(field)) values[key] = isBox(field) ? String(field.checked) : field.value;
-    else if (field.value !== "") omitted.push(key);
+    if (withSecrets || !isSecret(field)) {
+      values[key] = isBox(field) ? String(field.checked) : field.value;
+    } else if (field.value !== "") omitted.push(key);
   }
   const basis = hiddenFieldsOf(form).filter(({ name }) => basisNames.test(name));
   return { values, omitted, basis: Object.fromEntries(basis.map((it) => [it.name, it.value])) };
