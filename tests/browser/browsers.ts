@@ -6,7 +6,7 @@ import { repetitions } from "../repetitions.ts";
 import { withBrowser } from "./chromium.ts";
 import { withFirefox } from "./firefox.ts";
 
-/** Runs `use` with a browser and closes it. `chromiumFlags` do not apply to Firefox. */
+/** Runs `use` with a browser and closes it. */
 export type WithBrowser = typeof withBrowser;
 
 type BrowserTest = Omit<Deno.TestDefinition, "fn"> & {

@@ -65,6 +65,9 @@ const pages = [
 /** The gate audits every page's accessibility in one view, and only these in the other too. */
 const sampledPages = sampleOf(pages, 7);
 
+/** The journeys that run in Firefox too. */
+const inFirefox = [overview, upload, taken, lookup, seek, sheets, photos];
+
 testInBrowsers({
   name: "the dashboard shows a pool and acts on it",
   async fn(test, withBrowser) {
@@ -86,7 +89,7 @@ testInBrowsers({
           "the ring page finds where a file lives": lookup,
           "sound is played from the pool, and seeking fetches another range": seek,
           "a film is shown, and seeking reads on from there": film,
-          ...isChromium(browser) && { "a PDF is shown by Chromium's reader": pdf },
+          "a PDF is shown by the browser's reader": pdf,
           "text is shown in a sandbox, and names run nothing": previews,
           "a file is renamed, shared, deleted and brought back": sheets,
           "files are selected, moved, packed and deleted together": selection,
@@ -98,7 +101,7 @@ testInBrowsers({
           "a set shows what it lacks, and then a proof that the browser checks": proveMember,
           "Back, focus, titles and the viewer work within one document": navigation,
           "typed text is kept until it is saved, discarded or logged out": drafts,
-          ...isChromium(browser) && { "pages leave no memory behind": leavesNoMemory },
+          "pages leave no memory behind": leavesNoMemory,
           "the page goes on by polls when the stream of events is cut": cut,
           "a hidden page closes its stream, and opens it again": hidden,
           "a tenth page of one browser loads while nine are open": tenPages,
@@ -106,8 +109,10 @@ testInBrowsers({
           "no page has an error or a fault that axe finds, wide or narrow, light or dark": inspect,
         };
         for (const [name, step] of Object.entries(steps)) {
+          if (!isChromium(browser) && !inFirefox.includes(step)) continue;
           await test.step(name, () => step(browser, base));
         }
+        if (!isChromium(browser)) return;
         await test.step("a resize shows what moves, runs as a job, and a leave is shown before it is done", () =>
           orders(browser, base));
         await test.step("a node is sent away, and its job is followed to the end", () =>

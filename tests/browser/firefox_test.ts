@@ -1,4 +1,4 @@
-// The gate's short test in Firefox. The main journeys run there in the exhaustive tier.
+// The gate's short test in Firefox. More journeys run there in the exhaustive tier.
 
 import assert from "node:assert/strict";
 import { needing } from "../gate/needs.ts";

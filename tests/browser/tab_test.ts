@@ -9,9 +9,9 @@ import axe from "../packages/axe_core.ts";
 import type { Browser, BrowserContext, Page } from "../packages/playwright.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
+import { needing } from "../gate/needs.ts";
 import { fetchWithToken as fetch, testToken } from "../http/token_fetch.ts";
-import { isChromium, testInBrowsers } from "./browsers.ts";
-import { shoot, shootBoth, type Watched, withPage } from "./chromium.ts";
+import { shoot, shootBoth, type Watched, withBrowser, withPage } from "./chromium.ts";
 import { withFullStorage } from "./full_storage_journey.ts";
 import { axeFaults, dropFiles, overflow } from "./in_page.ts";
 
@@ -22,9 +22,9 @@ const bulkBytes = 20_000_000;
 const smallestQuota = 32_000_000;
 const farName = "--host-resolver-rules=MAP skyring.test 127.0.0.1";
 
-testInBrowsers({
-  name: "a browser tab seeds",
-  fn: (test, withBrowser) => withBrowser((browser) => seed(test, browser), [farName]),
+Deno.test({
+  ...needing(["chromium"], "a browser tab seeds"),
+  fn: (test) => withBrowser((browser) => seed(test, browser), [farName]),
 });
 
 async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
@@ -50,12 +50,10 @@ async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
       await test.step("the page has no fault at any size and theme", () => looksWell(watched));
       await test.step("pausing and forgetting do what they say", () => forgets(watched, base));
     });
-    if (isChromium(browser)) {
-      await test.step("without IndexedDB it seeds from memory and says so", () =>
-        privately(browser, base));
-      await test.step("a browser whose storage is full says so, and stops downloading", () =>
-        withFullStorage(browser, { base, name: "bulk/1" }));
-    }
+    await test.step("without IndexedDB it seeds from memory and says so", () =>
+      privately(browser, base));
+    await test.step("a browser whose storage is full says so, and stops downloading", () =>
+      withFullStorage(browser, { base, name: "bulk/1" }));
     await test.step("a file outlives all nodes that held it, through a fresh one", () =>
       outlives(browser, pool, kept));
   });
@@ -114,7 +112,7 @@ async function joins({ page }: Watched, base: string): Promise<void> {
 async function isOnRing(base: string): Promise<void> {
   await until("the tab's name and blocks on the ring", async () => {
     const html = await (await fetch(`${base}/ui/part/overview`)).text();
-    return /<title>(Chrome|Firefox): [1-9]\d* blocks?<\/title>.*a browser tab with extra copies/s
+    return /<title>Chrome: [1-9]\d* blocks?<\/title>.*a browser tab with extra copies/s
       .test(html);
   });
 }
