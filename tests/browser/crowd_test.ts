@@ -1,5 +1,5 @@
-// Browsers behind one router pass a shared file to each other, over plain HTTP. The cases that take
-// long are in tests/soak/crowd_test.ts.
+// Browsers on separate hosts behind one router pass a shared file to each other, over plain HTTP
+// and without any permission. The cases that take long are in tests/soak/crowd_test.ts.
 
 import assert from "node:assert/strict";
 import { MiB } from "../../shared/base/limits.ts";
@@ -7,6 +7,7 @@ import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { Classroom } from "../lab/classroom.ts";
 import { shoot } from "./chromium.ts";
+import { controlQuota } from "./full_storage_journey.ts";
 
 const bytes = 4 * MiB + 1_000;
 /** Damages each piece that the page sends to a neighbour. */
@@ -17,13 +18,25 @@ const corruptPieces = `{
     send.call(this, data);
   };
 }`;
+/** Collects the addresses that the page offers to its neighbours. */
+const noteAddresses = `{
+  window.offered = [];
+  window.RTCPeerConnection = class extends RTCPeerConnection {
+    constructor(...args) {
+      super(...args);
+      this.addEventListener("icecandidate", ({ candidate }) => {
+        if (candidate?.address) offered.push(candidate.address);
+      });
+    }
+  };
+}`;
 
 Deno.test({
   ...needing(["chromium", "ip", "nft"], "the visitors of a crowd link serve each other"),
   async fn({ step }) {
-    await using room = await Classroom.open({ desks: 1, nodes: 1 });
+    await using room = await Classroom.open({ desks: 2, nodes: 1 });
     const file = await room.share({ bytes, crowd: true });
-    const first = await room.visit(file);
+    const first = await room.visit(file, { desk: 0, script: noteAddresses });
 
     await step("nothing is requested before the click", async () => {
       await shoot(first.page, "crowd-ready");
@@ -49,17 +62,24 @@ Deno.test({
       await visitor.page.close();
     });
 
-    const [second, third] = [await room.visit(file), await room.visit(file)];
+    const second = await room.visit(file, { desk: 1, script: noteAddresses });
+    const third = await room.visit(file, { desk: 0 });
     // Even if a busy machine connects them late, hardly a leaf can come from the node meanwhile.
     await room.limit(0.25);
 
-    await step("the second visitor downloads from the first", async () => {
-      assert.equal((await second.download()).sha256, file.sha256);
-      await first.shows("served", /^1 person/);
-      const saved = () => room.metric(`skyring_crowd_bytes_total{source="neighbour"}`);
-      await until("the saved traffic", async () => await saved() >= bytes / 2);
-      await shoot(first.page, "crowd-saved");
-    });
+    await step(
+      "a visitor on another host finds the first by mDNS, and downloads from it",
+      async () => {
+        assert.equal((await second.download()).sha256, file.sha256);
+        await first.shows("served", /^1 person/);
+        const saved = () => room.metric(`skyring_crowd_bytes_total{source="neighbour"}`);
+        await until("the saved traffic", async () => await saved() >= bytes / 2);
+        for (const { page } of [first, second]) {
+          assert.match(await page.evaluate("offered.join(' ')"), /^([\w-]+\.local ?)+$/);
+        }
+        await shoot(first.page, "crowd-saved");
+      },
+    );
 
     await step("a neighbour that sends wrong bytes is replaced", async () => {
       await first.page.evaluate(corruptPieces);
@@ -77,5 +97,20 @@ Deno.test({
       assert.match(await html("/ui/part/overview"), /<title>Crowd: 2 visitors<\/title>/);
       assert.deepEqual([first, second, third].flatMap(({ errors }) => errors), []);
     });
+
+    await step("a browser whose storage fills up gets the plain download", () => fillUp(room));
   },
 });
+
+async function fillUp(room: Classroom): Promise<void> {
+  await room.limit(1_000);
+  const file = await room.share({ bytes, crowd: true });
+  // Chromium remembers the free space from the moment at which a page opens its database.
+  const visitor = await room.visit({ url: new URL("/health", file.url).href });
+  await (await controlQuota(visitor.page, file.url))(bytes / 2);
+  await visitor.page.goto(file.url);
+  assert.equal((await visitor.download()).sha256, file.sha256);
+  await visitor.shows("status", /directly/);
+  assert.deepEqual([await visitor.storedEntries(), visitor.errors], [0, []]);
+  await visitor.page.close();
+}

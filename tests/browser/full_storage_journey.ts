@@ -11,7 +11,7 @@ import { keepRow } from "./offline_pool.ts";
 const quotaBytes = 8_000_000;
 
 /** Returns a function that sets the quota of the page's site, or lifts it. */
-async function controlQuota(page: Page, url: string) {
+export async function controlQuota(page: Page, url: string) {
   const session = await page.context().newCDPSession(page);
   const { origin } = new URL(url);
   return (quotaSize?: number) =>
