@@ -10,6 +10,7 @@ import { nextAcceptance } from "../../shared/upkeep/health/acceptance.ts";
 import type { PoolFacts } from "../../shared/upkeep/health/facts.ts";
 import { healthOf } from "../../shared/upkeep/health/health.ts";
 import { followOutage, type OutageMemory } from "../../shared/upkeep/health/outage.ts";
+import { roomOf } from "../../shared/upkeep/health/room.ts";
 
 /** Follows the status and the nodes of these services. */
 export function fixtureHealth(
@@ -29,6 +30,7 @@ export function fixtureHealth(
   return {
     report: () => healthOf(facts()),
     recentReport: () => healthOf(facts()),
+    room: () => roomOf(facts()),
     outage() {
       const lacksNothing = (id: string) =>
         facts().members.some((node) => node.id === id && node.phase.phase === "seeding");

@@ -9,7 +9,6 @@ import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
-import { waitFor } from "../../shared/peer/wait.ts";
 
 const flags = ["--zone=desk", "--grace=10s", "--capacity=100MB"];
 const [files, fileBytes] = [60, 50_000];
@@ -198,16 +197,7 @@ async function twoKills(pool: LocalPool): Promise<void> {
   await pool.add();
   await pool.settled();
   for (const index of [4, 5]) pool.node(index).kill();
-  await reach(pool, "Cannot heal");
-  const verdicts = new Set<string>();
-  for (let second = 0; second < 30; second += 3) {
-    // The list reuses a report for up to a second, so the overview makes it first.
-    const overview = await textOf(first, "/ui/part/overview");
-    const list = await textOf(first, "/ui/part/files?prefix=docs/");
-    const verdict = find(list, /3\.00 MB\. (.*?readable)/);
-    assert.ok(overview.includes(verdict), `${verdict} is not in: ${overview}`);
-    verdicts.add(verdict);
-    await waitFor(3_000);
-  }
-  assert.match([...verdicts].join(), /unreadable|not known/);
+  await until("the failures", () => first.look().nodes.some(({ state }) => state === "dead"));
+  const list = await textOf(first, "/ui/part/files?prefix=docs/");
+  assert.match(list, /The overview shows whether all files are readable/);
 }

@@ -11,6 +11,6 @@ export async function freeSpaceIn(
 ): Promise<FreeSpace> {
   const top = topFolderOf(folder);
   const quota = top === undefined ? undefined : await buckets.quotaOf(top);
-  const { free } = health.recentReport().room;
+  const { free } = health.room();
   return { bytes: Math.min(free, quota?.left ?? Infinity), ...quota && { quota } };
 }

@@ -17,7 +17,7 @@ export async function driveRoom(
   { buckets, caller, health }: Pick<Services, "buckets" | "caller" | "health">,
   name: string,
 ): Promise<DriveRoom> {
-  const pool = health.recentReport().room;
+  const pool = health.room();
   const seesAll = may(caller, "read", "");
   const roomIn = async (top: string): Promise<DriveRoom> => {
     const { bytes, quota } = await freeSpaceIn({ buckets, health }, `${top}/`);

@@ -124,6 +124,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   return {
     report: () => withAdvice(watch.report(), parts),
     recentReport: () => withAdvice(watch.recentReport(), parts),
+    room: () => watch.room(),
     outage: () => watch.outage(),
     lastRepair: () => watch.lastRepair(),
     noteKill: (id, by) => watch.noteKill(id, by),

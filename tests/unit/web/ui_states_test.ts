@@ -197,14 +197,14 @@ Deno.test("a folder has at least the copies of the pool's weakest block", async 
     folders: [folder],
     level: { rows: 1, files: 2, bytes: 5, isWhole: true },
   };
-  const shown = async (copies: FilesView["copies"], availability: string | null = null) =>
-    String(await FilesPart({ view: { ...base, copies, availability } }));
+  const shown = async (copies: FilesView["copies"]) =>
+    String(await FilesPart({ view: { ...base, copies, isDegraded: false } }));
   assert.match(await shown({ short: 0, least: 3 }), /Every block .* all its copies.*>all</s);
   assert.match(
-    await shown({ short: 4, least: 2 }, "Readable."),
-    /Readable\. .*too few copies now.*>at least 2</s,
+    await shown({ short: 4, least: 2 }),
+    /too few copies now.*>at least 2</s,
   );
-  assert.match(await shown({ short: 4, least: 0 }, "Unreadable."), /Unreadable\..*>see inside</s);
+  assert.match(await shown({ short: 4, least: 0 }), /overview<\/a> shows whether.*>see inside</s);
   assert.match(await shown(null), /The copies are being counted.*>counting…</s);
 });
 

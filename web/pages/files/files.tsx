@@ -345,12 +345,20 @@ function filesSentence(view: FilesView): string {
     : `${capital(many)} ${agreeing(level.files, "begins")} with “${prefix}”, ${size}.`;
 }
 
-function copiesSentence({ copiesKnown, copies, availability, nodes }: FilesView): string {
+function copiesSentence({ copiesKnown, copies, isDegraded, nodes }: FilesView) {
   if (!copiesKnown) {
     return "Copy counts are not available yet, because this node has just started.";
   }
-  if (copies?.short) return `${availability ?? ""} Some blocks have too few copies now.`.trim();
-  if (availability !== null) return availability;
+  if (isDegraded || copies?.short) {
+    // That verdict takes a whole health report, which is too expensive for each poll of a list.
+    return (
+      <>
+        {copies?.short ? "Some blocks have too few copies now." : "Some nodes are unavailable."} The
+        {" "}
+        <a href="/">overview</a> shows whether all files are readable.
+      </>
+    );
+  }
   if (copies === null) return "The copies are being counted.";
   return nodes < replicasDefault
     ? `With ${counted(nodes, "node")}, a file can have at most ${counted(nodes, "copy")}.`

@@ -52,8 +52,8 @@ export interface FilesView extends ListView<FileRow> {
   readonly from: number;
   /** Blocks of the pool with too few copies, and those of its weakest block; null: not counted. */
   readonly copies: { readonly short: number; readonly least: number } | null;
-  /** Whether files can be read and written; null while no node and no copy is missing. */
-  readonly availability: string | null;
+  /** Whether a node or a quorum is missing. */
+  readonly isDegraded: boolean;
   /** What opens the rows to others, by the name of each such row. */
   readonly shares: ReadonlyMap<string, RowShares>;
   /** The visitor, if they are a user. */

@@ -117,7 +117,7 @@ async function diskUsage(services: Services, { forms }: FolderSpace): Promise<Di
   return {
     used: nodes.reduce((sum, { used }) => sum + used, 0),
     capacity: nodes.reduce((sum, { capacity }) => sum + capacity, 0),
-    room: services.health.recentReport().room,
+    room: services.health.room(),
     bytes: spaceOnDisks(forms, nodes.filter(({ capacity }) => capacity > 0).length),
     unusedBytes: unused.reduce((sum, { bytes }) => sum + bytes, 0),
     isEstimate: unused.some(({ isEstimate }) => isEstimate),

@@ -113,6 +113,8 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const seen = views.pool();
       const copies = freshCopies(seen);
       const uncovered = seen.ring?.uncovered ?? 0;
+      const isDegraded = seen.status.undecided.share > 0 || !takesChanges(seen.status) ||
+        seen.nodes.some(({ state }) => state !== "alive");
       return {
         now: services.now(),
         prefix,
@@ -135,7 +137,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
           short: copies.short + uncovered,
           least: uncovered > 0 ? 0 : copies.blocks.findIndex((blocks) => blocks > 0),
         },
-        availability: homeOf(caller) !== undefined ? null : views.availability(request),
+        isDegraded,
         nodes: views.members().size,
         space: may(caller, "write", folder) ? await freeSpaceIn(services, folder) : undefined,
         copiesKnown: views.copiesKnown(),

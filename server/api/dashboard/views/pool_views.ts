@@ -17,7 +17,6 @@ import { copiesKnown, isSettled } from "../../rest/files/copies_known.ts";
 import { homeOf } from "../../../../shared/access/people/rights.ts";
 import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
 import {
-  availabilityOf,
   createSteadyHeadline,
   type Headline,
   headlineOf,
@@ -46,8 +45,6 @@ export interface Views {
   copiesKnown(): boolean;
   /** Names of members by id, and whether they answer. */
   members(): ReadonlyMap<string, { readonly name: string; readonly answers: boolean }>;
-  /** Whether files can be read and written, in the overview's words; null if nothing is amiss. */
-  availability(request: Request): string | null;
 }
 
 /** The views of a node's services. @throws never */
@@ -117,7 +114,6 @@ export function createViews(services: Services): Views {
     copiesKnown: () => copiesKnown(services),
     members: () =>
       new Map(nodes().map(({ id, name, state }) => [id, { name, answers: state === "alive" }])),
-    availability: (request) => availabilityOf(briefView(services, request)),
   };
 }
 

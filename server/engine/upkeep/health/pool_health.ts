@@ -49,6 +49,8 @@ export interface PoolHealth {
   report(): HealthReport;
   /** A report that is at most a second old, for frequent requests. A large pool's is expensive. */
   recentReport(): HealthReport;
+  /** The `room` of a report, at a fraction of its cost. */
+  room(): HealthReport["room"];
   /** The current outage, or one that has just healed. */
   outage(): Outage | undefined;
   /**
@@ -161,6 +163,10 @@ export class HealthWatch implements PoolHealth {
   recentReport(): HealthReport {
     const recent = this.#recent;
     return recent && this.#ports.awake() - recent.at < everyMs ? recent.report : this.report();
+  }
+
+  room(): HealthReport["room"] {
+    return roomOf(this.#facts());
   }
 
   outage(): Outage | undefined {

@@ -175,14 +175,6 @@ function hasProblem({ health }: HeadlineView, codes: readonly ProblemCode[]): bo
   return health.problems.some(({ code }) => codes.includes(code));
 }
 
-/** The overview's verdict on reads and writes, for other pages; null while there is no doubt. */
-export function availabilityOf(view: HeadlineView): string | null {
-  const { outage, nodes, health } = view;
-  const isInDoubt = outage !== undefined && outage.stage !== "healed" || !!health.blocksShort ||
-    nodes.some((node) => !answers(node, view)) || hasProblem(view, mayBlockReads);
-  return isInDoubt ? describeAvailability(view) : null;
-}
-
 /** Says whether files can be read and written. During a recount, it gives the last verdict. */
 function describeAvailability(view: HeadlineView): string {
   const { nodes, status, health: { problems, blocksShort } } = view;
