@@ -29,7 +29,13 @@ export const routeDetails: Readonly<Record<Endpoint["at"], string>> = {
   "GET /api/files/*": `After a 503, add ?stale=1 to get the last version that the node knows.
     "at" selects an earlier time. ?view=thumbnail returns a small JPEG or PNG, or
     404 if there is none. ?view=preview returns a larger one, for a screen whose short side has
-    "screen" pixels.`,
+    "screen" pixels.
+
+    ?view=info counts the copies of every block, of an earlier version with &version=CID. With
+    &copies=estimate, as in listings, a file of over about 128 blocks may instead get an estimate,
+    which relies on each node's report that it lacks no blocks. While a node is offline or
+    repairing, an estimate also has "uncertain" and the header Skyring-Copies: unknown. If no node
+    has over about 200,000 blocks, a later request then gets a better estimate.`,
   "PUT /api/policies/*": `{"need": 4, "replicas": 3} selects the code 4+2; for copies, "need" is 1.
     With ?dry-run=1, the response has only the plan. A plan with warnings fails with 409 unless you
     add ?force=1. A code that needs more nodes than the pool has cannot be forced.`,
@@ -84,7 +90,8 @@ export const routeDetails: Readonly<Record<Endpoint["at"], string>> = {
     can miss a simultaneous rename.
 
     While the prefix's own folder is being renamed, pages have "isRenaming": true and the header
-    Skyring-Stale: 1.
+    Skyring-Stale: 1. Each page has the node's clock in "time", so that you need not compare the
+    pool's timestamps with your own clock.
 
     Cursors survive restarts. The "reason" of a 410 is "scope" if the prefix or your permissions
     under it changed. It is "history" after 250,000 changes (fewer with long names), or if the node
