@@ -77,6 +77,10 @@ async function run(): Promise<number | void> {
   if (name === "cluster" || name === "gateway") process.env[memoryVariable] = String(nodeMemory());
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const isNode = name === "node" && !isHelp;
+  if (isNode && args.includes("--temporary")) {
+    const { runTemporaryNode } = await import("./apps/launch/temporary_node.ts");
+    return await runTemporaryNode(args);
+  }
   const startsNodes = isNode || name === "cluster" && !isHelp;
   if (isPackage && startsNodes) parseAhead(programFile("node"));
   if (isCheckout && startsNodes) {

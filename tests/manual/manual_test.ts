@@ -88,7 +88,7 @@ Deno.test("every source file and folder that a document names is there", () => {
 });
 
 Deno.test("commands that no test runs have verbs and flags that exist", async () => {
-  const helps = await Promise.all(programsWithFlags.map(helpOf));
+  const helps = await Promise.all(["node", ...programsWithFlags].map(helpOf));
   const programFlags = [...Object.keys(settingFlags), ...helps.flatMap(flagsIn), "help"];
   const inManual = pages.map(({ path, text }) => (
     { path, lines: [...codeSpansOf(text), ...commandsOf(text, "text")] }

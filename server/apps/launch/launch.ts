@@ -8,12 +8,13 @@ import { readTextFile } from "../../platform/disk/text_file.ts";
 import { usedNotesFolder } from "../../platform/disk/used_notes.ts";
 import { type Config, resolveConfig, takeFlags } from "./config.ts";
 import { gatewayRights, nodeRights } from "./permissions.ts";
+import { temporaryHome } from "./temporary_home.ts";
 import { homeFolder, pathPlaces, programFolder } from "../../platform/program/program.ts";
 
 /** Rights of a node with these arguments. @throws {SkyringError} bad_setting */
 export function rightsOfNode(args: readonly string[]): string[] {
   const { config, read } = readSettings(args);
-  const write = writablePaths(config);
+  const write = [...writablePaths(config), temporaryHome()];
   return nodeRights({
     read: [
       programFolder,

@@ -28,6 +28,11 @@ const groups: Readonly<Record<string, readonly SettingKey[]>> = {
   "Recovery": ["renew", "newPool"],
 };
 
+/** The help of the flag that only `node` has. It is no setting. */
+export const temporaryHelp: string = `For tests:\n${
+  helpRows({ "--temporary": "run an empty, isolated pool, and erase it at the end" })
+}`;
+
 /** The help text of all settings. Those that have no group come last. */
 export function settingsHelp(): string {
   const grouped = Object.values(groups).flat();

@@ -13,11 +13,13 @@ import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
 import { banner, isForPerson, isRelayed, newsMark, tellPerson } from "../launch/process_output.ts";
 import { supervisedVariable } from "../launch/supervisor.ts";
+import type { NodeView } from "./node_view.ts";
 import type { Seat } from "./seat.ts";
 import { outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 import { startOf } from "../launch/start_command.ts";
 
 const openAdvice = 'choose "Open to my network" in the dashboard';
+const readyPollMs = 10;
 const newsDelay = { ms: 1_000, idleMs: idlePollMs };
 
 /** What a running node can tell of itself. */
@@ -81,6 +83,19 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
     log.info("node_listens", { ...facts, data: lock.folder, ...pool && { pool } });
   } else console.log(welcome(node, place));
   return () => {};
+}
+
+/** Prints the one line of a temporary node, once it takes writes. @returns what cancels that */
+export function announceWhenReady(
+  { http: url, view }: Pick<NodeFace, "http"> & { readonly view: Pick<NodeView, "ready"> },
+  { token }: Seat,
+): () => void {
+  const timer = setInterval(() => {
+    if (!view.ready().ready) return;
+    clearInterval(timer);
+    console.log(JSON.stringify({ url, token }));
+  }, readyPollMs);
+  return () => clearInterval(timer);
 }
 
 /** Says which pool a new node has chosen, if the user may expect another. */

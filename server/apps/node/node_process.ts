@@ -7,7 +7,7 @@
 
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { Config } from "../launch/config.ts";
-import { settingsHelp } from "../launch/settings_help.ts";
+import { settingsHelp, temporaryHelp } from "../launch/settings_help.ts";
 import type { ServedCertificate } from "../../api/http/served_certificate.ts";
 import { withDiskAdvice } from "../../platform/disk/disk_failure.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -16,7 +16,7 @@ import { sayFailure } from "../launch/plain_or_json.ts";
 import { publishWithChain, readProcessConfig } from "../launch/process_config.ts";
 import { renewSeat, type Seat, takeSeat } from "./seat.ts";
 import { noteStartingFolder, noteUsedFolder, requireUsedFolder } from "./used_folders.ts";
-import { announce, type NodeFace } from "./node_output.ts";
+import { announce, announceWhenReady, type NodeFace } from "./node_output.ts";
 import { createProcessLog, isForPerson, isRelayed, tellPerson } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { within } from "../../platform/work/until_aborted.ts";
@@ -29,6 +29,7 @@ import { exitAbruptly, stayDown, waitOutDrill } from "./downtime.ts";
 import { followBuild } from "../../api/app/tab_bundle.ts";
 import { buildMarkerVariable } from "../../platform/program/built_node.ts";
 import { drillExitCode } from "../launch/drill_mark.ts";
+import { temporaryHome } from "../launch/temporary_home.ts";
 import { startOf } from "../launch/start_command.ts";
 import type { NodeView } from "./node_view.ts";
 
@@ -72,7 +73,7 @@ const echoMs = 700;
 /** Runs a node until it ends or is told to stop. @returns the exit code; never throws */
 export async function runNodeProcess(start: StartNode, args: readonly string[]): Promise<number> {
   if (args.includes("--help") || args.includes("-h")) {
-    console.log(`Usage: deno task node [flags]\n\n${settingsHelp()}`);
+    console.log(`Usage: deno task node [flags]\n\n${settingsHelp()}\n\n${temporaryHelp}`);
     return 0;
   }
   let config: Config;
@@ -153,7 +154,9 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       await publishWithChain(seat.lock, { info, certificate, log });
       // It heeds signals before it says that it runs.
       const told = untilTold(node, log);
-      const endNews = announce(node, { seat, config, log });
+      const endNews = temporaryHome() === undefined
+        ? announce(node, { seat, config, log })
+        : announceWhenReady(node, seat);
       const code = await told.finally(endNews).finally(node.releaseMemoryWhenIdle?.());
       if (code === "killed") return await exitAbruptly(seated, { id, host });
       if (typeof code === "object") return await exitAbruptly(seated, { ...code, id, host });

@@ -52,6 +52,7 @@ export function completionScript(shell: string, verbs: Verbs): string | undefine
 
 function wordsOf(verbs: Verbs): readonly Word[] {
   const programFlags: Readonly<Record<string, readonly string[]>> = {
+    node: ["temporary"],
     cluster: ["nodes", "base-port", "wipe", "force"],
     gateway: ["nodes"],
     service: ["user", "system", "run-as", "print"],
