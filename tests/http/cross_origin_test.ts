@@ -19,24 +19,27 @@ const page = { origin: "http://127.0.0.1:5173" };
 const pages = [page, { ...page, "sec-fetch-site": "same-site" }];
 const password = { authorization: `Basic ${btoa(":a password")}` };
 
+const gatewayOf = (nodes) =>
+  startGateway({
+    host: "127.0.0.1",
+    port: freePort(),
+    lineHost: "127.0.0.1",
+    linePort: freePort(),
+    lineAuth: false,
+    allowHosts: [],
+    isPublic: false,
+    trustNodes: true,
+    nodes,
+    token,
+    log,
+  });
+
 /** Runs `check` once for each way into one node. */
 function atEachEntrance(check) {
   return withTeam(async (team) => {
     using _stalls = ignoreStalls();
     const given = [team.endpoint];
-    const gateway = await startGateway({
-      host: "127.0.0.1",
-      port: freePort(),
-      lineHost: "127.0.0.1",
-      linePort: freePort(),
-      lineAuth: false,
-      allowHosts: [],
-      isPublic: false,
-      trustNodes: true,
-      nodes: given,
-      token,
-      log,
-    });
+    const gateway = await gatewayOf(given);
     const nodes = new NodeSet({ self: "edge", given, trustGiven: true, token, log });
     await nodes.start();
     const runtime = memoryRuntime(new FrequentBlocks(1_000));
@@ -112,6 +115,10 @@ Deno.test("a page of any origin uses links, and embeds only those without a pass
     const open = await fromPage(base, `GET ${await linkOf(team, { name: "a.html" })}`);
     assert.deepEqual([open.text, policyOf(open)], ["<script>1</script>", "cross-origin"]);
     assert.match(open.headers.get("content-security-policy"), /^sandbox;/);
+    await team.admin("PUT /api/files/a.png?type=text/html", { body: "<script>2</script>" });
+    const typed = await fromPage(base, `GET ${await linkOf(team, { name: "a.png" })}`);
+    assert.equal(typed.headers.get("content-type"), "text/html; charset=utf-8");
+    assert.match(typed.headers.get("content-security-policy"), /^sandbox;/);
     const locked = await linkOf(team, { name: "a.html", password: "a password" });
     assert.equal((await fromPage(base, `GET ${locked}`)).status, 401);
     const unlocked = await fromPage(base, `GET ${locked}`, { headers: password });
@@ -133,6 +140,41 @@ Deno.test("a page of any origin uses links, and embeds only those without a pass
       assert.ok(!isReadable(await ask(`GET ${inbox}`, { headers: { cookie } })));
     }
   }));
+
+Deno.test("a page reads the 429 after its wrong passwords, which do not lock its visitor out", () =>
+  atEachEntrance(async (base, team) => {
+    await team.admin("PUT /api/files/a", { body: "a" });
+    const request = `GET ${await linkOf(team, { name: "a", password: "a password" })}`;
+    const wrong = { headers: { authorization: `Basic ${btoa(":wrong")}` } };
+    const { log } = team.services;
+    const { warn } = log;
+    const warned = [];
+    log.warn = (event) => warned.push(event);
+    try {
+      for (let guess = 0; guess < 5; guess++) {
+        assert.equal((await asking(base, pages[guess % 2])(request, wrong)).status, 401);
+      }
+      const slowed = await fromPage(base, request, wrong);
+      assert.deepEqual([slowed.status, slowed.headers.has("retry-after")], [429, true]);
+      assert.deepEqual(warned, [], base);
+      assert.equal((await asking(base)(request, { headers: password })).status, 200, base);
+      assert.equal((await asking(base)(request, wrong)).status, 401);
+      assert.deepEqual(warned, ["login_failed"], base);
+    } finally {
+      log.warn = warn;
+    }
+  }));
+
+Deno.test("a page reads the 503 of a gateway that has no node", async () => {
+  using _stalls = ignoreStalls();
+  const gateway = await gatewayOf([`http://127.0.0.1:${freePort()}`]);
+  try {
+    const response = await fromPage(gateway.http, "GET /api/files", { headers: tokenHeader });
+    assert.deepEqual([response.status, response.headers.has("retry-after")], [503, true]);
+  } finally {
+    await gateway.stop();
+  }
+});
 
 Deno.test("no operation gives another origin what a cookie, a cached login or an address allows", () =>
   atEachEntrance(async (base, { app, stranger }) => {

@@ -243,22 +243,19 @@ function isLoopbackName(name: string): boolean {
 
 function checkOrigin(question: AccessQuestion): void {
   const { method, url, headers } = question;
-  if (isOpenToPages({ method, path: url.pathname, headers })) return;
-  const site = headers.get("sec-fetch-site");
-  if (site !== null && site !== "same-origin" && site !== "none") {
-    throw new SkyringError(
-      "forbidden",
-      `Cannot make changes: the request comes from a different origin (${site})`,
-    );
-  }
-  const origin = headers.get("origin");
-  if (origin === null) return;
-  if (origin.toLowerCase() !== originOf(question)) {
-    throw new SkyringError(
-      "forbidden",
-      "Cannot make changes: the request comes from a different origin",
-    );
-  }
+  if (!isForeignPage(question) || isOpenToPages({ method, path: url.pathname, headers })) return;
+  throw new SkyringError(
+    "forbidden",
+    "Cannot make changes: the request comes from a different origin",
+  );
+}
+
+/** Whether a request says that a page of another origin made it. */
+export function isForeignPage(question: Pick<AccessQuestion, "headers" | "url">): boolean {
+  const site = question.headers.get("sec-fetch-site");
+  if (site !== null && site !== "same-origin" && site !== "none") return true;
+  const origin = question.headers.get("origin");
+  return origin !== null && origin.toLowerCase() !== originOf(question);
 }
 
 const safeMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "PROPFIND"]);

@@ -6,6 +6,8 @@ import { isSame } from "../../engine/access/auth/signing.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkPasswordPage } from "../../../web/pages/access/link_gate.tsx";
 import { type LinkPasswords, passOf } from "../../engine/access/links/link_passwords.ts";
+import { isForeignPage } from "../http/auth.ts";
+import { urlOf } from "../http/plain_request.ts";
 import { typeOf } from "../http/requests.ts";
 import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
@@ -30,8 +32,13 @@ export async function answerLocked(
   // A revoked machine may know the link's own key, so the cookie depends on the current one.
   const cookie = `skyring-link-${id}=${passOf({ id, key: services.shareKey() })}`;
   const isRight = async (password: string) => {
-    if (await passwords.isRight(password, { ...keyed, hash, client })) return true;
-    logLogin(services.log, { address, method: "link", reason: "wrong_password" });
+    // Another site can make its visitors send wrong passwords. That must not use up their own
+    // attempts, which logins share, or make fail2ban ban them.
+    const isForeign = isForeignPage({ url: urlOf(request), headers });
+    const guesser = isForeign ? `page at ${client}` : client;
+    if (await passwords.isRight(password, { ...keyed, hash, client: guesser })) return true;
+    if (isForeign) services.log.info("credential_refused", { address });
+    else logLogin(services.log, { address, method: "link", reason: "wrong_password" });
     return false;
   };
   const form = (refused: "wrong" | "busy" | null): Response => {

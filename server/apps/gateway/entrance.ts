@@ -5,7 +5,7 @@ import { type Caller, isMember } from "../../../shared/access/people/rights.ts";
 import { addressesHeader } from "../../../shared/api/pool_addresses.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { answerLogin, type LoginDesk } from "../../api/app/login.ts";
-import { isOwnPage } from "../../api/http/auth.ts";
+import { isForeignPage, isOwnPage } from "../../api/http/auth.ts";
 import { readIfMatch } from "../../api/http/conditions.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
@@ -61,7 +61,8 @@ export async function answerAtEntrance(
   // The node cannot judge this itself, because it gets its own Host and no Origin.
   if (isOwnPage({ method, url, headers, now: desk.now() })) {
     headers.set("sec-fetch-site", "same-origin");
-  } else headers.delete("sec-fetch-site");
+  } else if (isForeignPage({ url, headers })) headers.set("sec-fetch-site", "cross-site");
+  else headers.delete("sec-fetch-site");
   // The node cannot tell whether a proxy in front of this gateway has weakened the tag.
   const ifMatch = readIfMatch(headers);
   if (ifMatch !== null) headers.set("if-match", ifMatch);
