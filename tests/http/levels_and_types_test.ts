@@ -38,6 +38,12 @@ Deno.test("a listing of one level shows only what the caller may list", () =>
     assert.deepEqual(await level(rita, "prefix=team/open/"), ["team/open/b", "team/open/deep/"]);
     assert.equal(await level(rita, "prefix=team/shut/"), 403);
     assert.ok(!(await level(rita, "")).includes("top"));
+    // The pool now has records of its own, for that user and her key.
+    for (const ask of [admin, rita]) {
+      for (const prefix of ["", ".", ".skyring/", ".skyring/secret/"]) {
+        assert.doesNotMatch(String(await level(ask, `prefix=${prefix}`)), /skyring/, prefix);
+      }
+    }
     for (const query of ["words=a", "at=1"]) assert.equal(await level(admin, query), 422);
     assert.equal((await admin("GET /api/files?delimiter=-")).status, 422);
   }));
@@ -72,7 +78,7 @@ Deno.test("ls --one-level prints folders instead of their files", () =>
     await assert.rejects(run("ls", "--one-level", "--words", "a"), { code: "bad_setting" });
   }));
 
-Deno.test("a file is served with its stored type by the API, links and S3", () =>
+Deno.test("a file is served with its stored type by the API, links, WebDAV and S3", () =>
   withTeam(async ({ admin, stranger, s3 }) => {
     const put = (name, type, body = "x") =>
       admin(`PUT /api/files/${name}`, { body, headers: { "content-type": type } });
@@ -87,13 +93,22 @@ Deno.test("a file is served with its stored type by the API, links and S3", () =
     assert.equal(head.ContentType, "image/png");
     const fixed = await linkOf({ name: "media/a" });
     const followed = await linkOf({ name: "media/a", follow: true });
+    await put("media/other", "text/csv");
+    const list = await stranger(`GET ${await linkOf({ name: "media/" })}`, {
+      headers: { accept: "text/html" },
+    });
+    const [listed] = /\/s\/[^"]+\/a(?=")/.exec(list.text);
     await admin("POST /api/moves", { body: { from: "media/a", to: "media/b" } });
     const version = `/api/files/media/b?version=${cid}`;
-    for (const path of ["/api/files/media/b", version, fixed, followed]) {
+    for (const path of ["/api/files/media/b", "/dav/media/b", version, fixed, followed, listed]) {
       assert.equal(await typeAt(path), "image/png", path);
     }
+    const properties = await admin("PROPFIND /dav/media/b", { headers: { depth: "0" } });
+    assert.match(properties.text, /getcontenttype>image\/png</);
     await put("media/b", "text/csv", "other");
-    for (const path of [version, fixed]) assert.equal(await typeAt(path), "image/png", path);
+    for (const path of [version, fixed, listed]) {
+      assert.equal(await typeAt(path), "image/png", path);
+    }
     assert.equal(await typeAt(followed), "text/csv; charset=utf-8");
 
     const inbox = await linkOf({ kind: "upload", name: "inbox/", bytesMax: 100 });
@@ -115,7 +130,8 @@ Deno.test("a file is served with its stored type by the API, links and S3", () =
 
     for (const type of ["text/html", "Text/HTML ; a=b", "image/svg+xml", "a/b+xml", "video/mp4"]) {
       await put("media/g.png", type, "<script>1</script>");
-      for (const path of ["/api/files/media/g.png", await linkOf({ name: "media/g.png" })]) {
+      const link = await linkOf({ name: "media/g.png" });
+      for (const path of ["/api/files/media/g.png", "/dav/media/g.png", link]) {
         const { headers } = await admin(`GET ${path}`);
         assert.equal(
           headers.get("content-type"),

@@ -15,7 +15,7 @@ import { folderMode } from "../../engine/files/folder_marks.ts";
 import { guarded } from "../../engine/jobs/bulk/work.ts";
 import { etagOf, isNotModified } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
-import { contentHeaders } from "../../../shared/files/media_types.ts";
+import { contentHeaders, typeOfFile } from "../../../shared/files/media_types.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { callerOf, contentLength, refuseServiceWorker } from "../http/requests.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
@@ -50,7 +50,7 @@ export async function getFile(request: DavRequest, ports: DavPorts): Promise<Res
   return await sendFile(file, {
     request: raw,
     dates: datesOf(file, dateOf),
-    headers: contentHeaders(file.info.name),
+    headers: contentHeaders(file.info.name, { type: typeOfFile(file.info) }),
   });
 }
 

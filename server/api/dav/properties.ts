@@ -3,7 +3,7 @@
 // Source: RFC 4918, 15
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { typeOfName } from "../../../shared/files/media_types.ts";
+import { typeOfFile } from "../../../shared/files/media_types.ts";
 import { httpDate, isoTime } from "../../../shared/base/times.ts";
 import { element, repairedXml, text, type XmlName, xmlOf } from "../http/xml.ts";
 import { isDateProperty } from "./client_dates.ts";
@@ -54,8 +54,8 @@ const live: Readonly<Record<string, (resource: Shown) => string | undefined>> = 
     kind === "file" ? text("D:getcontentlength", info?.size) : undefined,
   getetag: ({ kind, info }) =>
     kind === "file" && info !== undefined ? text("D:getetag", `"${info.cid}"`) : undefined,
-  getcontenttype: ({ kind, name }) =>
-    kind === "file" ? text("D:getcontenttype", typeOfName(name)) : undefined,
+  getcontenttype: ({ kind, name, info }) =>
+    kind === "file" ? text("D:getcontenttype", typeOfFile(info ?? { name })) : undefined,
   supportedlock: ({ name }) => element("D:supportedlock", ...(name === "" ? [] : lockable)),
   lockdiscovery: ({ locks }) => element("D:lockdiscovery", ...locks),
   // Source: RFC 4331

@@ -76,7 +76,7 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   }
   const { size, cid } = file.info;
   if (!isLinkVisit(request)) {
-    const type = typeOfFile({ name, type: link.record?.type ?? file.info.type });
+    const type = typeOfFile({ name, type: file.info.type });
     if (query.view === "info") {
       const crowd = link.record?.crowd === true;
       return jsonResponse({ name, size, type, cid, crowd } satisfies Shaped<typeof linkFileAnswer>);

@@ -8,7 +8,11 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { decodeEntry, type FileEntry, historyOf } from "../../../../shared/files/file_entry.ts";
-import { type ExpiringVersion, fileKey } from "../../../../shared/files/file_record.ts";
+import {
+  type ExpiringVersion,
+  fileKey,
+  type FileLabels,
+} from "../../../../shared/files/file_record.ts";
 import { endTimeOf } from "../../../../shared/files/version_fates.ts";
 import { lastFileIdOf } from "../../../../shared/files/file_ids.ts";
 import { withSuccessors } from "../../../../shared/files/file_successors.ts";
@@ -45,10 +49,13 @@ export interface SoughtContent {
   readonly mayRead: (name: string) => boolean;
 }
 
-/** Those of the contents that their links serve. @throws {SkyringError} not_ready */
+/**
+ * Those of the contents that their links serve, each with the labels of its version.
+ * @throws {SkyringError} not_ready
+ */
 export type FindContents = <Sought extends SoughtContent>(
   sought: readonly Sought[],
-) => Promise<readonly Sought[]>;
+) => Promise<ReadonlyMap<Sought, FileLabels>>;
 
 interface ContentPorts extends PoolPorts {
   readonly kept: Pick<KeptVersions, "list">;
@@ -81,18 +88,19 @@ export function createFindContents(ports: ContentPorts): FindContents {
   const known = new RecentMap<string, Finding>(rememberedMax);
   const keyOf = ({ linkId, cid, name, includesDeleted = false }: SoughtContent) =>
     `${linkId} ${cid} ${includesDeleted} ${name}`;
-  /** undefined when only a search can tell. */
-  const isKept = async (one: SoughtContent): Promise<boolean | undefined> => {
-    if (await isAt(ports, { ...one, since: 0 }, placeAt(one.name, one))) return true;
+  /** false if it is gone, and undefined when only a search can tell. */
+  const versionOf = async (one: SoughtContent): Promise<FileLabels | false | undefined> => {
+    const named = await versionAt(ports, { ...one, since: 0 }, placeAt(one.name, one));
+    if (named) return named;
     const { place, missingUntil = 0 } = known.get(keyOf(one)) ?? {};
-    if (place !== undefined && await isAt(ports, one, place)) return true;
-    return ports.now() < missingUntil ? false : undefined;
+    const moved = place && await versionAt(ports, one, place);
+    return moved ?? (ports.now() < missingUntil ? false : undefined);
   };
   const search = async (sought: readonly SoughtContent[]): Promise<void> => {
     // The file may have been stored or renamed through another node a moment ago.
     const isFresh = await ports.freshCatalog();
     const open: SoughtContent[] = [];
-    for (const one of sought) if (await isKept(one) === undefined) open.push(one);
+    for (const one of sought) if (await versionOf(one) === undefined) open.push(one);
     const found = new Map<SoughtContent, Place>();
     for (const one of open) {
       const place = await findPlace(ports, one);
@@ -113,13 +121,14 @@ export function createFindContents(ports: ContentPorts): FindContents {
   const searches = new Semaphore(() => 1);
   return async (sought) => {
     await ports.assertReadable();
-    const states = await Promise.all(sought.map(isKept));
+    let states = await Promise.all(sought.map(versionOf));
     const open = sought.filter((_, at) => states[at] === undefined);
-    if (open.length === 0) return sought.filter((_, at) => states[at]);
-    await searches.run(() => search(open));
-    // A file that was found before the search may have been renamed since, and still counts.
-    const after = await Promise.all(sought.map((one, at) => states[at] ?? isKept(one)));
-    return sought.filter((_, at) => after[at]);
+    if (open.length > 0) {
+      await searches.run(() => search(open));
+      // A file that was found before the search may have been renamed since, and still counts.
+      states = await Promise.all(sought.map((one, at) => states[at] ?? versionOf(one)));
+    }
+    return new Map(sought.flatMap((one, at) => states[at] ? [[one, states[at]] as const] : []));
   };
 }
 
@@ -127,24 +136,24 @@ function placeAt(name: string, { versions = [], cid }: SoughtContent): Place {
   return { name, fileName: name, ids: linkedFileIds(versions, cid) };
 }
 
-async function isAt(
+async function versionAt(
   ports: ContentPorts,
   sought: SoughtContent,
   { name, fileName, ids }: Place,
-): Promise<boolean> {
-  if (![name, fileName].every((one) => !isOwnRecord(one) && sought.mayRead(one))) return false;
+): Promise<FileLabels | undefined> {
+  if (![name, fileName].every((one) => !isOwnRecord(one) && sought.mayRead(one))) return undefined;
   const file = await readEntry(ports.catalog, fileName);
-  if (file.current === undefined && !sought.includesDeleted) return false;
+  if (file.current === undefined && !sought.includesDeleted) return undefined;
   const isIdentified = ids.length > 0;
   // The trash keeps a deleted file even if another file has taken its name.
   const isCovered = sought.includesDeleted && name === sought.name;
   const isLinkedFile = isIdentified
     ? hasId(fileName, { entry: file, ids }) || isCovered
     : file.changedAt >= sought.since;
-  if (!isLinkedFile) return false;
+  if (!isLinkedFile) return undefined;
   const entry = name === fileName ? file : await readEntry(ports.catalog, name);
   const expiring = isIdentified || sought.includesDeleted ? entry.expiring : ownVersions(entry);
-  return await keeps(ports, { name, cid: sought.cid, entry: { ...entry, expiring } });
+  return await keptVersion(ports, { name, cid: sought.cid, entry: { ...entry, expiring } });
 }
 
 /** The earlier versions of a name's current file, without those of its deleted namesakes. */
@@ -170,19 +179,20 @@ function hasId(
   return ids.some((id) => fileId?.startsWith(id));
 }
 
-async function keeps(
+async function keptVersion(
   { kept, retention, now }: ContentPorts,
   { name, cid, entry }: { readonly name: string; readonly cid: Cid; readonly entry: FileEntry },
-): Promise<boolean> {
+): Promise<FileLabels | undefined> {
   const history = historyOf(entry);
-  if (history.some((item) => item.kind === "file" && item.cid === cid)) return true;
   const earlier = entry.expiring.filter((one) => retention.keptUntil(retainedFrom(one)) > now());
-  if (earlier.some((version) => version.cid === cid)) return true;
-  if (!history.some(({ kind }) => kind === "page")) return false;
+  const version = [...history.filter((item) => item.kind === "file"), ...earlier]
+    .find((one) => one.cid === cid);
+  if (version !== undefined || !history.some(({ kind }) => kind === "page")) return version;
   for await (const page of versionPages(kept, { prefix: name, isExact: true })) {
-    if (page.some(({ file }) => file?.cid === cid)) return true;
+    const paged = page.find(({ file }) => file?.cid === cid)?.file;
+    if (paged !== undefined) return paged;
   }
-  return false;
+  return undefined;
 }
 
 async function findPlace(ports: ContentPorts, sought: SoughtContent): Promise<Place | undefined> {
@@ -196,7 +206,7 @@ async function findPlace(ports: ContentPorts, sought: SoughtContent): Promise<Pl
   const live = visited.find(({ name, entry }) => entry.current && hasId(name, { entry, ids }));
   for (const { name } of visited) {
     const place = { name, fileName: live?.name ?? name, ids };
-    if (await isAt(ports, sought, place)) return place;
+    if (await versionAt(ports, sought, place)) return place;
   }
   // Search the index by CID, and then by base name. A file in a versioned bucket can store its
   // older versions outside its record, and the index lacks the CIDs of those versions.
@@ -204,7 +214,7 @@ async function findPlace(ports: ContentPorts, sought: SoughtContent): Promise<Pl
     const records = recordsByContent(ports.catalog.index, { prefixes: [""], key }, indexWaitMs);
     for await (const { name } of records) {
       const place = { name, fileName: name, ids };
-      if (await isAt(ports, sought, place)) return place;
+      if (await versionAt(ports, sought, place)) return place;
     }
   }
   return undefined;

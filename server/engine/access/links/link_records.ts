@@ -47,8 +47,6 @@ const shape = v.object({
   }))),
   /** The ID of the file whose current version the link serves. Absent for fixed versions. */
   fileId: v.optional(v.string()),
-  /** The stored media type of its only file, if that is a fixed version. */
-  type: v.optional(v.string()),
   /** The linked file's last known name, if it has moved. */
   location: v.optional(v.string()),
   /** The versionKey() of each file version that the link is pinned to. Absent before 0.7.0. */

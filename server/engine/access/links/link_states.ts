@@ -55,11 +55,11 @@ async function stateOfFiles(
 ): Promise<LinkState | undefined> {
   // Nearly always, the first file shows that the link works.
   for (const some of [sought.slice(0, 1), sought.slice(1)]) {
-    if ((await findContents(some)).length > 0) return {};
+    if ((await findContents(some)).size > 0) return {};
   }
   if (!sought.some(({ name, mayRead }) => mayRead(name))) return { lacksAccess: true };
   const inTrash = sought.map((one) => ({ ...one, includesDeleted: true }));
-  if ((await findContents(inTrash)).length === 0) return undefined;
+  if ((await findContents(inTrash)).size === 0) return undefined;
   // A node of 0.10.0 serves the files from the trash.
   return own.isFeatureKnown(deletionPausesFeature) ? { isFileDeleted: true } : {};
 }

@@ -52,7 +52,7 @@ export interface LinkMaker extends MakerRights {
 
 type Target = Pick<
   LinkRecord,
-  "subject" | "name" | "folder" | "topFolders" | "files" | "bytes" | "fileId" | "versions" | "type"
+  "subject" | "name" | "folder" | "topFolders" | "files" | "bytes" | "fileId" | "versions"
 >;
 
 const cleanedAtOnce = 100;
@@ -156,10 +156,10 @@ async function sharedFiles(
     const folder = (picked.folder + only.name).slice(0, -name.length);
     const what = follow
       ? { subject: "file", fileId: only.fileId }
-      : { subject: only.cid, versions, type: only.type };
+      : { subject: only.cid, versions };
     return { ...what, name, folder, ...sum };
   }
-  const json = JSON.stringify(files.map(({ fileId: _, type: _type, ...file }) => file));
+  const json = JSON.stringify(files.map(({ fileId: _, ...file }) => file));
   assertStorable(linkListShape, JSON.parse(json));
   const list = new Blob([json]);
   const { info } = await own.files.push(list.stream(), {

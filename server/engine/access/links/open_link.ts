@@ -7,6 +7,7 @@ import { joined } from "../../../../shared/base/bytes.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { asCid } from "../../../../shared/base/ids.ts";
 import { topFolderOf } from "../../../../shared/base/name.ts";
+import { storedTypeOf } from "../../../../shared/files/stored_types.ts";
 import type { OpenFile } from "../../files/pool.ts";
 import { openIfThere } from "../../files/pool_reads.ts";
 import { type Grant, isUnlisted, type LinkFault, linkRefused } from "./link_grant.ts";
@@ -97,8 +98,9 @@ export async function fileOfLink(
   const { record, maker: rights } = link;
   if (record?.fileId !== undefined) return await openFollowed(ports, { ...record, rights });
   const cid = asCid(link.subject);
-  await stillKept(ports, { link, files: [{ cid, name: link.name }] });
-  return await ports.openContent(cid, signal, { bySums: true });
+  const [kept] = await stillKept(ports, { link, files: [{ cid, name: link.name }] });
+  const file = await ports.openContent(cid, signal, { bySums: true });
+  return { ...file, info: { ...file.info, type: kept?.type } };
 }
 
 /** The versions behind a link to several files, without deleted ones. @throws as fileOfLink() */
@@ -179,14 +181,16 @@ export function soughtFiles<File extends Pick<PickedFile, "cid" | "name">>(
 async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(
   { findContents, findSplit }: LinkPorts,
   { link: { id, record, maker }, files }: { link: OpenLink; files: readonly File[] },
-): Promise<File[]> {
+): Promise<(File & { readonly type: string | undefined })[]> {
   const mayRead = (name: string) => maker.may("read", name);
   const sought = soughtFiles(files, { id, record, mayRead });
   const kept = await findContents(sought);
-  for (const { name } of new Set(sought).difference(new Set(kept))) {
+  for (const { name } of new Set(sought).difference(kept)) {
     const split = await findSplit(name);
     if (split !== undefined && mayRead(name) && !mayRead(split.other)) throw folderIsSplit();
   }
-  if (kept.length > 0) return kept.map(({ file }) => file);
+  if (kept.size > 0) {
+    return Array.from(kept, ([{ file }, labels]) => ({ ...file, type: storedTypeOf(labels) }));
+  }
   throw linkRefused(sought.some(({ name }) => mayRead(name)) ? "deleted" : "noAccess");
 }
