@@ -97,3 +97,11 @@ Deno.test("a deletion, the trash, a restore and a purge count the same files", (
       assert.match(told, new RegExp(`${verb} 2 files, 6 B\\.<`));
     }
   }));
+
+Deno.test("an order for all search results spares unticked rows, and the files in them", () =>
+  withOffice(async ({ anna }) => {
+    await put(anna, "other", "tax 1/a", "tax 1/in/b", "tax 2/a", "tax 2/b", "tax 3/a", "tax.txt");
+    const selection = "all=anna/&search=tax&except=anna/tax+1/&except=anna/tax+2/b";
+    await send(anna, "files/delete", `folder=anna/&${selection}`);
+    assert.deepEqual(await namesOf(anna), ["other", "tax 1/a", "tax 1/in/b", "tax 2/b"]);
+  }));

@@ -113,8 +113,12 @@ function keepAcrossPages(): void {
 }
 
 function show(): void {
+  const folders = [...except].filter((name) => name.endsWith("/"));
   for (const box of boxes()) {
     if (isAll && !except.has(box.value)) picked.add(box.value);
+    // A search also lists the files of a folder. They are spared with it, and cannot be ticked.
+    box.disabled = folders.some((one) => one !== box.value && box.value.startsWith(one));
+    if (box.disabled) picked.delete(box.value);
     box.checked = picked.has(box.value);
     box.closest("tr, li")?.classList.toggle("is-picked", box.checked);
   }
@@ -124,7 +128,8 @@ function show(): void {
   all.indeterminate = !all.checked && picked.size > 0;
   // A search does not know how many results its other pages have.
   const rows = isAll ? all.dataset["rows"] : undefined;
-  const count = rows ? Number(rows) - except.size : picked.size;
+  const spared = boxes().filter(({ disabled, value }) => disabled && !except.has(value));
+  const count = rows ? Number(rows) - except.size - spared.length : picked.size;
   const words = rows === ""
     ? `All results${except.size > 0 ? ` except ${except.size}` : ""} selected:`
     : `${count.toLocaleString("en")} selected:`;

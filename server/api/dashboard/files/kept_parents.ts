@@ -3,8 +3,12 @@
 
 import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { Services } from "../../app/services.ts";
 import { unlessRefused } from "../base/page_routes.ts";
+
+/** The results of a search can empty thousands of folders. Their markers then share commits. */
+const foldersAtOnce = 64;
 
 /** Marks the folders that would be empty without these names. Call it before the names leave. */
 export async function keepParents(
@@ -13,8 +17,8 @@ export async function keepParents(
 ): Promise<void> {
   const byFolder = Map.groupBy(names, (name) => parentOf(name.replace(/\/?$/, "/")));
   const leaving = new Set(names);
-  for (const [folder, inside] of byFolder) {
-    if (folder === "" || leaving.has(folder)) continue;
+  await forEachConcurrent(byFolder, foldersAtOnce, async ([folder, inside]) => {
+    if (folder === "" || leaving.has(folder)) return;
     const keep = async () => {
       const query = { prefix: folder, delimiter: "/", limit: Math.min(inside.length + 1, 1_000) };
       const rows = (await pool.entries(query)).items;
@@ -24,5 +28,5 @@ export async function keepParents(
     };
     // A pool without space for the marker must still be able to delete.
     await unlessRefused(keep());
-  }
+  });
 }

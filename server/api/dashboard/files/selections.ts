@@ -124,11 +124,13 @@ async function resultsBelow(
 
 /**
  * Search results may be inside each other. A folder covers the rows in it, so it cannot stay
- * selected if one of those was unticked.
+ * selected if one of those was unticked. An unticked folder spares them all, on every page.
  */
 function outermost(rows: readonly string[], { except }: { except: readonly string[] }): string[] {
   const [spared, aboveSpared] = [new Set(except), new Set(except.flatMap(foldersOf))];
-  const left = rows.filter((row) => !spared.has(row) && !aboveSpared.has(row));
+  const left = rows.filter((row) =>
+    !aboveSpared.has(row) && ![row, ...foldersOf(row)].some((one) => spared.has(one))
+  );
   const picked = new Set(left);
   return left.filter((row) => !foldersOf(row).some((one) => one !== row && picked.has(one)));
 }
