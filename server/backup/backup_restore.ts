@@ -6,7 +6,7 @@ import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import { shrunkFilesMin } from "../../shared/backup/keep_rule.ts";
 import { isRefusal, type SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
-import { MiB } from "../../shared/base/limits.ts";
+import { MiB, tombstoneAgeMs } from "../../shared/base/limits.ts";
 import { counted } from "../../shared/base/words.ts";
 import { decodeEntry } from "../../shared/files/file_entry.ts";
 import type { Version } from "../../shared/files/kept_list.ts";
@@ -28,6 +28,7 @@ import {
 } from "../engine/upkeep/rescue/saved_record.ts";
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
 import { type ExitCode, exitCodes } from "../command/cli_failure.ts";
+import { readLineage } from "./backup_job.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import { chooseRun, type ChosenRun } from "./chosen_run.ts";
@@ -42,7 +43,7 @@ interface RestoreOptions {
   readonly keepsChanged?: boolean;
   /** Formats the restore's summary line. The default is written for a terminal. */
   readonly summarize?: (
-    result: Record<"equal" | "changed", number> & { restored: string },
+    result: Record<"equal" | "changed", number> & { restored: string; added: readonly string[] },
   ) => string;
 }
 
@@ -100,8 +101,15 @@ export async function restoreBackup(
     hasCopied: false,
   };
   try {
-    // Revoked access keys are among these. They must be known before there is anything to read.
-    if (folder === undefined) await restoreOwn(run, saved);
+    if (folder === undefined && await predatesTombstones(ports, { backup, at: saved.at, now })) {
+      ports.output.warn(
+        "skipped users, keys, links and settings: this pool still has its own, and a run this " +
+          "old could bring back removed ones",
+      );
+    } else if (folder === undefined) {
+      // Revoked access keys are among these. They must be known before there is anything to read.
+      await restoreOwn(run, saved);
+    }
     await restoreRecords(run, saved);
   } finally {
     run.progress.end();
@@ -116,6 +124,18 @@ export async function restoreBackup(
       timeText(larger.at),
   );
   return code || (counts.json()["files"] === 0 ? exitCodes.failed : exitCodes.done);
+}
+
+/**
+ * Whether a run is of this pool, which may have forgotten what it has removed since then. Only
+ * encrypted runs name their pool.
+ */
+async function predatesTombstones(
+  ports: BackupPorts,
+  { backup, at, now }: { readonly backup: Backup; readonly at: number; readonly now: number },
+): Promise<boolean> {
+  if (now - at < tombstoneAgeMs) return false;
+  return (await unlessDamaged(backup.totalsOf(at)))?.pool === await readLineage(ports);
 }
 
 /** A recent run with over twice the files, as before a reinstall or a mass deletion. */
@@ -141,7 +161,7 @@ function tell(run: Run, at: number): ExitCode {
   const compared = Object.values(states).every((count) => count === 0)
     ? ""
     : `; the pool had ${states.equal} equal, ${states.changed} changed, ${states.deleted} deleted`;
-  const summary = run.summarize?.({ ...states, restored: counts.text() }) ??
+  const summary = run.summarize?.({ ...states, restored: counts.text(), added }) ??
     `restored ${counts.text()} from the backup of ${timeText(at)}${compared}`;
   output.say(summary);
   output.give?.({ ...counts.json(), ...states, present, at, added, leftOut: deleted });

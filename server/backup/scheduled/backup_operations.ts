@@ -61,7 +61,7 @@ const progressMs = 100;
 const testMsMax = 20_000;
 /** How long a backup waits for an unavailable pool, for example during a rolling restart. */
 const patienceMs = 60_000;
-const [linesMax, lineCharactersMax, runsMax] = [12, 1_000, 5_000];
+const [linesMax, lineCharactersMax, runsMax, addedNamesMax] = [12, 1_000, 5_000, 10];
 
 /** The operations that a worker thread performs for one configured backup. */
 export class BackupOperations {
@@ -224,11 +224,13 @@ async function restore(
     folder: task.name === "" ? undefined : task.name,
     now: Date.now(),
     keepsChanged: !task.replaces,
-    summarize: ({ restored, equal, changed }) =>
+    summarize: ({ restored, added, equal, changed }) =>
       [
         `restored ${restored}`,
         equal > 0 && `${counted(equal, "file")} already matched the backup`,
         changed > 0 && !task.replaces && `kept ${counted(changed, "file")} with newer changes`,
+        added.length > 0 && `added ${added.slice(0, addedNamesMax).join(", ")}` +
+          (added.length > addedNamesMax ? ` and ${added.length - addedNamesMax} more` : ""),
       ].filter(Boolean).join("; "),
   });
 }

@@ -152,6 +152,7 @@ export function RestorePage(
           <span>
             Also replace files that have changed since. Their current content is kept as an earlier
             version.
+            {name === "" && " Changed key-value entries are replaced too, and are not kept."}
           </span>
         </Checkbox>
         <div class="acts">

@@ -1,0 +1,46 @@
+// A pool forgets a revoked key when its tombstone expires, so its own older runs must add no keys.
+
+import assert from "node:assert/strict";
+import { restoreBackup } from "../../server/backup/backup_restore.ts";
+import { readBackup, storeAt } from "../../server/backup/backup_target.ts";
+import { tombstoneAgeMs } from "../../shared/base/limits.ts";
+import { SkyringClient } from "../../web/client/skyring_client.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { operate } from "./backup_fixture.ts";
+import { LocalPool } from "./local_pool.ts";
+
+/** Restores the whole pool, as if the run were this old. @returns its messages */
+async function restore(pool: LocalPool, { folder, ageMs }): Promise<string> {
+  const now = Date.now() + ageMs;
+  const [lines, ignore] = [[], () => {}];
+  const say = (line: string) => void lines.push(line);
+  const [name, { signal }] = [`${folder}/vault`, new AbortController()];
+  const encrypted = { key: `${folder}/key`, store: () => storeAt({ name }, { signal }) };
+  using backup = await readBackup({ name, encrypted }, now);
+  await restoreBackup({
+    client: new SkyringClient(pool.node(0).url, { token: testToken }),
+    signal,
+    output: { say, warn: say, remark: say },
+    startProgress: () => ({ add: ignore, skip: ignore, label: ignore, end: ignore }),
+  }, { backup, folder: undefined, until: undefined, replaces: true, now });
+  return lines.join("\n");
+}
+
+Deno.test("a run that is older than tombstones gives its keys only to another pool", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { send, run, read } = operate(pool);
+  const { folder } = pool;
+  await send("POST /api/access", { id: "program", secret: "a-long-chosen-secret", rights: "read" });
+  await send("PUT /api/files/plan", "the plan");
+  await run("backup --new-key --key-file key vault");
+  await send("DELETE /api/access/program");
+  await send("DELETE /api/files/plan");
+  const old = await restore(pool, { folder, ageMs: tombstoneAgeMs });
+  assert.match(old, /skipped users, keys, links and settings/);
+  assert.doesNotMatch(old, /program/);
+  assert.equal(await read("plan"), "the plan");
+  assert.match(await restore(pool, { folder, ageMs: 0 }), /skipped .*program: deleted after/);
+
+  await using other = await LocalPool.start({ nodes: 1 });
+  assert.match(await restore(other, { folder, ageMs: tombstoneAgeMs }), /added .*program/);
+});
