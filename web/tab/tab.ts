@@ -305,13 +305,14 @@ export class Tab {
   }
 
   async #resize(quota: number): Promise<void> {
-    if (quota < this.#store.use().bytes) await this.#lastCopies.check(this.#closed.signal);
-    const soleBytes = this.#protect();
-    if (soleBytes > quota) {
-      throw new Error(
-        `Cannot lower the limit to ${formatSize(quota)}: this tab has ${formatSize(soleBytes)} ` +
-          "that no online node has",
-      );
+    if (quota < this.#store.use().bytes) {
+      await this.#lastCopies.check(this.#closed.signal);
+      const soleBytes = this.#protect();
+      // While no node responds, any block may be a last copy.
+      const why = soleBytes > quota
+        ? `this tab has ${formatSize(soleBytes)} that no online node has`
+        : !this.#lastCopies.isConfirmed && "no node has confirmed that the pool has its own copies";
+      if (why) throw new Error(`Cannot lower the limit to ${formatSize(quota)}: ${why}`);
     }
     await this.#store.resize(quota);
     await this.#set({ quota });
