@@ -29,7 +29,8 @@ export const dashboardSetting: Kind = {
   },
   async check({ pool }, id) {
     const page = await (await ask(pool.node(0), `/ui/node/settings?node=${id}`)).text();
-    assert.match(page, /"97d"|value="97".{0,400}value="days" selected/);
+    // This release shows no field for it, because object lock freezes it.
+    assert.match(page, /"97d"|value="97".{0,400}value="days" selected|<b>97 days<\/b> is in eff/);
   },
 };
 
