@@ -36,6 +36,8 @@ const serverEntries: readonly string[] = [
   "server/platform/disk/reader_worker.ts",
   "server/engine/names/index/index_worker.ts",
 ];
+/** Keeps 1.8 MB of encoding tables out of every node's script. Deno loads them on first use. */
+export const serverExternals: readonly string[] = ["--external=jschardet", "--external=iconv-lite"];
 /** The summary in a minified declaration. Only the API reference reads it. */
 const operationSummary = /(\bat:"[A-Z]+ \/[^"]*"),summary:"[^"\\]*"(?=[,}])/g;
 /** A build that hangs, for example in a download, must not keep pages waiting indefinitely. */
@@ -117,7 +119,7 @@ function packScript(text: string, quality: number): string {
 }
 
 function buildNode(parent: string, signal: AbortSignal): Promise<string> {
-  return buildScripts(parent, { args: serverEntries, signal });
+  return buildScripts(parent, { args: [...serverExternals, ...serverEntries], signal });
 }
 
 /** The client is split into several files, so that common commands do not load all the others. */

@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { serverExternals } from "../../../server/apps/package/checkout_build.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { simulate } from "../../sim/world/simulate.ts";
 import type { World } from "../../sim/world/world.ts";
@@ -93,7 +94,7 @@ async function ask(node: LocalNode, path: string, init?: RequestInit): Promise<v
 /** The size of the node's bundled script, by source directory. */
 async function scriptBytes(): Promise<Record<string, number>> {
   const cwd = fileURLToPath(new URL("../../..", import.meta.url));
-  const args = ["bundle", "--quiet", "server/main.ts"];
+  const args = ["bundle", "--quiet", ...serverExternals, "server/main.ts"];
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), { args, cwd })
     .output();
   assert.ok(success, new TextDecoder().decode(stderr));
