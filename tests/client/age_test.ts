@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { inflateSync } from "node:zlib";
-import { Decrypter } from "age-encryption";
+import { Decrypter, Encrypter, Stanza } from "age-encryption";
 import { nativePrimitives } from "../../server/command/native_primitives.ts";
 import { Keyring } from "../../web/client/keyring.ts";
 import { portablePrimitives } from "../../web/client/primitives.ts";
@@ -110,4 +110,42 @@ Deno.test({
       await Deno.remove(folder, { recursive: true });
     }
   },
+});
+
+const withKeyPair = { passphrase: "correct horse", keyPair: true };
+
+/** A new keyring whose derivations are fast. The first `failures` of them fail. */
+function quickKeyring(failures = 0): Keyring {
+  return new Keyring({
+    ...portablePrimitives,
+    scrypt: (passphrase, derivation) =>
+      failures-- > 0
+        ? Promise.reject(new RangeError("out of memory"))
+        : portablePrimitives.scrypt(passphrase, { ...derivation, N: 2 }),
+  });
+}
+
+async function encrypted(text: string, keyring: Keyring, to = withKeyPair): Promise<Uint8Array> {
+  return await bytesIn((await encryptedBody(bodyOf(text), { to, keyring })).open());
+}
+
+Deno.test("a keyring does not encrypt to a key that was planted as an ordinary file", async () => {
+  const to = { ...withKeyPair, keyPair: false };
+  const planted = await encrypted(`# skyring\n${identity}\n`, quickKeyring(), to);
+  const forger = new Encrypter();
+  forger.addRecipient(recipient);
+  forger.addRecipient({ wrapFileKey: () => [new Stanza(["skyring/key"], planted)] });
+  const keyring = quickKeyring();
+  await decrypted(await forger.encrypt("bait"), withKeyPair, keyring);
+  const secret = await encrypted("secret", keyring);
+  await assert.rejects(decrypted(secret, { identities: [identity] }), /wrong passphrase or key/);
+  assert.equal((await decrypted(secret, withKeyPair, quickKeyring())).length, 6);
+});
+
+Deno.test("a keyring tries a failed derivation again", async () => {
+  const [writer, reader] = [quickKeyring(1), quickKeyring(1)];
+  await assert.rejects(encrypted("secret", writer), /out of memory/);
+  const secret = await encrypted("secret", writer);
+  await assert.rejects(decrypted(secret, withKeyPair, reader), /out of memory/);
+  assert.equal((await decrypted(secret, withKeyPair, reader)).length, 6);
 });

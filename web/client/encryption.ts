@@ -27,8 +27,8 @@ export type EncryptFor =
     readonly passphrase: string;
     /**
      * Encrypts to a key pair, which is stored in the file and protected by the passphrase. The
-     * passphrase then takes its second once, instead of for each file. A client reuses the first
-     * key pair that it has created or unlocked.
+     * slow key derivation then runs once, instead of once per file. A client reuses the first key
+     * pair that it has created or unlocked.
      */
     readonly keyPair?: boolean | undefined;
   }

@@ -1,15 +1,20 @@
 // Turns a passphrase into age recipients and identities, in two ways:
 //
-//   -> scrypt SALT 18     Standard. Each file has its own salt, and so costs a second.
+//   -> scrypt SALT 18     Standard. Each file has its own salt, and so its own slow derivation.
 //
 //   -> X25519 SHARE       A key pair, which many files share, and which is unlocked only once.
 //   -> skyring/key        Its private key, as an age file with a scrypt stanza.
 //
-// Every file contains its protected key, so no copy of a file can outlive that key. Other age
+// Every file contains its protected key, so the passphrase alone opens any copy of it. Other age
 // programs skip the unknown stanza. A salt is never reused, because age has a fixed nonce.
+//
+// Invariant: a key pair from a file is reused for new files only if its salt is the hash of its
+// private key. Otherwise someone could choose a key, have the user encrypt it as an ordinary file
+// with the passphrase, and plant that file as a protected key. Ordinary files have random salts.
 // Source: C2SP, age-encryption.org/v1, "The scrypt recipient type"
 
 import { chacha20poly1305 } from "@noble/ciphers/chacha.js";
+import { sha256 } from "@noble/hashes/sha2.js";
 import {
   Decrypter,
   Encrypter,
@@ -22,6 +27,7 @@ import {
 import { concat } from "uint8arrays/concat";
 import { fromString } from "uint8arrays/from-string";
 import { toString } from "uint8arrays/to-string";
+import { RecentMap } from "../../shared/base/recent_map.ts";
 import { portablePrimitives, type Primitives } from "./primitives.ts";
 
 const keyStanza = "skyring/key";
@@ -30,6 +36,7 @@ const keyComment = "# skyring\n";
 /** The logarithm of scrypt's N. The highest needs 1 GiB. */
 const workFactor = { usual: 18, highest: 20 } as const;
 const [saltBytes, wrappedKeyBytes] = [16, 32];
+const unlockedMax = 1_000;
 
 interface KeyPair {
   readonly identity: string;
@@ -42,7 +49,7 @@ export class Keyring {
   /** The key pair for new files, by passphrase. */
   readonly #current = new Map<string, Promise<KeyPair>>();
   /** Identities by protected key and passphrase; undefined for a wrong passphrase. */
-  readonly #unlocked = new Map<string, Promise<string | undefined>>();
+  readonly #unlocked = new RecentMap<string, Promise<string | undefined>>(unlockedMax);
   #lastDerivation: Promise<unknown> = Promise.resolve();
 
   constructor(primitives: Primitives = portablePrimitives) {
@@ -54,14 +61,7 @@ export class Keyring {
    * @internal
    */
   recipientOf(passphrase: string): Recipient {
-    return {
-      wrapFileKey: async (fileKey) => {
-        const salt = crypto.getRandomValues(new Uint8Array(saltBytes));
-        const key = await this.#derive(passphrase, { salt, logN: workFactor.usual });
-        const body = chacha20poly1305(key, new Uint8Array(12)).encrypt(fileKey);
-        return [new Stanza(["scrypt", toString(salt, "base64"), `${workFactor.usual}`], body)];
-      },
-    };
+    return this.#recipientOf(passphrase, () => crypto.getRandomValues(new Uint8Array(saltBytes)));
   }
 
   /**
@@ -69,9 +69,8 @@ export class Keyring {
    * @internal
    */
   async keyPairOf(passphrase: string): Promise<[string, Recipient]> {
-    const pair = this.#current.get(passphrase) ?? this.#create(passphrase);
-    this.#current.set(passphrase, pair);
-    const { identity, protectedKey } = await pair;
+    const create = () => this.#create(passphrase);
+    const { identity, protectedKey } = await remembered(this.#current, passphrase, create);
     const carrier = { wrapFileKey: () => [new Stanza([keyStanza], protectedKey)] };
     return [await identityToRecipient(identity), carrier];
   }
@@ -83,18 +82,15 @@ export class Keyring {
   async identitiesOf(passphrase: string, header: Uint8Array): Promise<(Identity | string)[]> {
     const body = new RegExp(`\n-> ${keyStanza}\n([^-]*)`).exec(toString(header, "ascii"))?.[1];
     if (body === undefined) return [this.#identityOf(passphrase)];
-    const id = `${body}-${passphrase}`;
-    const unlocking = this.#unlocked.get(id) ??
-      this.#unlock(fromString(body.replaceAll("\n", ""), "base64"), passphrase);
-    this.#unlocked.set(id, unlocking);
-    const identity = await unlocking;
+    const unlock = () => this.#unlock(fromString(body.replaceAll("\n", ""), "base64"), passphrase);
+    const identity = await remembered(this.#unlocked, `${body}-${passphrase}`, unlock);
     return identity === undefined ? [] : [identity];
   }
 
   async #create(passphrase: string): Promise<KeyPair> {
     const identity = await generateX25519Identity();
     const encrypter = new Encrypter();
-    encrypter.addRecipient(this.recipientOf(passphrase));
+    encrypter.addRecipient(this.#recipientOf(passphrase, () => saltOf(identity)));
     return { identity, protectedKey: await encrypter.encrypt(`${keyComment}${identity}\n`) };
   }
 
@@ -104,14 +100,26 @@ export class Keyring {
     try {
       const identity = (await decrypter.decrypt(protectedKey, "text")).replace(keyComment, "")
         .trim();
-      if (!this.#current.has(passphrase)) {
-        this.#current.set(passphrase, Promise.resolve({ identity, protectedKey }));
+      const pair = { identity, protectedKey };
+      if (!this.#current.has(passphrase) && hasOwnSalt(pair)) {
+        this.#current.set(passphrase, Promise.resolve(pair));
       }
       return identity;
     } catch (error) {
       if (isUnmatched(error)) return undefined;
       throw error;
     }
+  }
+
+  #recipientOf(passphrase: string, newSalt: () => Uint8Array): Recipient {
+    return {
+      wrapFileKey: async (fileKey) => {
+        const salt = newSalt();
+        const key = await this.#derive(passphrase, { salt, logN: workFactor.usual });
+        const body = chacha20poly1305(key, new Uint8Array(12)).encrypt(fileKey);
+        return [new Stanza(["scrypt", toString(salt, "base64"), `${workFactor.usual}`], body)];
+      },
+    };
   }
 
   #identityOf(passphrase: string): Identity {
@@ -136,6 +144,33 @@ export class Keyring {
     const derivation = { salt: labelled, N: 2 ** logN, keyBytes: 32 };
     const derive = () => this.primitives.scrypt(passphrase, derivation);
     return this.#lastDerivation = this.#lastDerivation.then(derive, derive);
+  }
+}
+
+function saltOf(identity: string): Uint8Array {
+  return sha256(fromString(`${keyStanza}\n${identity}`)).subarray(0, saltBytes);
+}
+
+function hasOwnSalt({ identity, protectedKey }: KeyPair): boolean {
+  const [, stanza] = toString(protectedKey, "ascii").split("\n", 2);
+  return stanza === `-> scrypt ${toString(saltOf(identity), "base64")} ${workFactor.usual}`;
+}
+
+/** Shares a result between callers. A failure is forgotten, since it may be a lack of memory. */
+async function remembered<Result>(
+  results: Pick<RecentMap<string, Promise<Result>>, "get" | "set" | "delete">,
+  id: string,
+  compute: () => Promise<Result>,
+): Promise<Result> {
+  const known = results.get(id);
+  if (known !== undefined) return await known;
+  const result = compute();
+  results.set(id, result);
+  try {
+    return await result;
+  } catch (error) {
+    results.delete(id);
+    throw error;
   }
 }
 
