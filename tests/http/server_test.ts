@@ -76,6 +76,32 @@ Deno.test("createListener() frees the body of a refused upload as it arrives", a
   });
 });
 
+Deno.test("createListener() gives a late reader no part of a discarded body", async () => {
+  const received = Promise.withResolvers<Request>();
+  const handler = (request: Request) => {
+    received.resolve(request);
+    return Promise.resolve(text("busy", 429));
+  };
+  await withServer(handler, async (port, server) => {
+    const discarded = new Promise((resolve) =>
+      server.node.on(
+        "request",
+        (incoming) => incoming.once("resume", () => incoming.once("data", resolve)),
+      )
+    );
+    const client = await rawSocket(port);
+    client.write(
+      `PUT /x HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\nTransfer-Encoding: chunked\r\n\r\n`,
+    );
+    client.write("4\r\nlost\r\n");
+    await discarded;
+    const refused = assert.rejects((await received.promise).text(), { code: "short_body" });
+    client.write("4\r\nrest\r\n0\r\n\r\n");
+    await refused;
+    await client.closed();
+  });
+});
+
 Deno.test("createListener() lets other work run during a body that never waits", async () => {
   let hasRun = false;
   function* pieces(): Generator<Uint8Array> {

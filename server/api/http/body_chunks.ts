@@ -85,6 +85,11 @@ export function bodyChunks(incoming: IncomingMessage, options: BodyOptions): Chu
     return reader.promise;
   };
   const first = (): IteratorResult<Uint8Array> | Promise<IteratorResult<Uint8Array>> => {
+    // After an early response, the server discards the body. The rest must not pass for all of it.
+    if (incoming.readableFlowing) {
+      short();
+      return more();
+    }
     // Without a length, read() may give only the first of its pieces.
     const whole = incoming.complete ? incoming.read(incoming.readableLength) : null;
     if (whole === null) {
