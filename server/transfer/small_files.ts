@@ -2,6 +2,7 @@
 // has named. A file that a batch does not deliver is requested by name, which reports the reason.
 
 import { blockBatch } from "../../shared/api/backup_answers.ts";
+import { isSkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { codecOf, isCid } from "../../shared/blocks/cid.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
@@ -27,13 +28,15 @@ export class SmallFiles {
       codecOf(file.cid) === "raw" && file.size <= blockBatch.blockBytesMax;
   }
 
-  /** Calls `write` with the file's verified content, or without if it must fetch that itself. */
+  /** Calls `write` with the file's verified content, or with nothing if no batch delivered it. */
   async pull<Result>(
     file: KnownFile,
     write: (fetched?: Uint8Array) => Promise<Result>,
   ): Promise<Result> {
-    if (!this.includes(file) || !isCid(file.cid)) return await write();
-    const fetched = await this.#blocks?.fetchSmall(file.cid, file.size);
+    const blocks = this.includes(file) ? this.#blocks : undefined;
+    if (blocks === undefined || !isCid(file.cid)) return await write();
+    // A batch is a POST, which a proxy or a busy node may refuse although it serves the files.
+    const fetched = await undefinedIf(isSkyringError, blocks.fetchSmall(file.cid, file.size));
     return await this.#writes.run(() => write(fetched));
   }
 }

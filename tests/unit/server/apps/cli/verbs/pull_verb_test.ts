@@ -144,3 +144,14 @@ Deno.test("pull -r fetches small files together, and by name if the batch is wro
     assert.deepEqual(await textsIn(join(folder, "again")), files);
   }, forge);
 });
+
+Deno.test("pull -r fetches small files by name behind a proxy that allows no batch", async () => {
+  const forge: Forge = ({ url }) =>
+    url.endsWith("/api/backup/blocks") ? new Response("no", { status: 405 }) : undefined;
+  await withVerbs(async ({ folder, store, run }) => {
+    const files = { a: "first", b: "second" };
+    for (const [name, text] of Object.entries(files)) await store(`dir/${name}`, text);
+    await run("pull", "-r", "dir", "back");
+    assert.deepEqual(await textsIn(join(folder, "back")), files);
+  }, forge);
+});
