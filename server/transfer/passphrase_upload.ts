@@ -7,7 +7,7 @@ import type { EncryptFor } from "../../web/client/skyring_client.ts";
 import type { Command } from "../command/command.ts";
 import type { PushPlan } from "./push_plan.ts";
 
-/** About what one derivation takes on a current processor. */
+/** The approximate time of one scrypt derivation on a current processor. */
 const derivationMs = 700;
 const unmentionedMsMax = 10_000;
 

@@ -7,7 +7,7 @@ import { KeyFilter } from "./key_filter.ts";
 /** A key takes a tenth of the time of a question that goes to the table. */
 const keysPerQuestion = 4;
 
-/** The keys of a table. If it finds one of them damaged, the filter never rules out a key. */
+/** Pages of a table's keys. If they end with "damaged", the filter never rules out a key. */
 export type KeyPages = Iterator<readonly string[], "damaged" | void>;
 
 /** Knows most keys that a table lacks, once it has read the table. */

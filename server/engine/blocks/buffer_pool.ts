@@ -30,7 +30,7 @@ export function createBufferPool(sizes: readonly number[]): BufferPool {
   const free = new Map(sizes.map((size) => [size, [] as Uint8Array<ArrayBuffer>[]]));
   // A WeakMap to the arrays would keep each lost buffer until a full collection.
   const taken = new WeakSet<ArrayBufferLike>();
-  /** Where the bytes end that were handed over. */
+  /** For each buffer, the end offset of the bytes that were handed over. */
   const handedOver = new WeakMap<ArrayBufferLike, number>();
   let freeBytes = 0;
   const pool: BufferPool = {

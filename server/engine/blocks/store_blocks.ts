@@ -16,7 +16,7 @@ import { SentCopies } from "./send_copies.ts";
 
 /** Blocks that are sent at the same time share their fsyncs. */
 const sentAtOnce = 64;
-/** Of those, only so many may be large, or still on their way with an unknown size. */
+/** Limits the memory in use. A block counts as large until it has been read. */
 const largeAtOnce = 8;
 const smallBytesMax = 32 * KiB;
 

@@ -25,8 +25,8 @@ interface MarkLabels {
 }
 
 /**
- * All deletions of a batch ask for the same mark at once. They share one write, because rivals for
- * a name are decided one after another, each with its own fsync.
+ * All deletions of a batch ask for the same mark at once. They share one write, because
+ * competing writes to one name are decided one after another, each with its own fsync.
  */
 const marksInProgress = new WeakMap<MarkPool, Map<string, Promise<boolean>>>();
 

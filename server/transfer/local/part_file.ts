@@ -95,7 +95,7 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
       if (file.statSync().size !== from) await file.truncate(from);
       file.seekSync(from, Deno.SeekMode.Start);
       [unfinishedCid, end] = [cid, from];
-      // A part without a progress file starts again anyway, so most small files never need one.
+      // A download without a progress file restarts from zero, so it can wait for a checkpoint.
       if (!hasNote) return;
       writeNote();
       // Flush the progress file, so a power failure cannot bring back its outdated CID and length.
