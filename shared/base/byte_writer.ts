@@ -47,7 +47,7 @@ export class ByteWriter {
 
   bytes(value: Uint8Array): void {
     this.whole(value.length);
-    this.append(value);
+    this.#append(value);
   }
 
   /** A text in UTF-8, after its length. `writeLength` may give that another form. */
@@ -64,7 +64,7 @@ export class ByteWriter {
         const encoded = fromString(value, "utf8");
         this.#length = start;
         writeLength(this, encoded.length);
-        return this.append(encoded);
+        return this.#append(encoded);
       }
       bytes[first + at] = code;
     }
@@ -82,8 +82,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Bytes without their length. */
-  append(value: Uint8Array): void {
+  #append(value: Uint8Array): void {
     this.#reserve(value.length);
     this.#bytes.set(value, this.#length);
     this.#length += value.length;

@@ -1,5 +1,7 @@
 // Remembers what recently decoded bytes contain. It finds them by content, because the same record
 // arrives as different arrays: from the database, from each cache, and from other nodes.
+//
+// Invariant: the bytes never change after they were decoded.
 
 import { equals } from "uint8arrays/equals";
 import { RecentMap } from "./recent_map.ts";
@@ -20,8 +22,7 @@ export class DecodeCache<Decoded> {
     const known = this.#byHash.get(hash);
     if (known !== undefined && equals(known.bytes, bytes)) return known.decoded;
     const decoded = this.#decode(bytes);
-    // A view would keep its whole buffer in memory.
-    this.#byHash.set(hash, { bytes: new Uint8Array(bytes), decoded }, bytes.length);
+    this.#byHash.set(hash, { bytes, decoded }, bytes.length);
     return decoded;
   }
 }

@@ -6,9 +6,9 @@
 //   expiring         replaced and deleted contents; in a tombstone they are the trash
 //   timeline         which of these the name had at each time
 
+import { encode } from "cborg";
 import { decodeCbor, isWhole } from "../base/cbor.ts";
 import { fileVersionsMax } from "../base/limits.ts";
-import { encodePlain } from "../base/plain_cbor.ts";
 import { DecodeCache } from "../base/decode_cache.ts";
 import { hasVersions, type Written } from "../cluster/consensus/value.ts";
 import {
@@ -177,7 +177,7 @@ export function encodeEntry(entry: FileEntry): Encoded {
     ...(timeline && wireOfTimeline(timeline)),
     ...(objectVersions.length > 0 && { v: objectVersions.map(wireOfItem) }),
   };
-  return { deleted: current === undefined, body: encodePlain(withOverflow(fields)) };
+  return { deleted: current === undefined, body: encode(withOverflow(fields)) };
 }
 
 /** Whether an entry has anything that stays until a delete by id: versions, an id or a lock. */

@@ -13,6 +13,7 @@
 //   digest  {marks, all}        a notice to one peer: entries that it lacks, and the fingerprint
 //                               of the whole catalog
 
+import { encode } from "cborg";
 import * as v from "valibot";
 import { bytesOf, decodeCbor } from "../base/cbor.ts";
 import { asLineage, type Lineage } from "../base/ids.ts";
@@ -25,7 +26,6 @@ import {
   rosterMembersMax,
   valueBytesMax,
 } from "../base/limits.ts";
-import { encodePlain } from "../base/plain_cbor.ts";
 import type { CatalogEntry, EntryMark } from "./catalog_entry.ts";
 import { type Fingerprint, treeDepth, treeFanout, type TreeRange } from "./fingerprint_tree.ts";
 import type { RangeAnswer, RangeClaim } from "./reconcile.ts";
@@ -181,21 +181,21 @@ export function withinPage(found: readonly CatalogEntry[]): readonly CatalogEntr
 export function encodeCatalogRequest({ lineage: of, request }: CatalogEnvelope): Uint8Array {
   switch (request.kind) {
     case "compare":
-      return encodePlain(["compare", of, request.claims.map(wireClaim), ...present(request.since)]);
+      return encode(["compare", of, request.claims.map(wireClaim), ...present(request.since)]);
     case "fetch":
-      return encodePlain(["fetch", of, request.marks.map(wireMark)]);
+      return encode(["fetch", of, request.marks.map(wireMark)]);
     case "copy":
-      return encodePlain(["copy", of, wireKey(request.after)]);
+      return encode(["copy", of, wireKey(request.after)]);
     case "keep":
-      return encodePlain(["keep", of, encodeEntries([request.entry], { head: false })]);
+      return encode(["keep", of, encodeEntries([request.entry], { head: false })]);
     case "news":
-      return encodePlain(["news", of, encodeEntries(request.entries)]);
+      return encode(["news", of, encodeEntries(request.entries)]);
     case "settle":
-      return encodePlain(["settle", of, request.makers]);
+      return encode(["settle", of, request.makers]);
     case "offered":
-      return encodePlain(["offered", of, wireKey(request.key)]);
+      return encode(["offered", of, wireKey(request.key)]);
     case "digest":
-      return encodePlain(["digest", of, request.marks.map(wireMark), wirePrint(request.all)]);
+      return encode(["digest", of, request.marks.map(wireMark), wirePrint(request.all)]);
   }
 }
 
@@ -203,7 +203,7 @@ export function encodeCatalogRequest({ lineage: of, request }: CatalogEnvelope):
 export function encodeCatalogReply(reply: CatalogReply): Uint8Array {
   switch (reply.kind) {
     case "answers":
-      return encodePlain([
+      return encode([
         "answers",
         reply.answers.map(wireAnswer),
         ...present(reply.mark),
@@ -211,17 +211,17 @@ export function encodeCatalogReply(reply: CatalogReply): Uint8Array {
         ...present(reply.stoppedAt),
       ]);
     case "entries":
-      return encodePlain(["entries", encodeEntries(reply.entries)]);
+      return encode(["entries", encodeEntries(reply.entries)]);
     case "page":
-      return encodePlain(["page", encodeEntries(reply.entries), reply.more]);
+      return encode(["page", encodeEntries(reply.entries), reply.more]);
     case "done":
-      return encodePlain(["done"]);
+      return encode(["done"]);
     case "left":
-      return encodePlain(["left", wireOffer(reply.latest)]);
+      return encode(["left", wireOffer(reply.latest)]);
     case "refused":
-      return encodePlain(["refused", reply.lineage]);
+      return encode(["refused", reply.lineage]);
     case "old":
-      return encodePlain(["old", reply.at]);
+      return encode(["old", reply.at]);
   }
 }
 

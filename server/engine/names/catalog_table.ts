@@ -5,7 +5,7 @@
 // copies them. A read that meets a damaged row throws (catalog_damage.ts).
 
 import { decode } from "cborg";
-import { encodePlain } from "../../../shared/base/plain_cbor.ts";
+import { encodePlain } from "../../../shared/base/cbor.ts";
 import type { Lineage, Slot } from "../../../shared/base/ids.ts";
 import { slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
