@@ -1,5 +1,6 @@
 // Files through the client library, with good nodes and bad ones.
 
+import { identity, recipient } from "./encryption_cases.ts";
 import { type Bench, type ClientTest, codeOf, madeBytes, same } from "./test_case.ts";
 
 const clientOf = ({ lib, url, token }: Bench, ...faults: readonly string[]) =>
@@ -155,6 +156,34 @@ export const fileCases: readonly ClientTest[] = [
       const whole = await files.get("three", { start: 300_000, cid: "bafkother" });
       same([whole.start, (await whole.bytes()).length], [0, 500_000]);
       same(await codeOf(files.get("three", { start: 500_000 })), "range_unsatisfiable");
+    },
+  },
+  {
+    name: "client never returns the whole file for an empty or invalid range",
+    run: async (bench) => {
+      const { files } = clientOf(bench, "");
+      const size = 8 * 65_536;
+      const content = "01234567".repeat(size / 8);
+      await files.put("ranges/plain", content);
+      await files.put("ranges/sealed", content, { encrypt: { recipients: [recipient] } });
+      await files.put("ranges/small", "0123456789");
+      same(await (await files.get("ranges/small", { start: 3, end: 3 })).text(), "");
+      const ways = [
+        ["ranges/plain", {}],
+        ["ranges/plain", { verify: false }],
+        ["ranges/plain", { old: new Blob(["01234"]) }],
+        ["ranges/sealed", { decrypt: { identities: [identity] } }],
+      ];
+      for (const [name, options] of ways) {
+        const read = async (start, end) =>
+          (await files.get(name, { ...options, start, end })).text();
+        for (const at of [0, 3, 65_536, size]) same(await read(at, at), "", `${name} at ${at}`);
+        for (const end of [size + 1, Infinity]) same(await read(size - 2, end), "67", name);
+        same(await codeOf(read(size + 1, size + 1)), "range_unsatisfiable");
+        for (const [start, end] of [[-3], [1.5], [NaN], [5, 2], [0, -1], [0, 2.5], [0, NaN]]) {
+          same(await codeOf(read(start, end)), "bad_request", `${name}: ${start} to ${end}`);
+        }
+      }
     },
   },
   {

@@ -19,7 +19,9 @@ const beginningBytes = 64 * 1024;
 
 /** Which bytes of a file to get: [start, end), by default all. */
 export interface GetOptions extends CallOptions {
+  /** The offset of the first byte. It cannot be negative. */
   readonly start?: number | undefined;
+  /** The offset after the last byte. It may be past the end of the file. */
   readonly end?: number | undefined;
   /** If the file has another version now, the whole file comes, from byte 0. */
   readonly cid?: string | undefined;
@@ -74,9 +76,11 @@ export async function openFile(
   } = options;
   // A proxy that compresses would change the length.
   const headers: Record<string, string> = { "accept-encoding": "identity" };
-  const usesRanges = old !== undefined || pace !== undefined;
-  if (!usesRanges && (start > 0 || end !== undefined)) {
-    headers["range"] = `bytes=${start}-${end === undefined ? "" : end - 1}`;
+  // A Range header cannot express an empty range.
+  const usesRanges = old !== undefined || pace !== undefined || start === end;
+  const hasEnd = end !== undefined && end !== Infinity;
+  if (!usesRanges && (start > 0 || hasEnd)) {
+    headers["range"] = `bytes=${start}-${hasEnd ? end - 1 : ""}`;
   }
   if (cid !== undefined) headers["if-range"] = `"${cid}"`;
   const params = { name };
@@ -141,9 +145,18 @@ export async function openDecrypted(
   return contentOf(streamOf(plain), { ...part, cid: file.cid, type, stale, copiesUnknown });
 }
 
+/** HTTP answers an invalid range with the whole file. @throws {SkyringError} bad_request */
+export function checkRange({ start = 0, end = Infinity }: GetOptions): void {
+  const isOffsets = Number.isSafeInteger(start) && (Number.isSafeInteger(end) || end === Infinity);
+  if (isOffsets && start >= 0 && start <= end) return;
+  const text = `Cannot read from ${start} to ${end}: use whole numbers, with 0 <= start <= end`;
+  throw new SkyringError("bad_request", text);
+}
+
 /** The requested bytes of a file. @throws {SkyringError} range_unsatisfiable */
-function partIn(size: number, { start = 0, end = size }: Pick<GetOptions, "start" | "end">): Part {
-  if (start === 0 || start < Math.min(end, size)) return { start, end: Math.min(end, size), size };
+function partIn(size: number, { start = 0, end = Infinity }: GetOptions): Part {
+  const isInside = start === end ? start <= size : start < size;
+  if (start === 0 || isInside) return { start, end: Math.min(end, size), size };
   const text = `Cannot read that range: the file has ${size} bytes`;
   throw new SkyringError("range_unsatisfiable", text, { data: { size } });
 }

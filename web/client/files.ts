@@ -18,7 +18,13 @@ import {
   readFileInfo,
   readKnownFile,
 } from "./file_info.ts";
-import { type FileContent, type GetOptions, openDecrypted, openFile } from "./file_reads.ts";
+import {
+  checkRange,
+  type FileContent,
+  type GetOptions,
+  openDecrypted,
+  openFile,
+} from "./file_reads.ts";
 import {
   FileWrites,
   type LinkOptions,
@@ -154,6 +160,7 @@ export class Files {
 
   /** Opens a file and resolves before its content has come. */
   async get(name: string, options: GetOptions = {}): Promise<FileContent> {
+    checkRange(options);
     const [stored, { decrypt }] = [await this.#hidden(name, checkOldName), options];
     if (decrypt === undefined) return await openFile(this.#connection, stored, options);
     const keyring = await this.#keys();
