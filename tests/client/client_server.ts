@@ -43,6 +43,14 @@ const faults: Readonly<Record<string, Fault>> = {
     bytes[at] = (bytes[at] ?? 0) ^ 1;
     return new Response(bytes, right);
   },
+  /** Reports another CID for a link's file, or changes its inner blocks. */
+  forges: async (request, answer, view) => {
+    const right = await answer(request);
+    if (!new URL(request.url).searchParams.get("view")?.startsWith(view)) return right;
+    if (view === "inner") return new Response((await right.bytes()).reverse(), right);
+    const cid = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";
+    return Response.json({ ...await right.json(), cid, size: 0 });
+  },
   /** Answers for member 2 of the set "honest" with something else that has a valid proof. */
   lies: async (request, answer, kind) => {
     const path = kind === "member" ? "honest/files/3" : `${kind}/files/2`;

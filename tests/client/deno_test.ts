@@ -1,5 +1,7 @@
 // The client's tests in Deno, from its sources.
 
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import * as lib from "../../web/library/skyring.ts";
 import { testToken as token } from "../http/token_fetch.ts";
 import { allCases } from "./all_cases.ts";
@@ -38,4 +40,26 @@ Deno.test("client believes a refusal when the node before was not there at all",
     await keys.set("known", "old");
     const { keys: others } = new lib.SkyringClient(urls, { token });
     same(await codeOf(others.set("known", "new", { onlyIf: "absent" })), "precondition_failed");
+  }));
+
+Deno.test("openLink() verifies a file that has several levels of inner blocks", () =>
+  withClientServer(async (url) => {
+    const { files, links } = new lib.SkyringClient(url, { token });
+    const content = new Uint8Array(175 * 2 ** 18);
+    for (let leaf = 0; leaf < 175; leaf++) content[leaf * 2 ** 18] = leaf;
+    await files.put("deep", content, { chunkSize: "256KiB" });
+    const { address } = await links.toFiles("deep", { expires: new Date("2023-11-15") });
+    const send = fetch;
+    const offsets = [];
+    globalThis.fetch = (target, init) => {
+      offsets.push(.../(?<=offset=)\d+/.exec(target) ?? []);
+      return send(target, init);
+    };
+    try {
+      const blob = await (await lib.openLink(address)).blob();
+      assert.equal(Buffer.compare(await blob.bytes(), content), 0);
+    } finally {
+      globalThis.fetch = send;
+    }
+    assert.deepEqual(offsets.map(Number), [0, 0, 174 * 2 ** 18]);
   }));

@@ -41,6 +41,14 @@ export const linkCases: readonly ClientTest[] = [
       same(damaged.progress.done, 2 * 256 * 1024);
       same(await codeOf(lib.openLink(address, { seed: true })), "bad_setting");
       same(await codeOf(lib.openLink(address.replace(/a$/, "b"))), "forbidden");
+      const fixed = (await links.toFiles("refused/a", { expires })).address;
+      same(await codeOf(lib.openLink(fixed.replace(url, `${url}/forges/info`))), "bad_block");
+      const forged = await lib.openLink(fixed.replace(url, `${url}/forges/inner`));
+      same([await codeOf(forged.blob()), forged.progress.done], ["bad_block", 0]);
+      const { cid: secret } = await files.put("refused/c", madeBytes(600_000));
+      const stolen = await fetch(`${fixed}?view=inner-block&block=${secret}`);
+      same((await stolen.json()).code, "precondition_failed");
+      await links.end(fixed);
       const outdated = await lib.openLink(address);
       await files.put("refused/a", "new");
       same(await codeOf(outdated.blob()), "precondition_failed");

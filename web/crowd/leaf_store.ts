@@ -66,7 +66,8 @@ export class LeafStore {
   async resume(): Promise<void> {
     while (!this.isComplete) {
       const index = this.#have;
-      if (await this.readVerified(index).catch(() => undefined) === undefined) return;
+      const bytes = await this.read(index).catch(() => undefined);
+      if (bytes === undefined || !await this.#matches(index, bytes)) return;
       this.#advance(index);
     }
   }
@@ -101,15 +102,6 @@ export class LeafStore {
   /** The bytes of a stored leaf. @throws {StorageFailure} */
   async read(index: number): Promise<Uint8Array<ArrayBuffer>> {
     return new Uint8Array(await (await this.#blobOf(index)).arrayBuffer().catch(failStorage));
-  }
-
-  /**
-   * Hashes the leaf again. All downloads of an origin share the database, and a link from another
-   * pool can claim this file's CID for other bytes. @throws {StorageFailure}
-   */
-  async readVerified(index: number): Promise<Uint8Array<ArrayBuffer>> {
-    const bytes = await this.read(index);
-    return await this.#matches(index, bytes) ? bytes : failStorage(`leaf ${index} has changed`);
   }
 
   /** The whole file, without reading it into memory. @throws {StorageFailure} */

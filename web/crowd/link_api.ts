@@ -1,7 +1,6 @@
 // The requests that a crowd's page and openLink() send to the address of a link.
 
 import type { CrowdOrders, CrowdReport, LeafList } from "../../shared/api/crowd_answers.ts";
-import { blockListView, type BlockPage } from "../../shared/api/edge_protocol.ts";
 import { utf8Of } from "../../shared/base/bytes.ts";
 import { crowdWaitMsMax } from "../../shared/base/crowd_limits.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
@@ -50,17 +49,21 @@ export class LinkApi {
   }
 
   /** The file's leaves. @throws {Refusal} and errors of the network */
-  leaves(signal: AbortSignal): Promise<LeafList> {
-    return this.#list("view=leaves", signal);
+  async leaves(signal: AbortSignal): Promise<LeafList> {
+    const list: LeafList = await (await askLink(this.#target, "view=leaves", { signal })).json();
+    if (list.cid !== this.cid) throw changedFile();
+    return list;
   }
 
-  /** One page of the file's blocks, which every link offers. @throws as read() */
-  async blockPage(page: number, signal: AbortSignal): Promise<BlockPage> {
+  /** An inner block above the file's byte `offset`. It is not verified. @throws as read() */
+  async innerBlock(cid: string, offset: number, signal: AbortSignal): Promise<Uint8Array> {
+    const query = `view=inner-block&block=${cid}&offset=${offset}`;
     for (const began = performance.now();; await waitFor(retryPauseMs, signal)) {
       signal.throwIfAborted();
       try {
         const watched = AbortSignal.any([signal, AbortSignal.timeout(quietMsMax)]);
-        return await this.#list(`view=${blockListView}&page=${page}`, watched);
+        const response = await askLink(this.#target, query, { signal: watched });
+        return new Uint8Array(await response.arrayBuffer());
       } catch (error) {
         if (isFinal(error, began)) throw error;
       }
@@ -151,15 +154,6 @@ export class LinkApi {
       outer.removeEventListener("abort", abort);
       abort();
     }
-  }
-
-  async #list<List extends { readonly cid: string }>(
-    query: string,
-    signal: AbortSignal,
-  ): Promise<List> {
-    const list: List = await (await askLink(this.#target, query, { signal })).json();
-    if (list.cid !== this.cid) throw changedFile();
-    return list;
   }
 }
 

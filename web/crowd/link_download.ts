@@ -1,15 +1,15 @@
-// A program's download of a link's file. Every block is verified before the stream yields it.
+// A program's download of a link's file. Every block is verified against the file's CID before the
+// stream yields it.
 //
 // A seeded file is read from the browser's temporary copy (seeded_file.ts). All other files come
 // straight from the node, as does the rest of a seeded one if the browser's storage fails.
 
 import { equals } from "uint8arrays/equals";
-import { type BlockPage, blockPageBytes } from "../../shared/api/edge_protocol.ts";
 import { linkFileAnswer } from "../../shared/api/link_answers.ts";
-import { joined } from "../../shared/base/bytes.ts";
 import { crowdFileBytesMin } from "../../shared/base/crowd_limits.ts";
 import { isSkyringError, messageOf, SkyringError } from "../../shared/base/errors.ts";
-import { ByteSource } from "../../shared/blocks/checked_content.ts";
+import { asCid, type Cid } from "../../shared/base/ids.ts";
+import { checkedBytes } from "../../shared/blocks/checked_content.ts";
 import { digestOf } from "../../shared/blocks/cid.ts";
 import { orAborted } from "../../shared/peer/wait.ts";
 import { checkAnswer } from "../client/answer_shape.ts";
@@ -19,6 +19,9 @@ import type { SeededFile } from "./seeded_file.ts";
 
 /** The path of a link to one file, or of a file in a folder link. */
 const filePath = /\/s\/(?!upload\.)[^/]+\/.*[^/]$/;
+
+/** The address of a link to a fixed version contains that version's CID. */
+const cidInPath = /\/s\/(b[a-z2-7]{58})\./;
 
 /** How to open a link. */
 export interface OpenLinkOptions {
@@ -63,9 +66,9 @@ export class LinkDownload {
   readonly #stopping = new AbortController();
   readonly #onAbort = () => this.#abandon(this.#options.signal?.reason);
   #seeded: SeededFile | undefined;
-  /** The bytes that the stream has yielded, and those of them that bypassed the temporary copy. */
+  /** The bytes that the stream has yielded, and those that came from the temporary copy. */
   #position = 0;
-  #directBytes = 0;
+  #copiedBytes = 0;
 
   private constructor(file: LinkFile, target: LinkTarget, options: OpenLinkOptions) {
     ({ name: this.name, size: this.size, type: this.type, cid: this.cid } = file);
@@ -92,6 +95,7 @@ export class LinkDownload {
     try {
       const response = await askLink(target, "view=info", { signal });
       const file = checkAnswer(linkFileAnswer, await response.json());
+      if (file.cid !== (cidInPath.exec(target.path)?.[1] ?? file.cid)) throw wrongBlock();
       if (seed && !file.crowd) {
         throw new SkyringError("bad_setting", "Cannot seed the file: its link is not a crowd link");
       }
@@ -109,7 +113,7 @@ export class LinkDownload {
     return {
       done: Math.max(done, this.#position),
       total: this.size,
-      fromNode: fromNode + this.#directBytes,
+      fromNode: fromNode + Math.max(0, this.#position - this.#copiedBytes),
       fromNeighbours,
       served,
       isSeeding,
@@ -159,17 +163,20 @@ export class LinkDownload {
   async *#blocks(): AsyncGenerator<Uint8Array> {
     const { signal } = this.#stopping;
     try {
-      for await (const block of this.#seeded?.leaves() ?? []) {
+      const { size } = this;
+      const whole = {
+        cid: asCid(this.cid),
+        shows: "file",
+        start: 0,
+        end: size,
+        total: size,
+      } as const;
+      const check = { load: (cid: Cid) => this.#innerBlock(cid), hash: hashPieces };
+      for await (const piece of checkedBytes(this.#receivedBytes(), whole, check)) {
         signal.throwIfAborted();
-        this.#position += block.length;
-        yield block;
-      }
-      for await (const block of this.#blocksFromNode()) {
-        signal.throwIfAborted();
-        this.#position += block.length;
-        this.#directBytes += block.length;
-        this.#report();
-        yield block;
+        this.#position += piece.length;
+        if (this.#position > this.#copiedBytes) this.#report();
+        yield piece;
       }
       if (!this.progress.isSeeding) await this.stop();
     } catch (error) {
@@ -179,32 +186,20 @@ export class LinkDownload {
     }
   }
 
-  async *#blocksFromNode(): AsyncGenerator<Uint8Array> {
-    const { signal } = this.#stopping;
-    const source = new ByteSource(
-      this.#api.read({ start: this.#position, end: this.size }, signal),
-    );
-    try {
-      for (let at = this.#position; at < this.size;) {
-        const page = await this.#api.blockPage(Math.floor(at / blockPageBytes), signal);
-        for (const { cid, start, end } of blocksFrom(page, at)) {
-          const pieces = await source.take(end - start);
-          if (!equals(await hashPieces(pieces), digestOf(cid))) throw wrongBlock();
-          at = end;
-          yield joined(pieces);
-        }
-      }
-    } finally {
-      await source.stop();
+  async *#receivedBytes(): AsyncGenerator<Uint8Array> {
+    for await (const leaf of this.#seeded?.leaves() ?? []) {
+      this.#copiedBytes += leaf.length;
+      yield leaf;
     }
+    yield* this.#api.read({ start: this.#copiedBytes, end: this.size }, this.#stopping.signal);
   }
-}
 
-function blocksFrom({ blocks }: BlockPage, position: number): NonNullable<BlockPage["blocks"]> {
-  const rest = blocks?.filter(({ start }) => start >= position) ?? [];
-  if (rest[0]?.start === position) return rest;
-  const text = "Cannot verify the file: it was imported from IPFS with an unsupported block layout";
-  throw new SkyringError("bad_request", text);
+  /** checkedBytes() asks for a block only after it has yielded all the bytes before it. */
+  async #innerBlock(cid: Cid): Promise<Uint8Array> {
+    const block = await this.#api.innerBlock(cid, this.#position, this.#stopping.signal);
+    if (!equals(await hashPieces([block]), digestOf(cid))) throw wrongBlock();
+    return block;
+  }
 }
 
 /** The node's own error if there is one. Anything else is a failure of the network. */

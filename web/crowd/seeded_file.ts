@@ -70,7 +70,7 @@ export class SeededFile {
     const store = this.#store;
     for (let index = 0; store !== undefined && index < store.list.leaves.length;) {
       if (index < store.have) {
-        const leaf = await store.readVerified(index++).catch((error) => this.#end(error));
+        const leaf = await store.read(index++).catch((error) => this.#end(error));
         if (leaf === undefined) break;
         yield leaf;
       } else if (this.#ending.signal.aborted) break;

@@ -1,7 +1,7 @@
 // Reading through a link: one file, a list of fixed versions, or a folder as it is now.
 
 import { blockListView } from "../../../shared/api/edge_protocol.ts";
-import type { Parsed } from "../../../shared/api/endpoint.ts";
+import { bytesType, type Parsed } from "../../../shared/api/endpoint.ts";
 import { visitApi } from "../../../shared/api/endpoints/visit_endpoints.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import type { linkFileAnswer } from "../../../shared/api/link_answers.ts";
@@ -13,6 +13,7 @@ import { compareNames } from "../../../shared/names/folder_level.ts";
 import { isAlbum, isFinderFile } from "../../../shared/files/file_kind.ts";
 import { lookOf } from "../../../web/pages/files/file_list.tsx";
 import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/files/share_page.tsx";
+import { findInnerBlock } from "../../engine/blocks/block_page.ts";
 import type { OpenFile } from "../../engine/files/pool.ts";
 import { linkPath } from "../../engine/access/links/link_grant.ts";
 import { fileOfLink, filesOfLink } from "../../engine/access/links/open_link.ts";
@@ -28,7 +29,7 @@ import { parseParameters } from "../http/parameter_values.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { previewKind } from "../http/previews.ts";
 import { encodeCursor, pageIn } from "../http/requests.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { bytesResponse, jsonResponse } from "../http/responses.ts";
 import { hasTokenSession } from "../app/login.ts";
 import { answerCrowd, crowdScript, isCrowdRequest, noCrowd } from "./link_crowd.ts";
 import { isLinkVisit } from "../../../shared/peer/link_request.ts";
@@ -75,6 +76,14 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
     return await sendBlockList(file, { page: query.page, pool: visit.services.pool });
   }
   const { size, cid } = file.info;
+  if (query.view === "inner-block") {
+    const place = { cid, size, offset: query.offset, wanted: query.block };
+    const block = await findInnerBlock(place, (inner) => visit.services.pool.block(inner));
+    if (block === undefined) {
+      throw new SkyringError("precondition_failed", "Cannot find that block: the file has changed");
+    }
+    return bytesResponse(block, { status: 200, headers: contentHeaders("", { type: bytesType }) });
+  }
   if (!isLinkVisit(request)) {
     const type = typeOfFile({ name, type: file.info.type });
     if (query.view === "info") {

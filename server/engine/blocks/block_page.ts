@@ -1,4 +1,5 @@
-// Lists the blocks in one page of a file, so that an edge node can verify any range of it.
+// Lists the blocks in one page of a file, so that an edge node can verify any range of it, and
+// finds the inner blocks with which a link's visitor verifies the file against its CID.
 
 import {
   type BlockPage,
@@ -32,4 +33,25 @@ export async function listBlockPage(
     } else break;
   }
   return { cid, blocks: null };
+}
+
+/** The inner block `wanted`, but only if it is on the way from the file's root to byte `offset`. */
+export async function findInnerBlock(
+  { cid, size, offset, wanted }: {
+    readonly cid: Cid;
+    readonly size: number;
+    readonly offset: number;
+    readonly wanted: string;
+  },
+  loadInner: (cid: Cid) => Promise<Uint8Array>,
+): Promise<Uint8Array | undefined> {
+  if (wanted === cid) return await loadInner(cid);
+  if (offset >= size) return undefined;
+  const walk = new DagWalk({ root: cid, size, start: offset, end: offset + 1 });
+  for (let step = walk.next(); step.kind === "inner"; step = walk.next()) {
+    const block = await loadInner(step.cid);
+    if (step.cid === wanted) return block;
+    walk.supply(step.cid, block);
+  }
+  return undefined;
 }

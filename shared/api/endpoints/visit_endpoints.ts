@@ -26,11 +26,13 @@ export const visitApi = declareApi("Link visits", {
     query: {
       download: downloadParameter,
       view: optional(
-        v.picklist(["info", "thumbnail", "preview", blockListView, "leaves"]),
+        v.picklist(["info", "thumbnail", "preview", blockListView, "inner-block", "leaves"]),
         "Returns this view of a file instead of its content",
       ),
       ...thumbnailParameters,
       ...blockListParameters,
+      block: withDefault(text, "", "For an inner block: its CID"),
+      offset: withDefault(whole(0, Number.MAX_SAFE_INTEGER), 0, "For an inner block: a byte below"),
       cursor: optional(text, "The next page of a folder"),
       from: withDefault(whole(0, 2 ** 31), 0, "The first row of a page of a sorted folder"),
       look: optional(text, "Shows a folder as a `list` or a `grid`"),
