@@ -166,6 +166,8 @@ async function fillPart(
     throw error;
   }
   progress.skip(content.start);
+  // The total counts listed sizes, which include what the encryption adds.
+  if (decrypt && content.cid === file.cid) progress.skip(file.size - content.size);
   for await (const chunk of bodyOf(context, content, file)) {
     await part.write(chunk);
     if (claim !== undefined) claim.unwritten -= chunk.length;
