@@ -36,6 +36,8 @@ simulatedTest("the pages list the files that wait for a dead node", async () => 
   );
   const second = await pageOf(node, `/ui/node?order=kill&node=${pool.node(1).running.id}`);
   assert.match(second, /Cannot kill n1 safely.*1 online node, 1 of 3 copies/s);
+  assert.match(second, /cannot restart by itself/);
+  assert.doesNotMatch(second, /By itself, after/, "the node would refuse these choices");
   const isRemoved = () => node.look().health.problems.some(({ code }) => code === "node_expelled");
   await until("the node's removal", isRemoved, { withinMs: 900_000 });
   assert.match(await pageOf(node, "/ui/part/overview"), /href="\/ui\/wanted"/);

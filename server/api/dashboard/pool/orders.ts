@@ -1,7 +1,7 @@
 // Orders to nodes from the dashboard. Each order shows its plan first (a dry run). The user
 // confirms it with a form, and it runs as a job.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { asNodeId, idEnding } from "../../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
@@ -185,13 +185,18 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
     }
     const bytes = kind === "resize" && size !== "" ? bytesOf(size, node) : node.capacity;
     if (kind === "resize" && bytes === node.capacity) return view;
+    // A node that nothing would restart refuses even the plan of a kill with a downtime.
+    const timed = kind === "kill"
+      ? await undefinedIf("conflict", actions.kill(node.id, { ...dry, downtimeMs: 60_000 }))
+      : undefined;
     const ordered = kind === "resize"
       ? await actions.resize(node.id, bytes, dry)
-      : await actions[kind](node.id, dry);
+      : timed ?? await actions[kind](node.id, dry);
     if (ordered.kind !== "plan") return view;
     const { plan } = ordered;
     if (kind === "kill") {
-      return { ...view, plan, refusal: plan.refusal ? `${plan.refusal}.` : null };
+      const refusal = plan.refusal ? `${plan.refusal}.` : null;
+      return { ...view, plan, refusal, canRestart: timed !== undefined };
     }
     const after = sharesAfter(nodes, { kind, id: node.id, bytes });
     return {

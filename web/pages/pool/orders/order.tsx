@@ -44,6 +44,8 @@ export interface OrderView {
   readonly checking?: string;
   /** Whether other nodes would lose each other by this order. */
   readonly cutsOthers?: boolean;
+  /** Whether the node can start again by itself after a kill. */
+  readonly canRestart?: boolean;
   /** Another node whose dashboard the visitor can probably open. */
   readonly standIn?: { readonly name: string; readonly url: string } | undefined;
   /** The page that stops the node for now: a cluster has its own. */
@@ -182,9 +184,10 @@ export function MachinePage(
 
 /** The whole page. */
 export function OrderPage({ view, frame }: PageProps<OrderView>) {
-  const { kind, node, refusal } = view;
+  const { kind, node, refusal, canRestart = false } = view;
   const said = words[kind](node.name);
-  const shown = { downtime: "900000", size: view.size || formatSize(node.capacity) };
+  const downtime = canRestart ? "900000" : "";
+  const shown = { downtime, size: view.size || formatSize(node.capacity) };
   const form = bindForm(frame, orderForm(kind), { subject: { node: node.id }, shown });
   return (
     <OrderFrame
@@ -237,6 +240,7 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       {kind === "resize" && <Hidden planned={view.size} />}
       <Deed
         form={form}
+        canRestart={canRestart}
         kind={kind}
         label={said.deed}
         isPossible={view.canForce && (kind !== "resize" || view.plan !== null)}

@@ -42,15 +42,18 @@ interface DeedProps {
   readonly isPossible: boolean;
   readonly needsForce: boolean;
   readonly isInCluster: boolean;
+  readonly canRestart: boolean;
 }
 
 /** The options and the button of an order. */
-export function Deed({ form, kind, label, isPossible, needsForce, isInCluster }: DeedProps) {
+export function Deed(
+  { form, kind, label, isPossible, needsForce, isInCluster, canRestart }: DeedProps,
+) {
   return (
     <div class="deed">
       {kind === "kill" && (isInCluster
         ? <p>To end the drill, press Start on the node's card.</p>
-        : <Downtime form={form} />)}
+        : <Downtime form={form} canRestart={canRestart} />)}
       {isPossible && kind === "leave" && (
         <Checkbox {...form.box("erase")}>
           <span>
@@ -81,19 +84,21 @@ export function Deed({ form, kind, label, isPossible, needsForce, isInCluster }:
   );
 }
 
-function Downtime({ form }: Pick<DeedProps, "form">) {
-  const options = [
+function Downtime({ form, canRestart }: Pick<DeedProps, "form" | "canRestart">) {
+  const times = [
     [60_000, "By itself, after 1 minute"],
     [900_000, "By itself, after 15 minutes"],
     [3_600_000, "By itself, after 1 hour"],
     [86_400_000, "By itself, after 1 day"],
-    ["", "Manually, on its machine"],
   ] as const;
+  const options = [...canRestart ? times : [], ["", "Manually, on its machine"]] as const;
   return (
     <>
       <SelectField label="Start it again" {...form.text("downtime")} options={options} />
       <p class="caption block-end">
-        If you choose a time, you can also start it earlier from the Nodes page.
+        {canRestart
+          ? "If you choose a time, you can also start it earlier from the Nodes page."
+          : "This node cannot restart by itself."}
       </p>
     </>
   );
