@@ -125,6 +125,7 @@ Deno.test("the versions page lifts a governance lock and deletes a version, afte
     const accept = async (verb: string, id: string) => {
       const action = `/ui/forms/file/${verb}-kept`;
       const warned = (await postForm(send, action, { _page: page, name: "safe/a", id })).text;
+      assert.match(warned, /the version of safe\/a from \d+ \w+ \d{4}, [\d:]+ UTC\?/);
       const [, _consent] = /name="_consent" value="([^"]*)"/.exec(warned);
       return (await postForm(send, action, { _page: page, name: "safe/a", id, _consent })).text;
     };
@@ -137,4 +138,8 @@ Deno.test("the versions page lifts a governance lock and deletes a version, afte
     assert.match(await accept("delete", mild), /The version of a was deleted/);
     const { items } = JSON.parse((await send("GET /api/versions?name=safe/a")).text);
     assert.deepEqual(items.map(({ id }) => id), [strict]);
+    const stored = /Stored<.*?datetime="([^"]+)"/s.exec(
+      (await send("GET /ui/file?name=safe/a")).text,
+    );
+    assert.equal(Date.parse(stored[1]), items[0].writtenAt, "the latest version keeps its date");
   }));

@@ -407,7 +407,7 @@ function About({ view }: { readonly view: FileView }) {
         </Term>
         {file.mtime !== undefined && <Term name="Changed">{exactTime(file.mtime)}</Term>}
         <Term name="Stored">
-          <Ago at={file.modifiedAt} now={view.now} />
+          <Ago at={file.writtenAt ?? file.modifiedAt} now={view.now} />
           {file.by && ` by ${authorText(file.by, view.people)}`}
           {file.writer && ` through ${file.writer}`}
         </Term>

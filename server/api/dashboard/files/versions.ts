@@ -2,13 +2,14 @@
 // versions of deleted files, which have no page of their own.
 
 import { managesBuckets, may } from "../../../../shared/access/people/rights.ts";
+import type { KeptRow } from "../../../../shared/api/version_answers.ts";
 import { KeptVersionsPage } from "../../../../web/pages/files/kept_versions.tsx";
-import { baseOf } from "../../../../web/pages/base/words.ts";
+import { baseOf, exactTime } from "../../../../web/pages/base/words.ts";
 import { pageOf, parseCid } from "../../http/requests.ts";
-import { deleteKeptVersion, keptPage } from "../../rest/folders/kept_versions.ts";
+import { deleteKeptVersion, keptPage, rowOf } from "../../rest/folders/kept_versions.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { page, type Ui } from "../base/page_routes.ts";
-import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
 import {
   deleteKeptForm,
@@ -18,6 +19,7 @@ import {
 } from "../../../../web/pages/files/file_forms.ts";
 import { assertMay, forAdmins } from "../../../engine/access/people/guarded_pool.ts";
 import { assertNoObstacles, RestoreAccess } from "../../../engine/jobs/folders/restore_access.ts";
+import type { VersionCursor } from "../../../engine/files/pool.ts";
 import { type Services } from "../../app/services.ts";
 import { serveForm } from "../base/serve_form.ts";
 import { ofFile } from "./file_actions.ts";
@@ -66,10 +68,11 @@ function routeKeptRemovals(app: App, ui: Ui): void {
     async run({ subject, confirm }) {
       const name = allowed(checkOldName(subject.name));
       assertMay(services.caller, "delete", name);
-      confirm(
-        `The bucket will no longer keep this version of ${name}. If it is the latest, the one ` +
-          "before it takes its place.",
-      );
+      const version = await findKept(services, { name, id: subject.id });
+      const then = version.isLatest
+        ? " It is the latest, so the one before it takes its place."
+        : "";
+      confirm(`Delete ${describeKept(version)}? The bucket will no longer keep it.${then}`);
       const { file } = await deleteKeptVersion(services, { name, versionId: subject.id });
       return { told: `The ${file ? "version" : "delete marker"} of ${baseOf(name)} was deleted.` };
     },
@@ -81,12 +84,41 @@ function routeKeptRemovals(app: App, ui: Ui): void {
     async run({ subject, confirm }) {
       const name = allowed(checkOldName(subject.name));
       if (!managesBuckets(services.caller)) throw forAdmins("lift a lock");
-      confirm(`Anyone who may delete ${name} will be able to delete this version.`);
+      const version = describeKept(await findKept(services, { name, id: subject.id }));
+      confirm(`Lift the lock on ${version}? Anyone who may delete the file can then delete it.`);
       const order = { versionId: subject.id, bypassesGovernance: true };
       await services.pool.kept.setLock(name, { ...order, lock: { retention: undefined } });
       return { told: `The governance lock on the version of ${baseOf(name)} was lifted.` };
     },
   });
+}
+
+/** @throws {SkyringError} not_found if the bucket does not keep that version */
+async function findKept(
+  { pool }: Services,
+  { name, id }: { readonly name: string; readonly id: string },
+): Promise<KeptRow> {
+  let after: VersionCursor | undefined;
+  do {
+    const { items, next } = await pool.kept.list({
+      prefix: name,
+      isExact: true,
+      limit: 1_000,
+      after,
+    });
+    for (const item of items) {
+      if (item.kind === "version" && item.version.versionId === id) return rowOf(item.version);
+    }
+    after = next ?? undefined;
+  } while (after !== undefined);
+  throw new SkyringError("not_found", `Cannot find that version of ${name}`);
+}
+
+/** A warning appears at the top of the page, far from the row that it is about. */
+function describeKept({ name, cid, writtenAt }: KeptRow): string {
+  return `the ${cid === null ? "delete marker" : "version"} of ${name} from ${
+    exactTime(writtenAt)
+  }`;
 }
 
 /** @throws {SkyringError} conflict if a newer link or public access would show that version */
