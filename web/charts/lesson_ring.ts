@@ -53,6 +53,6 @@ function place({ places, selected, key }: LessonRing, at: number, isNode: boolea
   const text = isNode || places <= 32 || at === key
     ? `<text x="${textX}" y="${textY}" dy=".35em" text-anchor="middle">${at}</text>`
     : "";
-  return `<a href="/?at=${at}" aria-label="${isNode ? "node" : "free place"} ${at}">` +
+  return `<a href="/?at=${at}" aria-label="${isNode ? "node" : "free position"} ${at}">` +
     `<circle class="${look}" cx="${x}" cy="${y}" r="${size}"/>${text}</a>`;
 }

@@ -104,7 +104,7 @@ export class Lesson {
     this.#turn = 0n;
     this.#lookup = null;
     const known = counted(successors, "successor");
-    this.#log = [`A new ring with ${2 ** bits} places. Each node knows ${known}.`];
+    this.#log = [`A new ring with ${2 ** bits} positions. Each node knows ${known}.`];
   }
 
   #say(text: string): void {

@@ -56,7 +56,12 @@ export class BackupSetup {
   draft(id: string): CallOutput<"backup.draft"> {
     const { target, key, login, notes, exists, found } = this.#get(id);
     const runs = counted(found?.runs ?? 0, "finished run");
-    const opened = exists ? [`The key opens the existing backup, which has ${runs}.`] : [];
+    const opened = exists
+      ? [
+        `The key opens the existing backup, which has ${runs}. The next run ` +
+        "waits for its schedule, so you can restore first.",
+      ]
+      : [];
     const file = recoveryFile({ target, key, region: login?.region });
     return { draft: id, target, recoveryFile: file, notes: [...opened, ...notes] };
   }

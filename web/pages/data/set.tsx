@@ -92,7 +92,7 @@ export function SetPart({ view }: { readonly view: SetView }) {
         })}
       />
       <Section id="missing" title="Missing" small={counted(lacking, "member")} look="block-s">
-        <p>{missingWords(missing, lacking)}</p>
+        <p>{lacking === 1 ? "Member" : "Members"} {missingWords(missing, lacking)}</p>
         {lacking > missing.length && (
           <p class="caption block-s">
             Missing members after member {whole(missing.at(-1) ?? 0)}{" "}

@@ -117,7 +117,7 @@ function Selected(
   if (node === undefined) {
     return (
       <>
-        <h2>Place {selected} is free</h2>
+        <h2>Position {selected} is free</h2>
         <Act view={view} kind="join" at={selected} label={`A node joins at ${selected}`} />
       </>
     );

@@ -34,7 +34,9 @@ export function VotersSection(
   { state, nodes }: { readonly state: VotersState; readonly nodes: readonly ZonedNode[] },
 ) {
   const { count, whyNotFive, writing } = state;
-  const offersThree = count === 5 || (writing.voters === 3 && writing.zonesNeeded.length > 0);
+  const hasZones = new Set(nodes.map(({ zone }) => zone)).size > 1;
+  const offersThree = count === 5 ||
+    (hasZones && writing.voters === 3 && writing.zonesNeeded.length > 0);
   return (
     <Section id="voters" title="Voters" small="the failures that reads and writes tolerate">
       <Table label="Voters" columns={[["Fact", "sr"], ["Now", "sr"]]}>
