@@ -5,17 +5,23 @@ import { formatDuration } from "../../shared/base/units.ts";
 import { printable } from "../../shared/base/visible.ts";
 import type { EncryptFor } from "../../web/client/skyring_client.ts";
 import type { Command } from "../command/command.ts";
+import { requireConsent } from "../command/question.ts";
+import type { PushFlags } from "./push_flags.ts";
 import type { PushPlan } from "./push_plan.ts";
 
 /** The approximate time of one scrypt derivation on a current processor. */
 const derivationMs = 700;
 const unmentionedMsMax = 10_000;
 
-/** Suggests a key pair for a long upload, or unlocks the one that the last upload used. */
+/**
+ * Suggests a key pair for a long upload, or unlocks the one that the last upload used.
+ * @throws {CliFailure} if the passphrase differs from that upload's, and nobody consents
+ */
 export async function preparePassphrase(
-  { client, terminal }: Command,
+  command: Command<PushFlags>,
   { encrypt, plan: { tasks, newest } }: { readonly encrypt: EncryptFor; readonly plan: PushPlan },
 ): Promise<void> {
+  const { client, terminal } = command;
   if (!("passphrase" in encrypt) || tasks.length === 0) return;
   const expectedMs = tasks.length * derivationMs;
   if (!encrypt.keyPair && expectedMs > unmentionedMsMax) {
@@ -31,10 +37,13 @@ export async function preparePassphrase(
     await (await client.files.get(newest.name, { decrypt: { passphrase } })).body.cancel();
   } catch (error) {
     if (!hasCode(error, "cannot_decrypt", "not_found", "unavailable")) throw error;
-    terminal.warn(
-      `cannot decrypt ${
-        printable(newest.name)
-      } with this passphrase, so the upload gets a new key pair`,
-    );
+    if (!error.data["isWrongKey"]) return;
+    // A mistyped passphrase would make the new files unreadable.
+    const fault = `this passphrase does not decrypt ${printable(newest.name)}`;
+    await requireConsent(command, {
+      text: `Encrypt with a new key pair, although ${fault}?`,
+      flag: "force",
+      refusal: `Cannot upload: ${fault}`,
+    });
   }
 }

@@ -60,6 +60,14 @@ simulatedTest(
         /wrong passphrase or key/,
       );
 
+      const other = { passphrase: "correct house", keyPair: true };
+      await client.files.put("in/0", "file 0", { encrypt: other });
+      Deno.mkdirSync(join(folder, "more"));
+      for (const name of ["0", "new"]) Deno.writeTextFileSync(join(folder, "more", name), name);
+      const refused = await run("upload -r --encrypt --key-pair --skip-existing --as in more");
+      assert.match(refused.text, /does not decrypt in\/0; confirm with --force/);
+      assert.equal(refused.code, 1);
+
       const slow = await run("upload -r --encrypt --as slow in");
       assert.match(slow.text, /adds about 14 s .* with --key-pair/);
       assert.equal(slow.derivations, 20);

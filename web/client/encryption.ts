@@ -177,8 +177,9 @@ async function fileKeyOf(
     for (const identity of [...derived, ...identities]) decrypter.addIdentity(identity);
     return await decrypter.decryptHeader(header);
   } catch (cause) {
-    const why = isUnmatched(cause) ? "wrong passphrase or key" : messageOf(cause);
-    throw new SkyringError("cannot_decrypt", `Cannot decrypt: ${why}`, { cause });
+    const isWrongKey = isUnmatched(cause);
+    const text = `Cannot decrypt: ${isWrongKey ? "wrong passphrase or key" : messageOf(cause)}`;
+    throw new SkyringError("cannot_decrypt", text, { cause, data: { isWrongKey } });
   }
 }
 

@@ -227,6 +227,14 @@ export const scenes: readonly Scene[] = [{
     return { admin: pages.map((one) => `/ui/backup${one}`) };
   },
 }, {
+  name: "a locked version",
+  async prepare(stage) {
+    const lock = { retention: { mode: "GOVERNANCE", days: 1 } };
+    await stage.must("admin", "PUT /api/buckets/safe?force=1", { versioning: "Enabled", lock });
+    await stage.must("admin", "PUT /api/files/safe/a.txt", "a");
+    return { admin: ["/ui/versions?prefix=safe/"] };
+  },
+}, {
   name: "an unreadable record",
   async prepare(stage) {
     const record = { name: ".skyring/records/buckets/odd", madeAt: 1, content: "" };
