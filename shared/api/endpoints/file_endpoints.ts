@@ -78,7 +78,7 @@ export const fileApi = declareApi("Files", {
     query: {
       prefix: withDefault(text, "", "Selects the names that begin with this"),
       delimiter: optional(
-        v.literal("/", "expected /"),
+        v.picklist(["/"], "expected /"),
         "Lists one level: names with another slash after the prefix appear only as `folders`",
       ),
       words: withDefault(text, "", "Selects the names that contain all of these words"),

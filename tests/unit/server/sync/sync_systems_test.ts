@@ -23,9 +23,9 @@ for (const [what, edit] of Object.entries(sharedIds)) {
     withVerbs(async ({ folder, run, store }) => {
       const files = { "a/1": "1", "b/2": "2", "c": "", "d": "", "e": "3" };
       for (const [name, text] of Object.entries(files)) await store(`dir/${name}`, text);
-      const { stat } = Deno.FsFile.prototype;
-      const hook = mock.method(Deno.FsFile.prototype, "stat", async function (this: Deno.FsFile) {
-        const info = await stat.call(this);
+      const { statSync } = Deno.FsFile.prototype;
+      const hook = mock.method(Deno.FsFile.prototype, "statSync", function (this: Deno.FsFile) {
+        const info = statSync.call(this);
         return { ...info, ...edit(info) };
       });
       using _ = { [Symbol.dispose]: () => hook.mock.restore() };
