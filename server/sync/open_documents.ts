@@ -19,8 +19,9 @@ export function findOpenDocuments(
   { root, scanner: { ownerFiles } }: Pick<SyncSession, "root" | "scanner">,
 ): string[] {
   const ageMsMax = Math.min(ownerFileMsMax, Deno.osUptime() * 1_000);
-  let held: ReadonlySet<string> | undefined;
-  const isHeld = (name: string) => (held ??= namesOfOpenFiles()).has(name);
+  let held: Pick<ReadonlySet<string>, "has"> | undefined;
+  const isHeld = (name: string) =>
+    (held ??= canListProcesses() ? namesOfOpenFiles() : { has: () => true }).has(name);
   return [...ownerFiles].flatMap(([name, spelling]) => {
     const owner = readOwnerFile(join(root, spelling));
     if (owner === undefined || owner.ageMs >= ageMsMax) {
@@ -28,7 +29,7 @@ export function findOpenDocuments(
       return [];
     }
     return documentsOf(lastSegment(name), owner.siblings)
-      .filter((one) => owner.ageMs < trustedMs || Deno.build.os !== "linux" || isHeld(one))
+      .filter((one) => owner.ageMs < trustedMs || isHeld(one))
       .map((one) => parentFolder(name) + one);
   });
 }
@@ -40,6 +41,12 @@ function readOwnerFile(path: string): { ageMs: number; siblings: string[] } | un
   } catch {
     return undefined; // The sync pass reports an unreadable folder.
   }
+}
+
+/** Deno shows /proc only to a program with all permissions, which `deno task cli` lacks. */
+function canListProcesses(): boolean {
+  return Deno.build.os === "linux" &&
+    Deno.permissions.querySync({ name: "run" }).state === "granted";
 }
 
 /** The files that processes have open on Linux, without their folders, which a sandbox changes. */

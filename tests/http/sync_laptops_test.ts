@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { viewName } from "../../server/sync/sync_state.ts";
 import { computerRecords } from "../../server/engine/access/people/computer_records.ts";
 import { findOpenDocuments } from "../../server/sync/open_documents.ts";
@@ -156,6 +157,36 @@ Deno.test("an owner file that a crash has left locks nothing", {
         "open.ods",
       ]);
     });
+  }));
+
+Deno.test("the sandbox of deno task cli finds open documents, although it hides /proc", () =>
+  inFolder(async (root) => {
+    const owner = ".~lock.a.ods#";
+    for (const name of [owner, "a.ods"]) change(root, name, "");
+    const at = new Date(Date.now() - 20 * 60_000);
+    Deno.utimeSync(join(root, owner), at, at);
+    const module = import.meta.resolve("../../server/sync/open_documents.ts");
+    change(
+      root,
+      "probe.ts",
+      `import { findOpenDocuments } from "${module}";
+      const { osUptime } = Deno;
+      Deno.osUptime = () => osUptime() + 3_600;
+      const ownerFiles = new Map([["${owner}", "${owner}"]]);
+      console.log(findOpenDocuments({ root: Deno.args[0], scanner: { ownerFiles } }).join());`,
+    );
+    const config = fileURLToPath(import.meta.resolve("../../deno.json"));
+    const args = [
+      "run",
+      "-qP=cli",
+      "--no-prompt",
+      "--config",
+      config,
+      join(root, "probe.ts"),
+      root,
+    ];
+    const { stdout, stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+    assert.equal(new TextDecoder().decode(stdout), "a.ods\n", new TextDecoder().decode(stderr));
   }));
 
 Deno.test("sync says once that it cannot lock documents, and still uploads them", () =>

@@ -59,7 +59,6 @@ import {
 } from "./catalog_table.ts";
 import { isIntactEntry } from "../cluster/consensus/row_sums.ts";
 import {
-  damagedKeyOf,
   hasVersionOf,
   mayReplace,
   outvotedSum,
@@ -541,13 +540,7 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   /** A listener that reads a damaged row must not keep the changes from the others. */
   #tell(changes: readonly CatalogChange[]): void {
-    for (const listener of this.#listeners) {
-      try {
-        listener(changes);
-      } catch (error) {
-        if (damagedKeyOf(error) === undefined) throw error;
-      }
-    }
+    for (const listener of this.#listeners) unlessDamaged(() => listener(changes));
   }
 
   async #write(changes: readonly CatalogChange[], rows: readonly SummaryChange[]): Promise<void> {
