@@ -39,6 +39,8 @@ export function startHistory(onTraversal: (needsPage: boolean) => void): void {
   // The browser restores the position itself after a reload, or a return from another site.
   addEventListener("pageshow", () => setTimeout(() => history.scrollRestoration = "manual"));
   addEventListener("pagehide", () => history.scrollRestoration = "auto");
+  // For Firefox, `pagehide` is too late: unless the entry is written now, a reload loses the place.
+  addEventListener("beforeunload", savePlace);
   addEventListener("popstate", () => {
     const entry = current();
     // The browser has added an entry for a fragment, and scrolls to it.
