@@ -36,6 +36,9 @@ export const launchFlags: readonly string[] = [
 ];
 const shotsFolder = fileURLToPath(new URL("../../shots/", import.meta.url));
 
+/** Firefox cuts the event stream before it unloads a page, and htmx logs that in these words. */
+const cutByFirefox = /^htmx: htmx:sse:error: Error in input stream/;
+
 /** Each browser's driver has its own class of locators. */
 const awaitingVisits = new WeakSet<object>();
 
@@ -85,7 +88,8 @@ export async function withPage(
   const page = awaitVisits(await context.newPage());
   const errors: string[] = [];
   page.on("console", (message) => {
-    if (["error", "warning"].includes(message.type())) errors.push(message.text());
+    if (!["error", "warning"].includes(message.type())) return;
+    if (!cutByFirefox.test(message.text())) errors.push(message.text());
   });
   page.on("pageerror", (error) => errors.push(error.message));
   try {

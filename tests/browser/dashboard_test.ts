@@ -65,9 +65,6 @@ const pages = [
 /** The gate audits every page's accessibility in one view, and only these in the other too. */
 const sampledPages = sampleOf(pages, 7);
 
-/** The journeys that run in Firefox too. */
-const inFirefox = [overview, upload, taken, lookup, seek, sheets, photos];
-
 testInBrowsers({
   name: "the dashboard shows a pool and acts on it",
   async fn(test, withBrowser) {
@@ -109,14 +106,16 @@ testInBrowsers({
           "no page has an error or a fault that axe finds, wide or narrow, light or dark": inspect,
         };
         for (const [name, step] of Object.entries(steps)) {
-          if (!isChromium(browser) && !inFirefox.includes(step)) continue;
+          // Only the DevTools protocol measures the heap.
+          if (step === leavesNoMemory && !isChromium(browser)) continue;
           await test.step(name, () => step(browser, base));
         }
-        if (!isChromium(browser)) return;
         await test.step("a resize shows what moves, runs as a job, and a leave is shown before it is done", () =>
           orders(browser, base));
         await test.step("a node is sent away, and its job is followed to the end", () =>
           leave(browser, base));
+        // The remaining steps are unverified in Firefox.
+        if (!isChromium(browser)) return;
         await test.step("a node is stopped and forgotten from the page, after previews", () =>
           stopAndForget(browser, base));
         await test.step("a node that does not answer is told on the page", async () => {

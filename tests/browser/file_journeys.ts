@@ -6,6 +6,7 @@ import type { Browser, Page } from "../packages/playwright.ts";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { pictureOf } from "../http/pictures.ts";
+import { isChromium } from "./browsers.ts";
 import { shoot, withPage } from "./chromium.ts";
 import { dropFiles, holdTimers, watchBar } from "./in_page.ts";
 import { faults, put, seen } from "./journey.ts";
@@ -186,10 +187,15 @@ export async function hurriedSearch(browser: Browser, base: string): Promise<voi
     await page.keyboard.insertText("workers");
     await seen(page, "the page", "#found", /^Peers and workers$/);
     await page.keyboard.press("Control+k");
+    const refusal = page.waitForResponse((response) => response.status() === 503);
     await page.keyboard.insertText("refused");
     await page.keyboard.press("Enter");
-    await until("the refusal", () => errors.length > 0);
-    assert.match(errors.splice(0).join(), /^Failed to load resource: [^,]*503[^,]*$/);
+    await refusal;
+    // Only Chromium logs a response's status.
+    if (isChromium(browser)) {
+      await until("the refusal", () => errors.length > 0);
+      assert.match(errors.splice(0).join(), /^Failed to load resource: [^,]*503[^,]*$/);
+    }
     await page.keyboard.press("Control+k");
     await page.keyboard.insertText("hello");
     await until("the question that gets no answer", () => asked.includes("hello"));
@@ -224,7 +230,7 @@ export async function selection(browser: Browser, base: string): Promise<void> {
     await page.keyboard.type("nine\n");
     await seen(page, "the new name", ".table-files", /nine\.txt/);
     await moveByMenu(page);
-    await moveByDragging(page, base);
+    await moveByDragging(browser, page, base);
     await page.getByText("New…").click();
     await page.getByRole("link", { name: "Folder", exact: true }).click();
     await page.getByLabel("Name of the folder").fill("still empty");
@@ -270,9 +276,15 @@ async function moveByMenu(page: Page): Promise<void> {
   assert.equal(reloaded?.request().method(), "GET", "a reload does not repeat the undo");
 }
 
-async function moveByDragging(page: Page, base: string): Promise<void> {
+async function moveByDragging(browser: Browser, page: Page, base: string): Promise<void> {
   const link = (name: string) => page.getByRole("link", { name, exact: true });
-  await link("1.txt").dragTo(link("in"));
+  if (isChromium(browser)) await link("1.txt").dragTo(link("in"));
+  else {
+    // In Firefox, the driver's pointer starts a drag, but releasing it never ends one.
+    const dataTransfer = await page.evaluateHandle("new DataTransfer()");
+    await link("1.txt").dispatchEvent("dragstart", { dataTransfer });
+    for (const type of ["dragover", "drop"]) await link("in").dispatchEvent(type, { dataTransfer });
+  }
   await seen(page, "the dragged file elsewhere", "main", /1 file was moved\./);
   assert.equal((await (await fetch(`${base}/api/files/many/in/1.txt`)).bytes()).length, 1);
   assert.equal(await link("1.txt").count(), 0);

@@ -46,7 +46,14 @@ export async function withFirefox(use: (browser: Browser) => Promise<void>): Pro
     channel: "moz-firefox",
     executablePath: programPath("firefox-esr") ?? "firefox-esr",
     env: { ...Deno.env.toObject(), ...quietFirefoxEnv },
-    firefoxUserPrefs: { ...quietFirefox, "network.dns.localDomains": "skyring.test" },
+    firefoxUserPrefs: {
+      ...quietFirefox,
+      "network.dns.localDomains": "skyring.test",
+      // The driver switches the PDF reader off.
+      "pdfjs.disabled": false,
+      // As on a phone, and in the driver's Chromium, scroll bars take no width.
+      "ui.useOverlayScrollbars": 1,
+    },
   });
   try {
     await use(browser as unknown as Browser);

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import type { Browser, Page } from "../packages/playwright.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
+import { isChromium } from "./browsers.ts";
 import { shoot, withPage } from "./chromium.ts";
 import { dropFiles } from "./in_page.ts";
 import { seen } from "./journey.ts";
@@ -22,7 +23,8 @@ export async function interruptUploads(browser: Browser, base: string): Promise<
     const sent = /\/api\/(uploads|files\/many)/;
     let requests = 0;
     await page.route(sent, async (route) => {
-      if (requests++ === 0) await route.fetch();
+      // Firefox does not give the driver a request's body, so there the first batch is lost too.
+      if (requests++ === 0 && isChromium(browser)) await route.fetch();
       await route.abort("connectionreset");
     });
     const files = Array.from({ length: fileCount }, (_, at) => ({ name: `n${at}.log`, text: "s" }));

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import type { Browser } from "../packages/playwright.ts";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
+import { isChromium } from "./browsers.ts";
 import { shoot, withPage } from "./chromium.ts";
 import { storeFilm } from "./in_page.ts";
 import { faults, put } from "./journey.ts";
@@ -102,7 +103,10 @@ export async function film(browser: Browser, base: string): Promise<void> {
       return currentTime >= wanted && !seeking && readyState >= 2;
     });
     const far = ranges.filter((start) => start > bytes * .6);
-    assert.ok(far.length > 0, `of ${bytes} bytes ranges from ${ranges.join()}`);
+    // Firefox reads a small film to its end with the first request, and then needs no other.
+    const isRead = !isChromium(browser) &&
+      await video.evaluate(({ buffered }, to) => buffered.end(0) > to, wanted);
+    assert.ok(far.length > 0 || isRead, `of ${bytes} bytes ranges from ${ranges.join()}`);
     assert.deepEqual(await faults(page), []);
     await shoot(page, "journey-film");
     assert.deepEqual(errors, []);
@@ -115,11 +119,13 @@ export async function pdf(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/file?name=papers%2Fone%20page.pdf`);
     await page.locator("iframe").scrollIntoViewIfNeeded();
-    // The reader is an extension of the browser; a refused file would be an error page instead.
+    // Chromium's reader is an extension, and Firefox's a page. A refused file would show neither.
+    const reader = isChromium(browser)
+      ? 'embed[type="application/x-google-chrome-pdf"]'
+      : '.textLayer:has-text("Kept at three copies")';
     await until("the reader", async () => {
       for (const frame of page.frames()) {
-        const embeds = await frame.locator('embed[type="application/x-google-chrome-pdf"]').count();
-        if (embeds > 0) return true;
+        if (await frame.locator(reader).count() > 0) return true;
       }
       return undefined;
     });
