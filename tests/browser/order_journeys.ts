@@ -98,8 +98,10 @@ export async function stopAndForget(browser: Browser, base: string): Promise<voi
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "n2", exact: true }).click();
     await seen(page, "the page of n2", "h1", /^n2 (is not responding|is stopped)\.$/);
-    await seen(page, "how to start it", ".starts", /deno task node/);
     assert.deepEqual(await faults(page), [], "the page of a silent node");
+    await follow(page.getByRole("link", { name: /^Start…/ }));
+    await seen(page, "how to start it", "#ways", /^Start n2 on its machine/);
+    await follow(page.getByRole("link", { name: "Back to Nodes" }));
     await page.getByRole("link", { name: "Stop or remove… n2" }).click();
     await page.getByRole("link", { name: "It is broken" }).click();
     await seen(page, "what it would cost", "main .notice", /No block is lost/);
