@@ -160,7 +160,7 @@ async function fillPart(
   });
   try {
     onAnswer?.(content);
-    await part.begin(content.start, content.cid + mark);
+    await part.begin(content.start, content.cid + mark, { isSmall: content.size < MiB });
   } catch (error) {
     await content.body.cancel();
     throw error;

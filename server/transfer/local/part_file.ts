@@ -90,16 +90,18 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
     path: part,
     /** Bytes that an earlier pull of the same content left. */
     length,
-    /** Cuts the part to `from` bytes of content `cid` and continues after them. */
-    async begin(from: number, cid: string): Promise<void> {
+    /**
+     * Cuts the part to `from` bytes of content `cid` and continues after them. A file that
+     * `isSmall` is not worth resuming, so it gets a progress file only if it is interrupted.
+     */
+    async begin(from: number, cid: string, { isSmall = false } = {}): Promise<void> {
       if (file.statSync().size !== from) await file.truncate(from);
       file.seekSync(from, Deno.SeekMode.Start);
       [unfinishedCid, end] = [cid, from];
-      // A download without a progress file restarts from zero, so it can wait for a checkpoint.
-      if (!hasNote) return;
-      writeNote();
+      const hadNote = hasNote;
+      if (hadNote || !isSmall) writeNote();
       // Flush the progress file, so a power failure cannot bring back its outdated CID and length.
-      await flushContents([`${part}.cid`]);
+      if (hadNote) await flushContents([`${part}.cid`]);
     },
     async write(bytes: Uint8Array): Promise<void> {
       await appendSparse(file, { bytes, length: end });
