@@ -61,6 +61,8 @@ Deno.test({
   fn: () =>
     withOffice((office) =>
       withBrowser(async (browser) => {
+        // A link's page refuses a file for which the pool has no space.
+        office.state.capacity = 100 * size;
         const folder = await Deno.makeTempDir();
         const path = join(folder, "film.mp4");
         const link = { kind: "upload", names: ["in/"], bytesMax: size };

@@ -235,7 +235,7 @@ export function createFixture(
     events: createEventHub({ boot: "b1", now: () => now }),
     history: new PoolHistory(),
     status: () => status,
-    nodes: () => [node, { ...node, id: "12D3KooWB", name: "node-2", state: "dead" }],
+    nodes: () => fixtureNodes(),
     ready: () => ({ ready: true }),
     health: fixtureHealth(() => full),
     ring: () => ring,
@@ -401,4 +401,10 @@ function fixtureCodes(services: () => Services): Services["codes"] {
     nodes: () => [],
     callNode: absentServices.callNode,
   });
+}
+
+/** One node that runs and one that is dead. */
+export function fixtureNodes(capacity = node.capacity): NodeSnapshot[] {
+  const alive = { ...node, capacity };
+  return [alive, { ...alive, id: "12D3KooWB", name: "node-2", state: "dead" }];
 }

@@ -11,7 +11,7 @@ import type { ExpiryPorts } from "../../server/engine/upkeep/lifecycle/expiry.ts
 import { createPool } from "../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../server/engine/files/own/own_records.ts";
 import { createFixturePool } from "./fixture_pool.ts";
-import { createFixture, type Fixture, testAccounts } from "./app_fixture.ts";
+import { createFixture, type Fixture, fixtureNodes, testAccounts } from "./app_fixture.ts";
 import {
   type AuditedChange,
   withAudit,
@@ -47,7 +47,12 @@ export interface S3Server extends Pick<Fixture, "ask" | "app" | "services"> {
   /** Sends a request as it is, with any Host. */
   raw(target: string, sent?: Sent): Promise<{ status: number; headers: Headers; text: string }>;
   /** `holders` are named for any block. */
-  readonly state: { isInStep: boolean; poolKeys: Uint8Array[]; holders: string[] };
+  readonly state: {
+    isInStep: boolean;
+    poolKeys: Uint8Array[];
+    holders: string[];
+    capacity?: number;
+  };
 }
 
 /** Runs a test on an empty pool. Its domains are `s3.test` and `site.test`. */
@@ -75,6 +80,7 @@ export async function withS3Server(
     events,
     rootKey,
     accessKeys: poolKeys,
+    nodes: () => fixtureNodes(state.capacity),
     holders: (cids) => Promise.resolve(cids.map(() => state.holders)),
   });
   const domains = { s3Domains: ["s3.test"], siteDomains: ["site.test"] };
