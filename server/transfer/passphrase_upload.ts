@@ -1,4 +1,4 @@
-// What `upload --encrypt` does about its passphrase before the first file is sent.
+// Checks the passphrase of `upload --encrypt`, and estimates its cost, before any file is sent.
 
 import { hasCode } from "../../shared/base/errors.ts";
 import { formatDuration } from "../../shared/base/units.ts";

@@ -1,6 +1,6 @@
 // The encodings in which the dashboard reads a text that does not declare itself as Unicode.
 
-/** Each name, as the libraries spell it, with the languages that use it. */
+/** Maps each encoding's name in jschardet and iconv-lite to the languages that use it. */
 export const legacyEncodings: Readonly<Record<string, string>> = {
   "Windows-1252": "Western European",
   "Windows-1250": "Central European",

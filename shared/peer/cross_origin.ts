@@ -1,4 +1,4 @@
-// What pages of other origins may do (CORS), at nodes, gateways and edge nodes alike.
+// Decides which requests pages of other origins may send to nodes, gateways and edge nodes (CORS).
 //
 // A page may send any request whose only possible credential is one that the page itself supplies:
 // a bearer token, or a link and its password. No response allows credentials. So a browser neither

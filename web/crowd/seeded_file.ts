@@ -18,7 +18,7 @@ export class SeededFile {
   readonly #api: LinkApi;
   readonly #onChange: () => void;
   readonly #ending = new AbortController();
-  /** The copy stays for the next visit, which resumes from it. */
+  /** Closing the page stops seeding, but keeps the stored blocks so that a later visit resumes. */
   readonly #onPageHide = () => this.#end();
   #store: LeafStore | undefined;
   #download: CrowdDownload | undefined;

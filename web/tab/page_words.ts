@@ -268,7 +268,7 @@ export function lookupMarkup({ lookup }: TabState): string {
     `<small class="soft">${escapeMarkup(routeNote)}</small></dd>`;
 }
 
-/** The used space and the limit. The user may be choosing a limit that is not set yet. */
+/** Describes a tab's used space against `chosen`, a limit that the user may not have saved yet. */
 export function spaceText({ bytes, quota }: TabState, chosen: number = quota): string {
   return chosen >= bytes
     ? sizeOf(bytes, chosen)

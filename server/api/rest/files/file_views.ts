@@ -95,7 +95,7 @@ export function wordsOf(url: string, parameter = "words"): string[] {
   return wordsIn(new URL(url).searchParams.get(parameter) ?? "");
 }
 
-/** The same for a search field's text. @throws never */
+/** Splits a search field's text into words, and ignores text past the length limit. */
 export function wordsIn(given: string): string[] {
   const text = given.slice(0, wordsCharactersMax);
   return text.split(/\s+/).filter((word) => word !== "");

@@ -1,4 +1,4 @@
-// What seeding tabs have told this node about themselves, for the dashboard and for advice.
+// Stores the information that seeding tabs report about themselves, for the dashboard and advice.
 // No decision depends on it, so it is taken on trust and kept in memory.
 
 import {

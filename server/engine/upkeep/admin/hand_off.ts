@@ -118,7 +118,7 @@ export function countMoves(
 ): { readonly onSent: (cid: Cid) => void; readonly result: () => JobReport } {
   const isResumed = hasBegunHandOff(run);
   let [blocks, bytes] = [0, 0];
-  // What an earlier process sent is unknown, and a total of 0 is not shown.
+  // A resumed job cannot count its earlier transfers, so it reports 0, which hides the total.
   const whole = (total: number) => isResumed ? { done: 0, total: 0 } : { done: total, total };
   return {
     onSent(cid) {
