@@ -109,10 +109,8 @@ export async function withS3Server(
   const port = await http.start();
   const endpoint = `http://127.0.0.1:${port}`;
   const clients: S3Client[] = [];
-  const clientOf = ({ id: accessKeyId, secret: secretAccessKey }: AccessKey) => {
-    const credentials = { accessKeyId, secretAccessKey };
-    const settings = { endpoint, forcePathStyle: true, region: "here", maxAttempts: 1 };
-    const client = new S3Client({ ...settings, credentials });
+  const clientOf = (key: AccessKey) => {
+    const client = s3ClientAt(endpoint, key);
     clients.push(client);
     return client;
   };
@@ -142,6 +140,12 @@ export async function withS3Server(
     for (const client of clients) client.destroy();
     await http.stop();
   }
+}
+
+function s3ClientAt(endpoint: string, key: AccessKey): S3Client {
+  const settings = { endpoint, forcePathStyle: true, region: "here", maxAttempts: 1 };
+  const credentials = { accessKeyId: key.id, secretAccessKey: key.secret };
+  return new S3Client({ ...settings, credentials });
 }
 
 /** Sends a request with any Host. */
