@@ -134,6 +134,9 @@ async function servesWhileFull(pool: LocalPool): Promise<void> {
   const expect = (node: LocalNode, expected: readonly string[]) =>
     until(`the list of ${node.name}`, async () => `${await names(node)}` === `${expected}`);
   assert.equal(await put(other, "new/old"), 201);
+  await takeAll(join(full.folder, "other"));
+  assert.equal(await put(other, "refused"), 201);
+  await until("that a block does not fit", () => problemAt(full, "disk_full"));
   // The other program also takes the reserve, as soon as that is given up.
   let rounds = 0;
   await until("that not even a vote fits", async () => {

@@ -13,7 +13,7 @@ import { until } from "../e2e/until.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { contentOf } from "./busy_clients.ts";
 import { lastRelease } from "./releases.ts";
-import { type AnyNode, ask, assertBody, get } from "./requests.ts";
+import { type AnyNode, assertBody, get, put } from "./requests.ts";
 
 /** Apart from the seeds of BusyClients, so that the two never store the same block. */
 const firstSeed = 3_000;
@@ -29,6 +29,7 @@ export class BusySync {
   readonly #written = new Map<string, number>();
   readonly #failures: string[] = [];
   #output = "";
+  #upload: Promise<unknown> = Promise.resolve();
   #isWriting = true;
   #hasExited = false;
 
@@ -67,6 +68,11 @@ export class BusySync {
     });
   }
 
+  /** Runs `work` between two uploads of the program. The `sync` keeps running. */
+  async betweenUploads(work: () => Promise<unknown>): Promise<void> {
+    await (this.#upload = this.#upload.then(work));
+  }
+
   /** Stops writing, and checks that the folder and the pool have exactly what was written. */
   async assertAllAt(node: AnyNode): Promise<void> {
     this.#isWriting = false;
@@ -97,10 +103,11 @@ export class BusySync {
       this.#save(`up-${seed}`, seed);
       if (seed % 8 === 0) this.#save("edited", seed);
       const [name, body] = [`down-${seed}`, contentOf(seed + 1)];
-      await ask(this.#gateway, `/api/files/running/${name}`, { method: "PUT", body }).then(
+      const upload = () => put(this.#gateway, `/api/files/running/${name}`, body);
+      await (this.#upload = this.#upload.then(upload).then(
         () => this.#written.set(name, seed + 1),
         (error) => this.#failures.push(messageOf(error)),
-      );
+      ));
       await waitFor(pauseMs);
     }
   }

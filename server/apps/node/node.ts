@@ -34,6 +34,8 @@ type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks"
 
 /** A stop that takes longer counts as finished. */
 const endMsMax = 10_000;
+/** How long a stop waits for the voters of the writes that are under way. */
+const drainMsMax = 3_000;
 
 /** Opens and starts a node. @throws {SkyringError} corrupt, disk_failed, bad_setting, conflict */
 export async function startNode(
@@ -164,6 +166,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   const leaving = parts.control.leaving() === "proposed";
   consensus.start(leaving ? { kind: "leave" } : beginningOf(parts, foundsOf(parts)));
   stopping.push(async () => {
+    await within(consensus.drain(), drainMsMax);
     await consensus.stop();
     const isSaved = !consensus.stuck() && engines.catalog.isSaved;
     if (isSaved) await parts.recordSweep.save().catch(unsaved);

@@ -171,8 +171,8 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     onStamp: (stamp) => clock.observe(stamp),
     onVote: (register, vote) => votes.note(register, vote),
     othersVote: () => othersVote(netmap),
-    onNoRoom: () => {
-      if (!options.disk.blocks.use().full) {
+    onNoRoom: (isNew) => {
+      if (isNew) {
         log.warn("disk_full", {
           what: "this node cannot accept metadata changes until its disk has free space",
         });

@@ -99,7 +99,7 @@ export interface ConsensusDriverOptions {
   /** Whether enough other members can vote to do without this node. */
   readonly othersVote?: () => boolean;
   /** The disk is full, so this node cannot vote. The driver tries again. */
-  readonly onNoRoom?: () => void;
+  readonly onNoRoom?: (isNew: boolean) => void;
   /** A write failed: the node must stop. */
   readonly onFailed: (error: unknown) => void;
   /** A peer sent bytes that are no message. */
@@ -165,6 +165,7 @@ export class ConsensusDriver {
   #loadingMessages = 0;
   #stepping = false;
   #ended = false;
+  #draining: PromiseWithResolvers<void> | undefined;
   #stopping: Promise<void> | undefined;
 
   /** @throws {SkyringError} corrupt */
@@ -196,9 +197,9 @@ export class ConsensusDriver {
       table,
       release: (output) => this.#release(output),
       later: (ms, action) => scheduler.after({ ms }, action),
-      noRoom: () => {
+      noRoom: (isNew) => {
         if (this.#isBlocked()) this.#endOperations(); // else they would wait in vain
-        options.onNoRoom?.();
+        options.onNoRoom?.(isNew);
       },
       failed: (error) => this.#fail(error),
     });
@@ -260,7 +261,7 @@ export class ConsensusDriver {
   }
 
   #begin(key: RecordKey, change: Change, deadlineMs: number): Promise<Outcome> {
-    if (this.#ended || this.#isBlocked() || this.#isHeld()) {
+    if (this.#ended || this.#draining || this.#isBlocked() || this.#isHeld()) {
       return Promise.resolve({ kind: "no_quorum" });
     }
     if (this.#outbox.full() && !this.stuck()) return Promise.resolve({ kind: "busy" });
@@ -353,6 +354,16 @@ export class ConsensusDriver {
   takeWritten(): Promise<Map<string, RegisterHead> | undefined> {
     const rows = this.#table.written.take();
     return this.#outbox.flushed().then(() => rows);
+  }
+
+  /**
+   * Refuses new operations, and resolves when the open ones have ended. Without this, stop() would
+   * leave the outcome of a write unknown, although its voters are about to answer.
+   */
+  drain(): Promise<void> {
+    this.#draining ??= Promise.withResolvers();
+    if (this.#open.size === 0) this.#draining.resolve();
+    return this.#draining.promise;
   }
 
   /** Ends all operations and waits for the writes. It never rejects. */
@@ -494,7 +505,9 @@ export class ConsensusDriver {
       case "installed":
         return this.#input(output);
       case "result":
-        return this.#open.take(output.id)?.(output.outcome);
+        this.#open.take(output.id)?.(output.outcome);
+        if (this.#open.size === 0) this.#draining?.resolve();
+        return;
       case "catalog read":
         this.#catalog?.rows(output.slots).then(
           (slots) => this.#input({ kind: "catalog rows", ask: output.ask, slots }),
@@ -526,5 +539,6 @@ export class ConsensusDriver {
 
   #endOperations(): void {
     for (const resolve of this.#open.takeAll()) resolve({ kind: "unknown" });
+    this.#draining?.resolve();
   }
 }

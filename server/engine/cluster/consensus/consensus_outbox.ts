@@ -34,8 +34,8 @@ export interface OutboxOptions {
   readonly later: Later;
   /** Runs an action after what runs now: a microtask, unless given. */
   readonly soon?: (action: () => void) => void;
-  /** The disk is full. The write will be repeated. */
-  readonly noRoom: () => void;
+  /** The disk is full. The write will be repeated. `isNew`: the write before it succeeded. */
+  readonly noRoom: (isNew: boolean) => void;
   /** A write failed. This is called once, and nothing is sent afterwards. */
   readonly failed: (error: unknown) => void;
 }
@@ -195,12 +195,13 @@ export class Outbox {
   #refused(thrown: unknown): void {
     const code = thrown instanceof SkyringError ? thrown.code : undefined;
     if (code === "metadata_full") {
+      const isNew = !this.#stuck;
       this.#stuck = true;
       const held = this.#releasing.map(({ output }) => output).filter(isOfProposer);
       this.#releasing = this.#releasing
         .filter(({ output }) => this.#mayWait(output) && !isOfProposer(output));
       if (this.#ending) this.#broken = true;
-      else this.#options.noRoom();
+      else this.#options.noRoom(isNew);
       this.put(held);
     }
     if (!this.#broken && (code === "metadata_full" || code === "busy")) {

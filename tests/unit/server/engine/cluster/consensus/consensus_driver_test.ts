@@ -94,6 +94,23 @@ simulatedTest("consensus driver keeps a record of a node alone over a restart", 
   });
 });
 
+simulatedTest("a node that stops finishes its writes, and begins no others", async () => {
+  await withCluster(async (cluster) => {
+    const nodes = await five(cluster);
+    const [first, second] = [at(nodes, 0), at(nodes, 1)];
+    await put(first, "early", "old");
+    await put(first, "late", "old");
+    const early = put(first, "early", "new");
+    const drained = first.driver.drain();
+    const late = put(first, "late", "new");
+    await drained;
+    await first.driver.stop();
+    assert.deepEqual([text(await early), text(await late)], ["new", "no_quorum"]);
+    assert.equal(text(await get(second, "early")), "new");
+    assert.equal(text(await get(second, "late")), "old");
+  });
+});
+
 simulatedTest(
   "an outcome names the node that decided alone, until three members decide",
   async () => {
