@@ -115,6 +115,11 @@ Deno.test("a file is served with its stored type by the API, links, WebDAV and S
     await stranger(`PUT ${inbox}c`, { body: "c", headers: { "content-type": "image/png" } });
     assert.equal(await typeAt("/api/files/inbox/c"), "image/png");
 
+    for (const [sent, served] of [["image/gif", "image/gif"], ["text/xml; a=b", "image/png"]]) {
+      await admin("PUT /dav/media/drive.png", { body: sent, headers: { "content-type": sent } });
+      assert.equal(await typeAt("/api/files/media/drive.png"), served);
+    }
+
     // The defaults of curl, fetch() and SDKs, and a list whose last type a browser would obey.
     const defaults = ["application/x-www-form-urlencoded", "text/plain;charset=UTF-8", "*/*"];
     for (const type of [...defaults, "application/octet-stream", "video/mp4;a=b,text/html"]) {

@@ -11,6 +11,8 @@ import {
 } from "../../../shared/files/file_labels.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { modeAfterSave } from "../../../shared/files/file_ids.ts";
+import type { FileLabels } from "../../../shared/files/file_record.ts";
+import { labelsOfType } from "../../../shared/files/stored_types.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
 import { guarded } from "../../engine/jobs/bulk/work.ts";
 import { etagOf, isNotModified } from "../http/conditions.ts";
@@ -63,14 +65,14 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
       "Cannot store part of a file: Content-Range is not supported",
     );
   }
-  const checks = prefetch(ports, { names: [path.name] });
+  const checks = prefetch(ports, { names: [path.name], isFile: true });
   const before = await findResource(path, checks, { isQuick: true });
   if (before?.kind === "folder" || path.hasSlash) {
     throw new DavError(405, "Cannot store a file here: this is the address of a folder");
   }
   const name = before?.name ?? allowed(checkName(path.name));
   if (before === undefined) await requireParent(name, checks);
-  const touched = [{ name, isMember: before === undefined }];
+  const touched = [{ name, isMember: before === undefined, isFile: true }];
   const access = await requireAccess(request, touched, checks);
   const mtime = uploadDate(raw.headers);
   const length = announcedLength(raw.headers);
@@ -81,7 +83,7 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
     ...callerOf(raw),
     digests: requestDigests(raw.headers),
     contentLength: length,
-    ...(isEmpty && { labels: () => placeholderLabels }),
+    labels: () => isEmpty ? placeholderLabels : sentLabels(raw.headers),
     mtime,
     mode: modeAfterSave(before?.info),
     condition: guarded(access, access.condition),
@@ -93,6 +95,12 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
     ...(mtime !== undefined && { [mtimeHeader]: "accepted" }),
   };
   return new Response(null, { status: created ? 201 : 204, headers });
+}
+
+/** Some clients label every request body as XML, even a document. Its name then gives its type. */
+function sentLabels(headers: Headers): FileLabels {
+  const type = headers.get("content-type");
+  return /^(text|application)\/xml\b/i.test(type ?? "") ? {} : labelsOfType(type);
 }
 
 /**

@@ -10,6 +10,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { filePages, openIfThere } from "../../engine/files/pool_reads.ts";
 import { type Lock, locksIn } from "../../../shared/files/drive_locks.ts";
 import { locksHeader } from "../../../shared/files/file_labels.ts";
+import { foldersOf } from "../../../shared/files/lineage.ts";
 import type { KnownFile } from "../../engine/files/pool.ts";
 import { element, repairedXml, text } from "../http/xml.ts";
 import { DavError, failureOf } from "./dav_answers.ts";
@@ -38,6 +39,15 @@ export function mayShare(one: Pick<Lock, "scope">, other: Pick<Lock, "scope">): 
   return one.scope === "shared" && other.scope === "shared";
 }
 
+/** A name whose locks a request must respect. */
+export interface Touched {
+  readonly name: string;
+  /** Whether it is added to its folder, or removed from it. */
+  readonly isMember?: boolean;
+  /** Whether the request is refused for a folder, so that a folder's locks do not concern it. */
+  readonly isFile?: boolean;
+}
+
 /**
  * All locks that hold for a name: its own, and those of the folders above that lock all below. With
  * `isMember`, also those that fix what is directly in its folder. @throws {SkyringError} no_quorum
@@ -45,9 +55,10 @@ export function mayShare(one: Pick<Lock, "scope">, other: Pick<Lock, "scope">): 
 export async function locksOver(
   name: string,
   { pool, now }: DavPorts,
-  { isMember = false }: { readonly isMember?: boolean } = {},
+  { isMember = false, isFile = false }: Omit<Touched, "name"> = {},
 ): Promise<readonly Lock[]> {
-  const found = await Promise.all(lockRecordsOf(name).map((record) => openIfThere(record, pool)));
+  const records = lockRecordsOf({ name, isFile });
+  const found = await Promise.all(records.map((record) => openIfThere(record, pool)));
   return found.flatMap((file) => {
     if (file === undefined) return [];
     const record = file.info.name;
@@ -61,10 +72,8 @@ export async function locksOver(
  * Lists the names whose locks can apply to a path: the path as a file, the path as a folder, and
  * every parent folder.
  */
-export function lockRecordsOf(name: string): readonly string[] {
-  if (name === "") return [];
-  const parts = name.split("/");
-  return [name, ...parts.map((_, index) => `${parts.slice(0, index + 1).join("/")}/`)];
+export function lockRecordsOf({ name, isFile }: Touched): readonly string[] {
+  return name === "" ? [] : [name, ...foldersOf(isFile ? name : `${name}/`)];
 }
 
 /** What the lock tokens of a client let it do. */

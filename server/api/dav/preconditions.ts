@@ -17,14 +17,8 @@ import {
 } from "../http/conditions.ts";
 import { type DavPorts, type DavRequest, pathOf } from "./dav_request.ts";
 import { listHolds, parseIf, tokensIn } from "./if_header.ts";
-import { type Keyring, lockedBy, locksOver, opensAll, unlocksWith } from "./locks.ts";
+import { type Keyring, lockedBy, locksOver, opensAll, type Touched, unlocksWith } from "./locks.ts";
 import type { Resource } from "./resources.ts";
-
-/** A name that a request changes. `isMember`: it is added to its folder, or removed from it. */
-interface Touched {
-  readonly name: string;
-  readonly isMember: boolean;
-}
 
 /** The checks that a request's write must repeat. */
 interface Access extends Keyring {

@@ -4,7 +4,7 @@
 
 import type { EntryPage, EntryQuery, OpenFile, Pool } from "../../engine/files/pool.ts";
 import type { DavPorts } from "./dav_request.ts";
-import { lockRecordsOf } from "./locks.ts";
+import { lockRecordsOf, type Touched } from "./locks.ts";
 import { folderQuery } from "./resources.ts";
 
 /**
@@ -15,7 +15,10 @@ import { folderQuery } from "./resources.ts";
  */
 export function prefetch(
   ports: DavPorts,
-  { names, newName }: { readonly names: readonly string[]; readonly newName?: string },
+  { names, newName, isFile = false }: Pick<Touched, "isFile"> & {
+    readonly names: readonly string[];
+    readonly newName?: string;
+  },
 ): DavPorts {
   const files = new Map<string, Promise<OpenFile>>();
   const pages = new Map<string, Promise<EntryPage>>();
@@ -23,7 +26,7 @@ export function prefetch(
     options ? ports.pool.open(name, options) : readOnce(files, name, () => ports.pool.open(name));
   const entries = (query: EntryQuery) =>
     readOnce(pages, JSON.stringify(query), () => ports.pool.entries(query));
-  for (const record of names.flatMap(lockRecordsOf)) void open(record);
+  for (const record of names.flatMap((name) => lockRecordsOf({ name, isFile }))) void open(record);
   if (newName) void entries(folderQuery(newName, true));
   return { ...ports, pool: { ...ports.pool, open, entries } };
 }

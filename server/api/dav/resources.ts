@@ -84,6 +84,8 @@ async function folderAt(name: string, pool: Pool, fresh: boolean): Promise<Resou
 /** @throws {SkyringError} conflict when the folder of a new name is not there */
 export async function requireParent(name: string, ports: DavPorts): Promise<void> {
   const parent = parentOf(name);
+  // A folder that a drive has created has a marker, which is found without a listing.
+  if (parent === "" || await ports.pool.peek(`${parent}/`) !== undefined) return;
   const path = { name: parent, written: parent, hasSlash: true };
   const found = await findResource(path, ports);
   // A granted folder and its ancestors count as existing, since the caller cannot create them.

@@ -44,6 +44,11 @@ export function createFileLists(
     async entries(query) {
       await ports.assertReadable();
       const { prefix, after, fresh = false } = query;
+      // Drives test each new name for a folder. A list that must be complete runs its query anyway,
+      // because only that notices a damaged name.
+      if (!fresh && after === undefined && ports.catalog.lacksFolder(prefix)) {
+        return { items: [], next: null, stale: false };
+      }
       const scope = { kind: "file", prefix, after, fresh } as const;
       const read = () => ports.catalog.whenCached(() => entriesOf(ports, query));
       return await freshPage(ports, scope, read);

@@ -48,6 +48,7 @@ import {
   clearCatalog,
   dropEntry,
   endRebuilding,
+  filterKeysOf,
   keyPages,
   putContent,
   putEntry,
@@ -130,7 +131,7 @@ export class Catalog extends CatalogRows implements CatalogView {
    */
   readonly #cache = new ByteCache(cachedBytesMax);
   readonly #out = new ByteWriter();
-  /** Register keys of all entries. */
+  /** The filter keys of all entries. */
   readonly #known: TableFilter;
   readonly #listeners = new Set<(changes: readonly CatalogChange[]) => void>();
   #expiredAt = 0;
@@ -200,10 +201,10 @@ export class Catalog extends CatalogRows implements CatalogView {
   rewrite(register: string, statements: readonly Statement[]): Promise<void> {
     return this.#queue.inTurn(async () => {
       await this.#saveAll();
-      this.#known.add(register);
+      const key = recordKeyOf(register);
+      for (const known of key ? filterKeysOf([key]) : []) this.#known.add(known);
       await this.#recount(statements);
       this.#cache.clear();
-      const key = recordKeyOf(register);
       if (key === undefined || !isOwnName(key.name)) return;
       // Indexes in memory have a stand-in for this record, or lack it.
       const entry = unlessDamaged(() => this.getAny(key) ?? standInOf(key, { deleted: true }));
@@ -299,6 +300,11 @@ export class Catalog extends CatalogRows implements CatalogView {
   /** Whether looking up a register key needs no query: it is cached, or known to be absent. */
   isInMemory(register: string): boolean {
     return this.#cache.has(register) || !this.#known.mayHave(register);
+  }
+
+  /** Whether a prefix is a folder that is known, without a query, to have no names. */
+  lacksFolder(prefix: string): boolean {
+    return prefix.endsWith("/") && !this.#known.mayHave(prefix);
   }
 
   /** Caches the database pages that `read` needs for each item, off the main thread. */
@@ -521,7 +527,7 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   async #apply(changes: readonly CatalogChange[]): Promise<readonly CatalogChange[]> {
     if (changes.length === 0) return changes;
-    for (const { entry } of changes) this.#known.add(registerKey(entry.key));
+    for (const key of filterKeysOf(changes.map(({ entry }) => entry.key))) this.#known.add(key);
     const rows = changes.flatMap(rowChangesOf);
     await this.#write(changes, rows);
     for (const { entry } of changes) this.#keep(registerKey(entry.key), entry);
