@@ -2,6 +2,7 @@
 // delete the key, which in a bucket with versioning only puts a marker on top.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
+import { folderOf } from "../../../shared/base/name.ts";
 import { keepEmptiedFolders } from "../../engine/access/links/shared_folders.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
@@ -82,6 +83,7 @@ async function deleteObject(request: S3Request, ports: S3Ports): Promise<Respons
   const asked = deletion.versionId === undefined ? [] : [deletion.key];
   await withVersionAudit(request, { ports, asked }, async () => {
     deleted = await remove(request, { ports, deletion, caller: callerOf(request) });
+    if (deleted) await keepEmptiedFolders(ports, nameOf({ ...deletion, bucket: request.bucket }));
     return deleted?.isVersion ? asked : [];
   });
   if (deleted === undefined && tags !== undefined) throw noKey(request);
@@ -105,8 +107,9 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
   const keyOf = (object: Element) => childrenOf(object, "Key")[0]?.text ?? "";
   // Changes of one key would only compete with each other.
   const byKey = Map.groupBy(objects.entries(), ([, object]) => keyOf(object));
-  const removeAll = () =>
-    forEachConcurrent([...byKey], deletedAtOnce, async ([key, ofKey]) => {
+  const folders = new Set<string>();
+  const removeAll = async () => {
+    await forEachConcurrent([...byKey], deletedAtOnce, async ([key, ofKey]) => {
       for (const [index, object] of ofKey) {
         const [id, tags, size, time] = ["VersionId", "ETag", "Size", "LastModifiedTime"]
           .map((name) => textOf(object, name) || undefined);
@@ -120,8 +123,10 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
             size,
             time,
           };
-          const { versionId, isMarker, isVersion } =
-            await remove(request, { ports, deletion, caller: { signal: request.signal } }) ?? {};
+          const caller = { signal: request.signal };
+          const deleted = await remove(request, { ports, deletion, caller });
+          if (deleted) folders.add(folderOf(nameOf({ ...deletion, bucket: request.bucket })));
+          const { versionId, isMarker, isVersion } = deleted ?? {};
           if (isVersion) removed.push(key);
           const marker = text("DeleteMarker", true) + text("DeleteMarkerVersionId", versionId);
           answers[index] = isQuiet ? "" : element("Deleted", head, isMarker ? marker : "");
@@ -131,6 +136,8 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
         }
       }
     });
+    await forEachConcurrent([...folders], deletedAtOnce, (one) => keepEmptiedFolders(ports, one));
+  };
   const asked = objects.filter((object) => textOf(object, "VersionId")).map(keyOf);
   await withVersionAudit(request, { ports, asked }, () => removeAll().then(() => removed));
   return xmlAnswer("DeleteResult", answers.join(""));
@@ -172,7 +179,6 @@ async function remove(
     const condition = allows && { kind: "judged", allows } as const;
     const removal = pool.remove(name, { ...caller, condition, marksAbsent: true });
     const done = await undefinedIf("not_found", removal);
-    if (done) await keepEmptiedFolders(ports, name);
     return done && { versionId: done.marker, isMarker: done.marker !== undefined };
   }
   const removal = pool.kept.remove(name, {
@@ -182,7 +188,6 @@ async function remove(
     bypassesGovernance: bypassesGovernance(request),
   });
   const done = await undefinedIf("not_found", removal);
-  if (done) await keepEmptiedFolders(ports, name);
   return done && { versionId, isMarker: done.file === undefined, isVersion: !!done.file };
 }
 
