@@ -195,7 +195,9 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     quarantine: (cid) => quarantine(parts, cid),
     listQuarantined: () => listQuarantined(parts.paths),
     touch: async (cids) => {
-      if (cids.length > 0) await changeRows(parts, cids, [touchBlocks(cids, now())]);
+      if (cids.length === 0) return;
+      throwIfOver(parts);
+      await index.redate(cids, [touchBlocks(cids, now())]);
     },
     markVerified: async (cids) => {
       if (cids.length > 0) await changeRows(parts, cids, [verifyBlocks(cids, now())]);

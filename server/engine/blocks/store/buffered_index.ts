@@ -197,14 +197,19 @@ export class BufferedIndex {
     for (const cid of cids) this.#recent.delete(cid);
     this.#changes++;
     try {
-      if (cids.some((cid) => this.#rows.get(cid) !== undefined)) await this.enter();
-      await this.#options.commit(statements, true);
+      await this.redate(cids, statements);
     } finally {
       this.#changes--;
     }
     // Invalidate the cached block totals only if rows were deleted. Keep them otherwise, because
     // reading them again may block on the disk.
     if (statements.some(({ sql }) => sql.startsWith("DELETE"))) this.#invalidateTotals();
+  }
+
+  /** Changes only the times of these blocks, durably. Cached rows have no times, so they stay. */
+  async redate(cids: readonly Cid[], statements: readonly Statement[]): Promise<void> {
+    if (cids.some((cid) => this.#rows.get(cid) !== undefined)) await this.enter();
+    await this.#options.commit(statements, true);
   }
 
   /** Commits all rows that wait now. */

@@ -10,6 +10,8 @@
 import { equals } from "uint8arrays/equals";
 import { isRefusal, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { needMax, spareMax } from "../../../../shared/base/code_limits.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
+import { codecOf } from "../../../../shared/blocks/cid.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
 import { erasureFeature } from "../../../../shared/base/version.ts";
 import type { Outcome } from "../../../../shared/cluster/consensus/consensus_port.ts";
@@ -319,7 +321,8 @@ async function linkAll(
       throw new SkyringError("conflict", `Cannot restore this item: ${tooFewNodesFor(content)}`);
     }
     if (need > 1) await ports.useFeature(erasureFeature, signal);
-    const found = await linkContent(ports, { cid, replicas, need, signal });
+    const known = await localLeafSize(ports, cid);
+    const found = await linkContent(ports, { cid, size: known, replicas, need, signal });
     if (found.size !== size) {
       throw new SkyringError(
         "bad_request",
@@ -333,6 +336,13 @@ async function linkAll(
       );
     }
   }
+}
+
+/** Saves reading a file of one block again. It was verified when the restore sent it. */
+async function localLeafSize({ store }: PoolRecordsPorts, cid: Cid): Promise<number | undefined> {
+  if (codecOf(cid) !== "raw") return undefined;
+  await store.preload?.([cid], () => store.sizeOf(cid));
+  return store.sizeOf(cid);
 }
 
 function faultOf(record: SavedRecord): string | undefined {
