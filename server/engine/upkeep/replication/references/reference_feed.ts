@@ -435,10 +435,10 @@ function handOverRoots(batch: readonly BatchRecord[], wanted: WantedBlocks): voi
   if (donors.size === 0) return;
   const newNames = new Map<string | null, string | null>();
   for (const { entry, contents, roots } of batch) {
-    for (const [content, needed] of contents) {
+    for (const content of contents.keys()) {
       const donor = donors.get(content);
       const root = donor?.roots.get(content);
-      if (!donor || !root?.isWhole || roots.has(content) || onlyBlockOf(needed)) continue;
+      if (!donor || !root?.isWhole || roots.has(content)) continue;
       donor.roots.delete(content);
       roots.set(content, root);
       if (donor.contents.size === 0) newNames.set(donor.entry.key.name, reportedNameOf(entry.key));

@@ -408,17 +408,21 @@ export class ReferenceSweep implements WantedView {
     const ready = this.#changed.entries().filter(([, { pair }]) =>
       isAwaited || !isPending(pair, now)
     );
-    const batch = [...ready.take(recordsAtOnce)];
+    const batch = new Map<string, ChangedRecord>();
+    for (const [key, { pair }] of ready) {
+      for (const one of [key, pair?.from ?? key, pair?.to ?? key]) {
+        const record = this.#changed.get(one);
+        if (record !== undefined) batch.set(one, record);
+      }
+      if (batch.size >= recordsAtOnce) break;
+    }
     this.#at.feed = now;
-    this.#lastBatch = batch.length;
-    await this.#feed.enter(batch.map(([, record]) => record), {
-      signal,
-      mayStage: this.#isComparingAll,
-    });
+    this.#lastBatch = batch.size;
+    await this.#feed.enter([...batch.values()], { signal, mayStage: this.#isComparingAll });
     for (const [key, record] of batch) {
       if (this.#changed.get(key) === record) this.#changed.delete(key);
     }
-    return size > recordsAtOnce && batch.length === recordsAtOnce;
+    return size > batch.size && batch.size >= recordsAtOnce;
   }
 
   async #compareMissed(signal: AbortSignal): Promise<boolean> {
