@@ -146,6 +146,10 @@ officeTest("an emptied folder stays listed if a key or public access opens it", 
   ];
   const deletions = [
     (name) => s3.send(new sdk.DeleteObjectCommand({ Bucket: "site", Key: name.slice(5) })),
+    (name) => {
+      const Objects = [{ Key: "absent/a" }, { Key: name.slice(5) }];
+      return s3.send(new sdk.DeleteObjectsCommand({ Bucket: "site", Delete: { Objects } }));
+    },
     (name) => order(`DELETE /api/files/${name}`),
     (name) => order(`DELETE /api/folders?name=${name.slice(0, -1)}`),
     async () => {

@@ -40,7 +40,8 @@ simulatedTest("changes of many names share their work", async (_, world) => {
   await Promise.all(names.map((name) => send(`PUT /api/files/office/old/${name}`, name)));
   await run("backup saved");
   // The first rename, like the first S3 deletion below, must give the bucket its marker.
-  await assertAtMost({ fsyncs: 0.2, scanned: 5 }, () => run("mv office/old office/new"));
+  const renaming = { fsyncs: 0.2, scanned: 5, statements: 24 };
+  await assertAtMost(renaming, () => run("mv office/old office/new"));
   await assertAtMost({ fsyncs: 0.12, scanned: 3 }, () => run("rm -r --force office/new"));
 
   await using fresh = await LocalPool.start({ nodes: 1 });
@@ -53,4 +54,16 @@ simulatedTest("changes of many names share their work", async (_, world) => {
     const { Deleted } = await sdkClient({ ...key, endpoint: second.url }).send(command);
     assert.equal(Deleted?.length, files);
   });
+
+  // A drive's upload checks its name and its parent for a folder.
+  const dav = async (method: string, path: string, body?: string) => {
+    const response = await fresh.node(0).fetch(`/dav/drive/${path}`, { method, body });
+    await response.arrayBuffer();
+    return response.status;
+  };
+  assert.deepEqual([await dav("MKCOL", ""), await dav("MKCOL", "sub")], [201, 201]);
+  await assertAtMost({ statements: 18 }, async () => {
+    for (const name of names) assert.equal(await dav("PUT", name, `drive ${name}`), 201);
+  });
+  assert.deepEqual([await dav("PUT", "sub", "x"), await dav("PUT", "no/a", "x")], [405, 409]);
 });

@@ -53,3 +53,19 @@ Deno.test("a record that is being created has no version until it can be read", 
     await catalog.merge([record]);
     assert.deepEqual(catalog.versionOf(record.key), record.value.version);
   }));
+
+Deno.test("lacksFolder() denies no folder, whether it was written before or after a start", () =>
+  inFolder(async (folder) => {
+    const database = await openDatabase({ path: `${folder}/db`, migrations: [catalogMigrations] });
+    await using cleanup = new AsyncDisposableStack();
+    cleanup.defer(() => database.stop());
+    const options = { database, tombstoneAgeMs: 60_000, now: Date.now };
+    const first = await Catalog.open(options);
+    await first.merge([entry("a/b/file", 1), entry("empty/", 1)]);
+    await first.close();
+    const catalog = await Catalog.open(options);
+    cleanup.defer(() => catalog.close());
+    await catalog.merge([entry("a/c/d/file", 1)]);
+    const prefixes = ["", "a", "a/", "a/b/", "a/b/file/", "a/c/", "a/c/d/", "b/", "empty/"];
+    assert.deepEqual(prefixes.filter((one) => catalog.lacksFolder(one)), ["a/b/file/", "b/"]);
+  }));
