@@ -26,7 +26,7 @@ export function planRows({ before, after }: Pick<PolicyPlan, "before" | "after">
     row("pool capacity", ({ room }) => formatSize(room)),
     ...(before.limitedBy ?? after.limitedBy) === null
       ? []
-      : [row("first to fill up", ({ limitedBy }) => limitedBy ?? "-")],
+      : [row("limiting node", ({ limitedBy }) => limitedBy ?? "-")],
     row("node failures that the data survives", failWords),
     row("zone failure that the data survives", zoneWords),
     ...writingRows([before.writing, after.writing]),

@@ -42,6 +42,10 @@ export function makePolicies(parts: PolicyParts): Policies & { readonly worker: 
   };
   const full = () => takers().filter(({ free }) => free === 0).map(({ name }) => name);
   const nameOf = (id: string) => netmap.nameOf(asNodeId(id));
+  const diskOf = (id: string) => {
+    const { used = 0, report } = netmap.profileOf(asNodeId(id)) ?? {};
+    return { used, report };
+  };
   const ports = {
     self,
     nameOf,
@@ -72,7 +76,7 @@ export function makePolicies(parts: PolicyParts): Policies & { readonly worker: 
     pool: () => {
       const roster = netmap.roster();
       const freeBytes = takers().reduce((sum, { free }) => sum + free, 0);
-      return roster && { ...roster, nameOf, freeBytes, full: full() };
+      return roster && { ...roster, nameOf, diskOf, freeBytes, full: full() };
     },
   };
   registerConversions(jobs, ports);

@@ -12,13 +12,26 @@ const usableShare = 0.9;
 /** A node limits the room if more than this part of the free space is left over. */
 const strandedShareMax = 0.2;
 
+/** A member, as far as its room depends on it. */
+export type Holder = Pick<MemberFacts, "id" | "name" | "capacity" | "used" | "report">;
+
+interface RoomFacts<Member> {
+  readonly members: readonly Member[];
+  readonly replicas: number;
+  readonly layout: Pick<PoolFacts["layout"], "loads">;
+  readonly codes: readonly {
+    readonly need: number;
+    readonly folders: readonly string[];
+    readonly layout: RoomFacts<Member>["layout"];
+  }[];
+}
+
+type Taker = Holder & Pick<MemberFacts, "state"> & {
+  readonly phase: Pick<MemberFacts["phase"], "phase">;
+};
+
 /** The room of the members that run. */
-export function roomOf(
-  { members, layout, replicas, codes }: Pick<
-    PoolFacts,
-    "members" | "layout" | "replicas" | "codes"
-  >,
-): Room {
+export function roomOf({ members, layout, replicas, codes }: RoomFacts<Taker>): Room {
   const alive = members.filter(({ state }) => !isGone(state));
   const pools = codes.find(({ folders }) => folders.includes(""));
   // Without a shard to spare, new files are stored as copies.
@@ -40,16 +53,22 @@ export function roomOf(
   };
 }
 
-/** The free room once the present files lie on `then`, which is the pool after a change. */
-export function freeRoomAfter(now: Room, then: Parameters<typeof roomOf>[0]): number {
-  const members = then.members.map((node) => ({
+/** The room that a pool would have without any files, and with all its members running. */
+export function emptyRoomOf(pool: RoomFacts<Holder>): Room {
+  const members = pool.members.map((node) => ({
     ...node,
     capacity: capacityOf(node),
     used: 0,
-    phase: { ...node.phase, phase: "seeding" as const },
+    state: "alive" as const,
+    phase: { phase: "seeding" as const },
     report: undefined,
   }));
-  return Math.max(0, roomOf({ ...then, members }).free - now.used);
+  return roomOf({ ...pool, members });
+}
+
+/** The free room once the present files lie on `then`, which is the pool after a change. */
+export function freeRoomAfter(now: Room, then: RoomFacts<Holder>): number {
+  return Math.max(0, emptyRoomOf(then).free - now.used);
 }
 
 /** Of the blocks that a member does not own `now`, the part that it owns `then`: 0 to 1. */
@@ -64,7 +83,7 @@ export function gainedShare(
 }
 
 /** Whether a member takes no more blocks. */
-export function isFull({ phase, report }: MemberFacts): boolean {
+export function isFull({ phase, report }: Pick<Taker, "phase" | "report">): boolean {
   return phase.phase === "full" || report?.diskFull === true;
 }
 
@@ -93,7 +112,7 @@ export function diskCapacityOf(capacityBytes: number, possibleBytes: number): nu
   return Math.floor(possibleBytes / step) * step;
 }
 
-function freeOf(node: MemberFacts): number {
+function freeOf(node: Taker): number {
   return isFull(node) ? 0 : Math.max(0, capacityOf(node) * usableShare - node.used);
 }
 

@@ -7,6 +7,7 @@ import { counted, listed } from "../../base/words.ts";
 import { needPossible } from "../replication/push_rule.ts";
 import { allSlots, type Placement, placement } from "../../cluster/ring/placement.ts";
 import type { Member } from "../../cluster/ring/roster.ts";
+import { emptyRoomOf, type Holder } from "../health/room.ts";
 import { type Form, formWords, isForm, isThinner, nodesOfForm } from "./form.ts";
 import { whyFull } from "./room.ts";
 import { votersAdvice, type Voting, type Writing, writingOf } from "./writing.ts";
@@ -15,9 +16,9 @@ import { votersAdvice, type Voting, type Writing, writingOf } from "./writing.ts
 export interface Outlook extends Form {
   /** Bytes on disks for each byte of a file. */
   readonly cost: number;
-  /** Bytes of files until the first node is full. */
+  /** Bytes of files that fit. It is the free space that an empty pool reports. */
   readonly room: number;
-  /** That node, if the others then have much space left. */
+  /** The node that fills up while the others have much space left. */
   readonly limitedBy: string | null;
   /** How many nodes may be lost at once, whichever they are. */
   readonly nodesMayFail: number;
@@ -55,10 +56,10 @@ export interface PolicyPlan {
 /** The members of a roster, and what people call them. */
 export interface PlannedPool extends Voting {
   readonly nameOf: (id: Member["id"]) => string;
+  /** What a member has reported about its disk, which may hold less than its capacity. */
+  readonly diskOf?: (id: Member["id"]) => Pick<Holder, "used" | "report">;
 }
 
-/** A node limits the room if more than this part of all space is left over. */
-const strandedShareMax = 0.2;
 /** The placement is not exact, so a smaller difference in room means nothing. */
 const roomSlack = 0.02;
 /** A code is suggested from this gain on. */
@@ -70,25 +71,28 @@ const zoneLosses = new WeakMap<Placement, Map<string, Outlook["zones"]>>();
 
 /** What a pool with at least one member holds and bears in a form. */
 export function outlookOf(pool: PlannedPool, form: Form): Outlook {
-  const { members, nameOf } = pool;
+  const { members, nameOf, diskOf } = pool;
   const { need } = form;
   const width = Math.min(nodesOfForm(form), members.length);
   // A pool that has shrunk too far for its code stores new files as copies.
   const isCoded = needPossible(form, members.length) > 1;
   const holders = isCoded ? width : Math.min(form.replicas, members.length);
   const cost = isCoded ? holders / need : holders;
-  const shares = placement(pool).shares(holders);
-  const rooms = members.map(({ id, capacity }) => capacity / (shares.get(id) ?? 0) / cost);
-  const room = Math.min(...rooms.filter((one) => !Number.isNaN(one)));
-  const capacity = members.reduce((sum, member) => sum + member.capacity, 0);
-  const first = members[rooms.indexOf(room)];
-  const isLimited = first !== undefined && room * cost < capacity * (1 - strandedShareMax);
+  const layout = { loads: placement(pool).shares(holders) };
+  const { free, limitedBy } = emptyRoomOf({
+    members: members.map(({ id, capacity }) => (
+      { id, name: nameOf(id), capacity, used: 0, ...diskOf?.(id) }
+    )),
+    replicas: form.replicas,
+    layout,
+    codes: isCoded ? [{ need, folders: [""], layout }] : [],
+  });
   return {
     need,
     replicas: form.replicas,
     cost,
-    room: Math.floor(room),
-    limitedBy: isLimited ? nameOf(first.id) : null,
+    room: free,
+    limitedBy,
     nodesMayFail: Math.max(0, width - need),
     zones: zonesOf(pool, form),
     writing: writingOf(pool),
@@ -169,7 +173,7 @@ export function planOf(
 function lessRoom(before: Outlook, after: Outlook): string[] {
   if (after.room >= before.room * (1 - roomSlack)) return [];
   const why = after.limitedBy !== null && after.cost <= before.cost
-    ? `, because the disks are unequal and ${after.limitedBy} fills up first`
+    ? `, because the disks are unequal and ${after.limitedBy} limits it`
     : "";
   return [
     `The pool's capacity decreases: ${formatSize(after.room)} instead of ` +

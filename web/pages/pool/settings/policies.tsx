@@ -137,11 +137,11 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
           ))}
         </Table>
         <p class="caption block-s">
-          These figures include the tenth of each node that is reserved for repair, so{" "}
-          <a href="/ui/space">less is free</a>. The erasure code K+M splits each block into K+M
-          shards on separate nodes, and any K of them can rebuild the block. Files under 1 MiB are
-          stored as M+1 copies. Downloads use more CPU time, and repairs more traffic, than with
-          copies.
+          These figures count used and{" "}
+          <a href="/ui/space">free space</a>, without the tenth of each node that is reserved for
+          repair. The erasure code K+M splits each block into K+M shards on separate nodes, and any
+          K of them can rebuild the block. Files under 1 MiB are stored as M+1 copies. Downloads use
+          more CPU time, and repairs more traffic, than with copies.
         </p>
       </Section>
       {voters && <VotersSection state={voters} nodes={nodes} />}

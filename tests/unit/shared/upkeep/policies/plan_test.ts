@@ -33,11 +33,11 @@ Deno.test("outlookOf() gives the room of the real placement, which small disks l
     forms.split(" ").map((form) => (outlookOf(pool, parseForm(form)).room / TB).toFixed(1)).join(
       " ",
     );
-  assert.equal(rooms(equal, "3 2+1 3+2 4+2"), "7.9 15.8 14.3 16.0");
-  assert.equal(rooms(unequal, "3 2+1 3+2 4+2"), "5.5 11.0 6.8 4.0");
+  assert.equal(rooms(equal, "3 2+1 3+2 4+2"), "7.2 14.4 12.9 14.4");
+  assert.equal(rooms(unequal, "3 2+1 3+2 4+2"), "5.2 10.4 6.1 3.6");
   assert.equal(
     rooms(poolOf([8, 8, 4, 4, 4, 4, 2, 2, 2, 2, 1, 1]), "3 2+1 3+2 4+2 8+3"),
-    "11.2 22.3 18.7 22.8 12.0",
+    "10.9 21.8 19.5 21.0 10.8",
   );
 });
 
@@ -52,7 +52,7 @@ Deno.test("planOf() warns of less room and less safety, and of nothing else", ()
   assert.deepEqual(warningsOf(equal, "3 to 4+2"), []);
   assert.match(
     warningsOf(unequal, "3 to 4+2").join(),
-    /^The pool's capacity decreases: .* node-5 fills up first$/,
+    /^The pool's capacity decreases: .* node-5 limits it$/,
   );
   assert.match(warningsOf(equal, "4+2 to 3").join(), /^The pool's capacity decreases: [^,]*$/);
   assert.deepEqual(warningsOf(equal, "3 to 2+1"), [
