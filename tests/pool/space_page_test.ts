@@ -1,6 +1,7 @@
 // The "Space" page on real nodes: its figures, who sees them, and the actions that reclaim space.
 
 import assert from "node:assert/strict";
+import { formatSize } from "../../shared/base/units.ts";
 import { sizeOf } from "../../shared/base/words.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { logIn, password } from "../aged/aged_records.ts";
@@ -54,9 +55,19 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
   for (const page of ["/", "/ui/space"]) {
     assert.ok((await admin(`GET ${page}`)).text.includes(sizeOf(31_000, capacity)), page);
   }
+  const { room } = (await admin("GET /api/health")).json;
+  const holds = /3 copies<\/a><\/td><td class="num">(.*?)</.exec(
+    (await admin("GET /ui/policies")).text,
+  );
+  assert.equal(holds?.[1], formatSize(room.used + room.free));
   assert.deepEqual((await figures(anna))["Total"], [7_500]);
   assert.doesNotMatch((await anna("GET /ui/space?folder=")).text, /secret|team|On disks/);
   assert.equal((await anna("GET /ui/space?folder=team/")).status, 403);
+  await admin("PUT /api/buckets/team?force=1", { body: { trashDays: 2 } });
+  for (const [folder, days] of [["team/", 2], ["anna/", 30]]) {
+    const { text } = await admin(`GET /ui/space?folder=${folder}`);
+    assert.deepEqual(text.match(/(?<=Normally kept for )[^.]*/g), Array(2).fill(`${days} days`));
+  }
   const reader = await keyOf("anna", { folder: "anna/old", access: "read" });
   assert.equal((await reader("GET /ui/space")).status, 403);
   for (const action of ["space/purge", "space/uploads"]) {

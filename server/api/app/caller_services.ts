@@ -90,6 +90,7 @@ function bucketsOf(buckets: Buckets, caller: Caller): Buckets {
     },
     quotaOf: async (bucket) =>
       sees(caller, `${bucket}/`) ? await buckets.quotaOf(bucket) : undefined,
+    trashMsOf: async (name) => sees(caller, name) ? await buckets.trashMsOf(name) : Infinity,
     freshUsage: () => Promise.reject(forAdmins("read the size of a bucket's trash")),
     editFor() {
       throw forAdmins("change the versioning of a bucket");

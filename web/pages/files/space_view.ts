@@ -30,6 +30,7 @@ export interface SpaceView extends FolderSpace {
   readonly home: string | undefined;
   /** The folders that a member has inherited from removed users. */
   readonly inherited: readonly string[];
+  /** The pool's retention, or that of the folder's bucket if it is shorter. */
   readonly retentionMs: number;
   /** Undefined while the index is incomplete. */
   readonly free: FreeSpace | undefined;

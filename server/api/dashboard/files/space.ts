@@ -89,7 +89,7 @@ function folderToChange(services: Services, name: string | undefined): string {
 }
 
 async function spaceView(services: Services, folder: string): Promise<SpaceView> {
-  const { pool, caller, poolSettings } = services;
+  const { pool, caller, poolSettings, buckets } = services;
   const until = services.own.clock.cutoff();
   const space = await pool.space(folder);
   return {
@@ -99,7 +99,7 @@ async function spaceView(services: Services, folder: string): Promise<SpaceView>
     folder,
     home: homeOf(caller),
     inherited: caller.inherited ?? [],
-    retentionMs: poolSettings.get("keep-versions"),
+    retentionMs: Math.min(poolSettings.get("keep-versions"), await buckets.trashMsOf(folder)),
     // A quota's usage would wait for the index to be complete.
     free: space.isWhole ? await freeSpaceIn(services, folder) : undefined,
     disks: folder === "" ? await diskUsage(services, space) : undefined,

@@ -41,7 +41,7 @@ export type VersioningChange = {
 };
 
 /** What routes ask about buckets and other top folders. Methods throw as those of Pool. */
-export interface Buckets extends Pick<BucketRules, "lockMsMax"> {
+export interface Buckets extends Pick<BucketRules, "lockMsMax" | "trashMsOf"> {
   /** The bytes that count for a quota. */
   usedBy(bucket: string): Promise<number>;
   /** The bytes of files, and of earlier versions and the trash, with other nodes' last changes. */
