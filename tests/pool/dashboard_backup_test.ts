@@ -231,7 +231,7 @@ async function turnOff(scene: Scene): Promise<void> {
   await remove(scene);
   await until("a notification", () => /turned off/.test(scene.notices.join()));
   assert.match(await scene.tryTarget(disk), /Enter its recovery key/);
-  await create(scene, { ...disk, key: scene.key });
+  assert.match(await scene.tryTarget({ ...disk, key: scene.key }), /opens the existing backup/);
   await scene.see(/keeps all runs.*drops to 1 daily/);
   await remove(scene);
   assert.equal((await runsOnDisk(scene)).length, 3);

@@ -25,7 +25,7 @@ export async function assertRecovers({ form, flags, target, unplugged }: Place):
     const access = await giveAccess(lost);
     await lost.run("bucket records --create --force --lock compliance:30d");
     await lost.run("policy team 1 --force");
-    await lost.run("settings set maintenance-time 10:00+09:00");
+    await lost.run("settings set maintenance-time 10:00Asia/Tokyo");
     await lost.run("kv set lamp on");
     await lost.send("PUT /api/sets/trip/files/0?count=1", "member");
     for (const name of ["records/a", "team/gone"]) await lost.send(`PUT /api/files/${name}`, name);
@@ -44,7 +44,7 @@ export async function assertRecovers({ form, flags, target, unplugged }: Place):
     await unplugged?.(async () => {
       assert.match(await testTarget(ask, { ...form, key }), /disk is connected.*key empty/);
     });
-    await startBackup(ask, await testTarget(ask, { ...form, key }));
+    assert.match(await testTarget(ask, { ...form, key }), /The key opens the existing backup/);
     await see(/An existing backup is connected.*It had 1 run when it was connected/);
     const [{ id }] = (await admin.send("GET /api/backups")).items;
     const browse = (pattern: RegExp) =>

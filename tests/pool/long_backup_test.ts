@@ -39,7 +39,7 @@ async function setUpInDashboard(pool: LocalPool, fields: Record<string, string>)
   await pool.settled({ membersOnly: true });
   const ask = askBy((path, init) => node.fetch(path, init));
   const page = await testTarget(ask, { target: "vault", keep: "all", ...fields });
-  const { key } = await startBackup(ask, page);
+  const key = fields.key ?? (await startBackup(ask, page)).key;
   Deno.writeTextFileSync(join(pool.folder, "key"), key);
   return (form: string, fields: Record<string, string>) =>
     postForm(ask, `/ui/forms/backup/${form}`, { _page: "/ui/backup", ...fields });

@@ -217,6 +217,8 @@ async function restore(
   { target, task }: { readonly target: Target; readonly task: BackupTask & { kind: "restore" } },
 ): Promise<ExitCode> {
   using backup = await readBackup(target);
+  // A whole pool also has key-value entries and sets.
+  const noun = task.name === "" ? "item" : "file";
   return await restoreBackup(ports, {
     backup,
     until: requireRun(backup, task.at),
@@ -227,8 +229,8 @@ async function restore(
     summarize: ({ restored, added, equal, changed }) =>
       [
         `restored ${restored}`,
-        equal > 0 && `${counted(equal, "file")} already matched the backup`,
-        changed > 0 && !task.replaces && `kept ${counted(changed, "file")} with newer changes`,
+        equal > 0 && `${counted(equal, noun)} already matched the backup`,
+        changed > 0 && !task.replaces && `kept ${counted(changed, noun)} with newer changes`,
         added.length > 0 && `added ${added.slice(0, addedNamesMax).join(", ")}` +
           (added.length > addedNamesMax ? ` and ${added.length - addedNamesMax} more` : ""),
       ].filter(Boolean).join("; "),

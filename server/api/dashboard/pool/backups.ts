@@ -119,19 +119,30 @@ function routeSetup(app: App, ui: Ui): void {
     spec: setupBackupForm,
     async run({ subject: { kind }, values: { node, everyMs, ...values } }) {
       const form = { ...values, everyMs: Number(everyMs), isDisk: kind === "disk" };
-      return { result: { node, draft: (await callNode(node, "backup.test", form)).draft } };
+      const { draft, notes } = await callNode(node, "backup.test", form);
+      if (values.key === "") return { result: { node, draft } };
+      // The key has opened the existing backup, which proves that it was saved.
+      await createBackup(services, { node, draft, key: values.key });
+      return { told: notes.join(" "), next: path };
     },
   });
   serveForm(app, {
     ui,
     spec: createBackupForm,
     async run({ subject: { node, draft }, values: { key } }) {
-      const { target: subject } = await callNode(node, "backup.draft", { draft });
-      const create = () => callNode(node, "backup.create", { draft, key });
-      await atField("key", withAudit(services, { action: "backup.create", subject }, create));
+      await createBackup(services, { node, draft, key });
       return { next: path };
     },
   });
+}
+
+async function createBackup(
+  services: Services,
+  { node, draft, key }: Readonly<Record<"node" | "draft" | "key", string>>,
+): Promise<void> {
+  const { target: subject } = await services.callNode(node, "backup.draft", { draft });
+  const create = () => services.callNode(node, "backup.create", { draft, key });
+  await atField("key", withAudit(services, { action: "backup.create", subject }, create));
 }
 
 function routeEdit(app: App, ui: Ui): void {

@@ -38,8 +38,7 @@ export function PlanPanel(
       {pending && (
         <TextNotice sign="suspect" tone="wanted">
           The retention drops to {describeKeep(pending.keep)}{" "}
-          <Until at={pending.from} now={now} />. To prevent that, change it back in the backup's
-          settings.
+          <Until at={pending.from} now={now} />. To keep more runs, change the backup's settings.
         </TextNotice>
       )}
       {task
