@@ -25,6 +25,7 @@ async function send(ask: Ask, form: string, query: string): Promise<string> {
 Deno.test("no form or upload gives a file and a folder one name, or a blank one", () =>
   withOffice(async ({ anna }) => {
     await put(anna, "dir/x", "file", "in/dir", "in/file/x", "other");
+    await put(anna, "both/a/dir/x", "both/b/file", "in/both/a/dir", "out/both/b/file/x");
     const before = await namesOf(anna);
     const { cid } = (await anna("GET /api/files/anna/other?view=info")).json;
     const [file, folder] = [/a file with that name already/, /a folder with that name already/];
@@ -37,6 +38,8 @@ Deno.test("no form or upload gives a file and a folder one name, or a blank one"
       ["file/copy", `name=anna/other&cid=${cid}&as=dir`, folder],
       ["files/move", "folder=anna/&pick=anna/in/dir&into=anna/", folder],
       ["files/move", "folder=anna/&pick=anna/in/file/&into=anna/", file],
+      ["files/move", "folder=anna/&pick=anna/in/both/&into=anna/", folder],
+      ["files/move", "folder=anna/&pick=anna/out/both/&into=anna/", file],
       ["files/copy", "folder=anna/&pick=anna/other&into=anna/file/", file],
       ["files/move", "folder=anna/&pick=anna/other&into=anna/&as=a/b", /cannot contain a slash/],
       ["files/copy", "folder=anna/&pick=anna/other&into=anna/&as=a/b", /cannot contain a slash/],

@@ -58,7 +58,7 @@ async function transfer(
   await assertNoTwin(ui.services, target);
   const pairs = kind === "copy" ? await withFreeNames(wanted, pool) : wanted;
   if (kind === "move") {
-    for (const pair of pairs) await assertNoTwin(ui.services, newNameOf(pair));
+    for (const pair of pairs) await assertNoTwin(ui.services, newNameOf(pair), pair);
     await keepParents(ui.services, picks);
   }
   const newNames = pairs.filter(({ to }, at) => to !== wanted[at]?.to).map(({ to }) => baseOf(to));

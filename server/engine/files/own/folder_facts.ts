@@ -10,7 +10,7 @@ import { isImplied, moveHeader } from "../../../../shared/files/file_labels.ts";
 import { isLocked } from "../../../../shared/files/object_lock.ts";
 import { systemClock } from "../../../platform/work/clock.ts";
 import type { FileInfo, Pool } from "../pool.ts";
-import { filePages, openIfThere, requireWhole } from "../pool_reads.ts";
+import { entryPages, filePages, openIfThere, requireWhole } from "../pool_reads.ts";
 import { versionPages } from "../version_lists.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
@@ -81,15 +81,36 @@ export class FolderFacts {
    * this new file. Reads only the local catalog.
    */
   async findTwin(name: string): Promise<string | undefined> {
-    const isUsed = async (prefix: string) =>
-      (await this.#pool.entries({ prefix, limit: 1 })).items.length > 0;
     for (const folder of foldersOf(name)) {
       const file = await this.#pool.peek(folder.slice(0, -1));
       // Earlier releases stored an empty folder under its name without a slash.
-      if (file && kindOf(file) !== "folder" && !await isUsed(folder)) return file.name;
+      if (file && kindOf(file) !== "folder" && !await this.#isUsed(folder)) return file.name;
     }
     const isNewFile = !name.endsWith("/") && await this.#pool.peek(name) === undefined;
-    return isNewFile && await isUsed(`${name}/`) ? `${name}/` : undefined;
+    return isNewFile && await this.#isUsed(`${name}/`) ? `${name}/` : undefined;
+  }
+
+  /** As findTwin(), for all names that the folder `from` would bring into the folder `to`. */
+  async findMergedTwin(
+    { from, to }: Readonly<Record<"from" | "to", string>>,
+  ): Promise<string | undefined> {
+    if (!await this.#isUsed(to)) return undefined;
+    for await (const page of entryPages(this.#pool, { prefix: from, delimiter: "/" })) {
+      for (const entry of page) {
+        const source = entry.kind === "file" ? entry.info.name : entry.prefix;
+        const target = to + source.slice(from.length);
+        const twin = await this.findTwin(target) ??
+          (entry.kind === "prefix"
+            ? await this.findMergedTwin({ from: source, to: target })
+            : undefined);
+        if (twin !== undefined) return twin;
+      }
+    }
+    return undefined;
+  }
+
+  async #isUsed(prefix: string): Promise<boolean> {
+    return (await this.#pool.entries({ prefix, limit: 1 })).items.length > 0;
   }
 
   /** Whether the folder exists and has files. */
