@@ -237,6 +237,7 @@ function send(upload: Upload, isBatched: boolean): void {
       partsPath: "/api/parts",
       query: { mtime: String(file.lastModified) },
       headers: { ...preconditionOf(upload), [plainNameHeader]: "1" },
+      isUnconditional: upload.replace && upload.storedCid === undefined,
       key: `at ${file.lastModified}`,
       signal: request.signal,
       onSent: (bytes) => showSent(upload, bytes),

@@ -22,6 +22,8 @@ interface Sending {
   readonly key: string;
   /** Sends a small file in one request with others. Once that has begun, it is not cancelled. */
   readonly isBatched?: boolean;
+  /** Prevents automatic retries of a small file, which might overwrite someone's later change. */
+  readonly isUnconditional?: boolean;
   /** Cancels the upload, and deletes its parts. */
   readonly signal: AbortSignal;
   readonly onSent: (bytes: number) => void;
@@ -57,7 +59,10 @@ export async function sendFile(sending: Sending): Promise<Answer> {
   const { isTemporary: _, ...answer } = await withPatience(() => {
     attempts++;
     return sendOnce(sending);
-  }, { ...sending, shouldRetry: ({ isTemporary = false }) => isTemporary });
+  }, {
+    ...sending,
+    shouldRetry: ({ isTemporary = false }) => isTemporary && !sending.isUnconditional,
+  });
   return { ...answer, wasRepeated: attempts > 1 };
 }
 
