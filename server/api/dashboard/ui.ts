@@ -7,6 +7,7 @@ import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { FailurePage } from "../../../web/pages/base/failure.tsx";
 import { type App, emptyApp } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
+import { seeOther } from "../app/page_answer.ts";
 import { routeStatic } from "../app/static_files.ts";
 import { routeTabPage } from "./pool/tab_page.ts";
 import { routeAccessPage } from "./data/access_keys.ts";
@@ -153,6 +154,8 @@ async function noPage(
     /text\/html/.test(request.headers.get("accept") ?? "");
   if (pathname.startsWith("/ui/part/") || !wantsPage) return undefined;
   if (error !== undefined) return failure(ui, request, error);
+  // People get here by shortening the address of a page.
+  if (/^\/ui\/?$/.test(pathname)) return seeOther("/");
   const html = await FailurePage({
     frame: ui.views.frame(request),
     message: "This page does not exist",

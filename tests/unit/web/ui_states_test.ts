@@ -20,6 +20,9 @@ Deno.test("an unknown page is a page for people, and a problem for programs", as
   assert.match(page.headers.get("content-type") ?? "", /text\/html/);
   const text = await page.text();
   assert.match(text, /<nav.*This page does not exist/s);
+  for (const path of ["/ui", "/ui/"]) {
+    assert.equal((await ask(path, { headers: html })).headers.get("location"), "/");
+  }
   for (const [path, headers] of [["/ui/nope", {}], ["/ui/part/nope", html]] as const) {
     const answer = await ask(path, { headers });
     assert.equal(answer.status, 404);
