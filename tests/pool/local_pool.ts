@@ -18,6 +18,7 @@ import { startNode } from "../../server/apps/node/node.ts";
 import type { RunningNode } from "../../server/apps/node/node_process.ts";
 import { type Seat, takeSeat } from "../../server/apps/node/seat.ts";
 import { createLog } from "../../server/platform/work/log.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
@@ -52,11 +53,16 @@ export const savedPools = new Map<string, SavedPool>();
 /** A single node has nothing to hand over, and few tests in one process use a larger pool. */
 const savedPoolSizes = [2, 3];
 const logLinesMax = 500;
+/** A simulated kill leaves no process, so a test lists the nodes that wait for a start. */
+export const waitingInDrill = new Set<string>();
 const simulatedTransports = {
   createHost: (options: never) => SimulatedHost.create(options),
   createHttpServer: (handler: never, options: never) => new SimulatedServer(handler, options),
-  // A simulated kill leaves no process that waits for the end of a drill.
-  awaitsStart: () => Promise.resolve(false),
+  awaitsStart: ({ id }: { id: string }) => Promise.resolve(waitingInDrill.has(id)),
+  requestStart: ({ id }: { id: string }) =>
+    waitingInDrill.delete(id)
+      ? Promise.resolve()
+      : Promise.reject(new SkyringError("conflict", "Cannot start the node: it is not waiting")),
 } as never;
 /** Simulated ports are not shared with other programs, so they need no claim. */
 const noClaims = { take: () => Promise.resolve(true), release: () => Promise.resolve() } as never;

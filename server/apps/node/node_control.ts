@@ -41,7 +41,6 @@ import { followJobs } from "../../engine/jobs/bulk/job_records.ts";
 import { incompleteMembers } from "../../engine/blocks/place.ts";
 import type { NodeTokens } from "./node_tokens.ts";
 import { isRestartable } from "../launch/start_command.ts";
-import { requestStart } from "./start_requests.ts";
 import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
 import { backupRecords } from "../../../shared/backup/backup_report.ts";
 
@@ -152,7 +151,10 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     requestStart: (id) => startKilledNode(options, id),
     waysToStart: async (id) => ({
       start: options.network.healthFile.read().nodes[id]?.start,
-      isWaiting: await options.network.awaitsStart({ id, addresses: lastAddressesOf(options, id) }),
+      isWaiting: await options.network.drills.awaitsStart({
+        id,
+        addresses: lastAddressesOf(options, id),
+      }),
     }),
     onKilled: options.health.noteKill,
     ...memberFacts(options),
@@ -211,7 +213,12 @@ function lastAddressesOf({ network }: NodeControlOptions, id: NodeId): readonly 
 function startKilledNode(options: NodeControlOptions, id: NodeId): Promise<void> {
   const { network, tokens } = options;
   const [name, addresses] = [network.netmap.nameOf(id), lastAddressesOf(options, id)];
-  return requestStart({ id, name, addresses, tokens: [tokens.own, ...tokens.others] });
+  return network.drills.requestStart({
+    id,
+    name,
+    addresses,
+    tokens: [tokens.own, ...tokens.others],
+  });
 }
 
 function collectPorts(options: NodeControlOptions, control: Control): CollectPorts {

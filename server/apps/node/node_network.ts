@@ -62,7 +62,7 @@ import {
 import { withoutRetired } from "../../platform/disk/pool_secret.ts";
 import type { TrustedClock } from "../../engine/cluster/consensus/trusted_clock.ts";
 import { openTrustedClock } from "./node_time.ts";
-import { awaitsStart } from "./start_requests.ts";
+import { awaitsStart, requestStart } from "./start_requests.ts";
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
@@ -70,7 +70,7 @@ const starting = new SkyringError("not_ready", "Cannot serve the request: the no
 
 /** Gateways, monitoring and open pages poll these routes, which must not keep a node active. */
 const monitoringUrl = /^\w+:\/\/[^/]+\/(ready|health|metrics|api\/nodes|ui\/part\/state)(\?|$)/;
-const sockets = { awaitsStart, createHost, createHttpServer };
+const sockets = { awaitsStart, requestStart, createHost, createHttpServer };
 
 export interface NodeNetworkOptions {
   readonly config: Config;
@@ -112,7 +112,8 @@ export interface NodeNetwork {
   readonly reach: Reach;
   /** What the parts of this node tell the pool about its health. */
   readonly report: OwnReport;
-  readonly awaitsStart: typeof awaitsStart;
+  /** Reaches the nodes that wait in a failure drill. */
+  readonly drills: Pick<typeof sockets, "awaitsStart" | "requestStart">;
   readonly consensus: ConsensusDriver;
   readonly features: Features;
   readonly voters: ReturnType<typeof createVoters>;
@@ -197,8 +198,8 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const { sleptMs } = steady; // watchClock() reads this clock every second
   const voters = createVoters({ consensus, features, netmap, clock: systemClock });
   const parts = { ...front, host, ...membership, consensus, features, voters, votes, clock };
-  const probes = { awaitsStart: (options.transports ?? sockets).awaitsStart };
-  return { self, scheduler, sleptMs, report, trustedClock, opinions, ...probes, ...keys, ...parts };
+  const drills = options.transports ?? sockets;
+  return { self, scheduler, sleptMs, report, trustedClock, opinions, drills, ...keys, ...parts };
 }
 
 function makeOpinions(

@@ -9,7 +9,7 @@ import { simulate } from "../../sim/world/simulate.ts";
 import { LocalPool } from "../local_pool.ts";
 import { offersIn } from "./filling.ts";
 import { type Target, Trial } from "./rules.ts";
-import { neverAccepted, neverOffered, notForms } from "./samples.ts";
+import { neverAccepted, notForms } from "./samples.ts";
 import { type Pages, type SavedOffice, saveOffice, type Scene, scenes } from "./scenes.ts";
 import { type Role, Stage } from "./stage.ts";
 import { visitorForms } from "./visitor_forms.ts";
@@ -129,9 +129,7 @@ Deno.test("every form keeps refused input, acts once, saves only edits, and keep
     }
   });
   const reached = new Set([...tried].map((name) => name.split(" ")[0]));
-  const unreached = routes.filter((path) =>
-    !reached.has(path) && !isListed({ ...notForms, ...neverOffered }, path)
-  );
+  const unreached = routes.filter((path) => !reached.has(path) && !isListed(notForms, path));
   if (!selection) faults.push(...unreached.map((path) => `${path}: no scene reaches it`));
   assert.ok(faults.length === 0, faults.join("\n"));
 });

@@ -91,11 +91,6 @@ export const neverAccepted: Readonly<Record<string, RegExp>> = {
   "it would resolve a public name (tests/soak/outside_access_test.ts)": /\/network\/check-name$/,
 };
 
-/** The forms that no page offers here, by the reason, with the test that sends them. */
-export const neverOffered: Readonly<Record<string, RegExp>> = {
-  "it needs the process of a failure drill (tests/e2e/disks_test.ts)": /\/nodes\/start$/,
-};
-
 /** The POST routes that are no forms, by the reason. */
 export const notForms: Readonly<Record<string, RegExp>> = {
   "the upload script sends a link's parts": /^\/s\/parts\//,

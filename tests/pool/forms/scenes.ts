@@ -12,7 +12,7 @@ import { withProvider } from "../../http/fake_provider.ts";
 import { sendForm } from "../../http/html_forms.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { recoveryKeyIn, startBackup, testTarget } from "../backup_setup.ts";
-import { LocalPool, type SavedPool } from "../local_pool.ts";
+import { LocalPool, type SavedPool, waitingInDrill } from "../local_pool.ts";
 import { runVerb } from "../local_verbs.ts";
 import { password } from "./samples.ts";
 import { type Role, Stage } from "./stage.ts";
@@ -273,13 +273,15 @@ export const scenes: readonly Scene[] = [{
   },
 }, {
   name: "a dead node",
-  async prepare({ pool }) {
+  async prepare({ pool, servers }) {
     const [, dead] = [await pool.add(), await pool.add()];
     await pool.settled();
     const { id } = dead.running;
     dead.kill();
+    waitingInDrill.add(id);
+    servers.defer(() => void waitingInDrill.delete(id));
     await waitFor(15_000);
-    return { admin: ["/", `/ui/node?node=${id}&order=forget`] };
+    return { admin: [`/ui/node/start?node=${id}`, "/", `/ui/node?node=${id}&order=forget`] };
   },
 }, {
   name: "a running job",
