@@ -384,6 +384,7 @@ const absentServices: Pick<
   recordCount: () => 0,
   poolSettings: {
     get: (flag) => flag === "keep-versions" ? 30 * 86_400_000 : 3,
+    maintenanceTime: () => ({ value: 0 }),
     list: () =>
       Promise.resolve([{ name: "away", value: "7d", source: "node" as const, differing: [] }]),
     lockingBucket: () => Promise.resolve(undefined),

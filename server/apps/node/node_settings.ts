@@ -1,7 +1,11 @@
 // Connects the pool-wide settings with a node's configuration and engines.
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { defaultMaintenanceTime, parseTimeOfDay } from "../../../shared/base/maintenance_window.ts";
+import {
+  defaultMaintenanceTime,
+  parseTimeOfDay,
+  type TimeOfDay,
+} from "../../../shared/base/maintenance_window.ts";
 import { maintenanceTimeFeature, poolSettingsFeature } from "../../../shared/base/version.ts";
 import {
   automatic,
@@ -36,7 +40,7 @@ export const configKeys = {
 /** Creates the settings in effect, which start with the node's own values. */
 export function makeLiveSettings(config: Config): LiveSettings {
   return new LiveSettings((flag) =>
-    flag === "maintenance-time" ? { value: defaultMaintenanceTime, isPinned: false } : ({
+    flag === "maintenance-time" ? { ...defaultMaintenanceTime, isPinned: false } : ({
       value: config[configKeys[flag]] ?? automatic,
       isPinned: config.control === "self" ||
         config.settings.some((one) => one.flag === flag && isPinned(one)),
@@ -56,7 +60,7 @@ export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolS
     parse: (flag, text) =>
       flag === "maintenance-time"
         ? readMaintenanceTime(text)
-        : readValue(configKeys[flag], { text, origin: "" }, pathPlaces()) ?? automatic,
+        : { value: readValue(configKeys[flag], { text, origin: "" }, pathPlaces()) ?? automatic },
     async assertAllowed(flag, value) {
       network.features.assertKnown(poolSettingsFeature);
       if (flag === "maintenance-time") network.features.assertKnown(maintenanceTimeFeature);
@@ -95,9 +99,9 @@ export function lockingBucket(parts: SettingParts): Promise<string | undefined> 
   });
 }
 
-function readMaintenanceTime(text: string): number {
+function readMaintenanceTime(text: string): TimeOfDay {
   const time = parseTimeOfDay(text);
   if (time !== undefined) return time;
-  const expected = "expected a time of day with its zone, such as 18:00Z or 03:00+09:00";
+  const expected = "expected a time of day with its zone, such as 02:00 Europe/Berlin or 18:00Z";
   throw new SkyringError("bad_setting", `Cannot use ${text} for maintenance-time: ${expected}`);
 }

@@ -16,6 +16,7 @@ import {
   dailyMaintenanceBefore,
   defaultMaintenanceTime,
   MaintenanceWindow,
+  type TimeOfDay,
 } from "../../../shared/base/maintenance_window.ts";
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { idlePollMs, IdleScheduler } from "./idle_scheduler.ts";
@@ -98,7 +99,7 @@ interface WorkersOptions {
   readonly scheduler?: IdleScheduler;
   readonly storage?: TaskStorage;
   /** The pool's time of daily maintenance. */
-  readonly maintenanceTime?: () => number;
+  readonly maintenanceTime?: () => TimeOfDay;
 }
 
 /** A loop whose last step failed. */
@@ -121,7 +122,7 @@ const partTimeShare = 0.9;
 export class Workers {
   readonly #loops = new Map<string, Loop>();
   readonly #maintenance = new MaintenanceWindow();
-  readonly #maintenanceTime: () => number;
+  readonly #maintenanceTime: () => TimeOfDay;
   readonly #conditions: Conditions;
   readonly #onFailed: WorkerFailed;
   readonly #scheduler: IdleScheduler;

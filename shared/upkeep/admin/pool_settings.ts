@@ -56,6 +56,8 @@ export const lossOf: Readonly<Partial<Record<PoolFlag, string>>> = {
 const entry = v.object({
   /** Absent after `unset`: each node then uses its own value. */
   value: v.optional(v.pipe(v.number(), v.minValue(0))),
+  /** The time zone of a time of day, if that is not UTC. */
+  zone: v.optional(v.string()),
   expiredUntil: v.optional(v.number()),
   setAt: v.optional(v.number()),
   /** The IDs of other pools' records that existed when the admin chose this value. */
@@ -107,6 +109,7 @@ export interface OwnValue {
 
 /** A value that applies on a node, unless another one is higher. */
 export interface Candidate extends RetentionRule {
+  readonly zone?: string | undefined;
   readonly source: "pool" | "node" | "merge";
 }
 
@@ -131,9 +134,9 @@ export function candidatesOf(
 }
 
 /** Formats a value in the syntax of its flag. */
-export function formatSetting(flag: PoolFlag, value: number): string {
+export function formatSetting(flag: PoolFlag, value: number, zone?: string): string {
   if (flag === "replicas") return String(value);
-  if (flag === "maintenance-time") return formatTimeOfDay(value);
+  if (flag === "maintenance-time") return formatTimeOfDay({ value, zone });
   if (value === automatic) return unsetWords[flag] ?? "automatic";
   if (flag === "versions-share") return `${Math.round(value * 100)}%`;
   return formatDuration(value).replaceAll(" ", "");

@@ -59,18 +59,23 @@ function askLocally(field: HTMLInputElement): void {
   field.form?.querySelector("[data-zone]")?.remove();
 }
 
-/** Labels and sorts options such as `18:00 UTC` by local time. Their values stay as they are. */
+/**
+ * Offers the whole hours of the visitor's time zone. The chosen time keeps its own zone, and is
+ * shown at the local time of its next occurrence, which the attribute holds.
+ */
 function offerLocally(select: HTMLSelectElement): void {
-  const format = new Intl.DateTimeFormat("en-GB", {
-    hour: "2-digit",
-    minute: "2-digit",
-    timeZoneName: "short",
-  });
-  const [{ value }, options, today] = [select, [...select.options], new Date().toISOString()];
-  for (const option of options) {
-    option.text = format.format(new Date(`${today.slice(0, 11)}${option.value.slice(0, 5)}Z`));
+  const [{ value }, { timeZone }] = [select, clock.resolvedOptions()];
+  const hours = Array.from(
+    { length: 24 },
+    (_, hour) => `${hour}:00 ${timeZone}`.replace(/^\d:/, "0$&"),
+  );
+  const options = hours.map((time) => new Option(time, time));
+  if (!hours.includes(value)) {
+    const here = clock.format(Number(select.dataset["timesOfDay"])).slice(0, 5);
+    options.push(new Option(value.startsWith(here) ? value : `${here} here (${value})`, value));
   }
-  select.append(...options.sort((one, other) => one.text.localeCompare(other.text)));
+  for (const option of options) option.defaultSelected = option.value === value;
+  select.replaceChildren(...options.sort((one, other) => one.text.localeCompare(other.text)));
   select.value = value;
   select.removeAttribute("data-times-of-day");
 }

@@ -13,7 +13,10 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 import { type Consent, withConsent } from "../../../command/loss_consent.ts";
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
-import { parseTimeOfDay } from "../../../../shared/base/maintenance_window.ts";
+import {
+  dailyMaintenanceAfter,
+  parseTimeOfDay,
+} from "../../../../shared/base/maintenance_window.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -68,12 +71,13 @@ function describeValue({ name, value }: PoolSetting): string {
 
 /** A time of day without a zone means this computer's. */
 function withLocalZone(time: string): string {
-  return /^\d\d?:\d\d$/.test(time) ? time + Temporal.Now.zonedDateTimeISO().offset : time;
+  return /^\d\d?:\d\d$/.test(time) ? `${time} ${Temporal.Now.timeZoneId()}` : time;
 }
 
 /** The time of day on this computer, if that is not the one given. */
 function localTimeOf(value: string): string {
-  const [time, offsetMs] = [parseTimeOfDay(value), new Date().getTimezoneOffset() * -60_000];
-  if (time === undefined || offsetMs === 0) return value;
-  return `${new Date(time + offsetMs).toISOString().slice(11, 16)} here`;
+  const time = parseTimeOfDay(value);
+  if (time === undefined) return value;
+  const here = new Date(dailyMaintenanceAfter(Date.now(), time)).toTimeString().slice(0, 5);
+  return value.startsWith(here) ? value : `${here} here`;
 }

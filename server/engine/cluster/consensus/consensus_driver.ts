@@ -3,6 +3,7 @@
 // the outbox until its state is on disk. While the disk is full, the node casts no vote, and the
 // other deciders decide its operations.
 
+import type { TimeOfDay } from "../../../../shared/base/maintenance_window.ts";
 import { BusyMap } from "../../../../shared/base/busy_map.ts";
 import type { Lineage, NodeId, Slot } from "../../../../shared/base/ids.ts";
 import { largePoolMembers, operationDeadlineMs } from "../../../../shared/base/limits.ts";
@@ -89,7 +90,7 @@ export interface ConsensusDriverOptions {
   /** The time against which the age of tombstones is measured. */
   readonly strictNow: () => StrictTime;
   /** The pool's time of daily maintenance, at which tombstones expire. */
-  readonly maintenanceTime?: () => number;
+  readonly maintenanceTime?: () => TimeOfDay;
   /** Whether the wall clock agrees with the other members' clocks. */
   readonly clockIsRight: () => boolean;
   /** Seed for the random pauses. */

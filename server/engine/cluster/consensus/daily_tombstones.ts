@@ -1,7 +1,10 @@
 // Consensus looks for removable registers every minute. This rounds its cutoff down to the daily
 // maintenance time, so that a day's deletions expire together and wake the disk only once.
 
-import { dailyMaintenanceBefore } from "../../../../shared/base/maintenance_window.ts";
+import {
+  dailyMaintenanceBefore,
+  type TimeOfDay,
+} from "../../../../shared/base/maintenance_window.ts";
 import type { RegisterRows } from "../../../../shared/cluster/consensus/consensus_port.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 
@@ -10,7 +13,7 @@ export function withDailyTombstones(
   rows: RegisterRows,
   { database, maintenanceTime }: {
     readonly database: Database;
-    readonly maintenanceTime?: () => number;
+    readonly maintenanceTime?: () => TimeOfDay;
   },
 ): RegisterRows {
   let preload: "none" | "running" | "done" = "none";

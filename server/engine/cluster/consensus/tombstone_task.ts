@@ -6,7 +6,10 @@
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { tombstoneAgeMs, tombstoneRestMs } from "../../../../shared/base/limits.ts";
-import { dailyMaintenanceBefore } from "../../../../shared/base/maintenance_window.ts";
+import {
+  dailyMaintenanceBefore,
+  type TimeOfDay,
+} from "../../../../shared/base/maintenance_window.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
@@ -28,7 +31,7 @@ interface TombstoneTaskOptions {
   /** The time by which consensus judges tombstones. */
   readonly strictNow: () => StrictTime;
   /** The pool's time of daily maintenance, at which tombstones expire. */
-  readonly maintenanceTime?: () => number;
+  readonly maintenanceTime?: () => TimeOfDay;
 }
 
 const everyMs = 30_000;

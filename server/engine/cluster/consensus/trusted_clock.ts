@@ -4,7 +4,10 @@
 // Invariant: each call reads the wall clock first, so no step can run between a jump and its
 // detection. Outdated evidence only makes a wait longer.
 
-import { dailyMaintenanceBefore } from "../../../../shared/base/maintenance_window.ts";
+import {
+  dailyMaintenanceBefore,
+  type TimeOfDay,
+} from "../../../../shared/base/maintenance_window.ts";
 import {
   asTrustedTime,
   believedGapMsMax,
@@ -40,7 +43,7 @@ export interface TrustedClockPorts {
   /** The strict times that the other members on this machine report; undefined without members. */
   readonly shared: () => readonly number[] | undefined;
   /** The pool's time of daily maintenance. It decides only when a new day is saved. */
-  readonly maintenanceTime?: () => number;
+  readonly maintenanceTime?: () => TimeOfDay;
 }
 
 /** Every write asks for the time, so the evidence is updated at most this often. */

@@ -2,6 +2,7 @@
 // and are cached, so reading one costs no I/O.
 
 import { asLineage } from "../../../../shared/base/ids.ts";
+import type { TimeOfDay } from "../../../../shared/base/maintenance_window.ts";
 import { isOf } from "../../../../shared/cluster/consensus/chain.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import {
@@ -59,8 +60,8 @@ export class LiveSettings {
     return this.#candidates(flag)[0].value;
   }
 
-  /** The time of daily maintenance, as an offset from midnight UTC. */
-  readonly maintenanceTime = (): number => this.get("maintenance-time");
+  /** The time of daily maintenance. */
+  readonly maintenanceTime = (): TimeOfDay => this.#candidates("maintenance-time")[0];
 
   stored(): StoredSettings {
     const [all, roster] = [sortedById(this.#index?.all() ?? []), this.#ports?.roster()];

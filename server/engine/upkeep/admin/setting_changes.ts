@@ -2,11 +2,13 @@
 
 import type { PoolSetting } from "../../../../shared/api/setting_answers.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import type { TimeOfDay } from "../../../../shared/base/maintenance_window.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { versionRetention } from "../../../../shared/files/version_retention.ts";
 import type { CallNode } from "../../../../shared/upkeep/admin/node_calls.ts";
 import {
+  type Candidate,
   candidatesOf,
   formatSetting,
   lossOf,
@@ -33,6 +35,7 @@ export interface SettingChange {
 export interface PoolSettings {
   /** The value in effect on this node. Unlike list(), it contacts no other node. */
   get(flag: PoolFlag): number;
+  maintenanceTime(): TimeOfDay;
   list(): Promise<PoolSetting[]>;
   /** The bucket whose object lock makes this node refuse changes of copies and timeouts. */
   lockingBucket(): Promise<string | undefined>;
@@ -46,7 +49,7 @@ interface SettingPorts extends LossPorts {
   readonly callNode: CallNode;
   readonly lineage: () => string | undefined;
   /** @throws {SkyringError} bad_setting */
-  readonly parse: (flag: PoolFlag, text: string) => number;
+  readonly parse: (flag: PoolFlag, text: string) => Pick<Candidate, "value" | "zone">;
   /** Throws if an old node or an object lock forbids the change. */
   readonly assertAllowed: (flag: PoolFlag, value: number | undefined) => Promise<void>;
   readonly lockingBucket: PoolSettings["lockingBucket"];
@@ -63,6 +66,7 @@ interface Survey {
 export function createPoolSettings(ports: SettingPorts): PoolSettings {
   return {
     get: (flag) => ports.live.get(flag),
+    maintenanceTime: ports.live.maintenanceTime,
     list: () => list(ports),
     lockingBucket: ports.lockingBucket,
     change: (wanted) => change(ports, wanted),
@@ -85,8 +89,8 @@ async function list(ports: SettingPorts): Promise<PoolSetting[]> {
   const [surveyOf, stored] = [await askNodes(ports), ports.live.stored()];
   return poolFlags.map((flag) => {
     const effective = (own: OwnValue): Pick<PoolSetting, "value" | "source"> => {
-      const [{ value, source }] = candidatesOf(flag, { ...stored, own });
-      return { value: formatSetting(flag, value), source };
+      const [{ value, zone, source }] = candidatesOf(flag, { ...stored, own });
+      return { value: formatSetting(flag, value, zone), source };
     };
     const here = effective(ports.live.own(flag));
     const differing = surveyOf(flag).known.map((own) => ({
@@ -105,8 +109,8 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
     const text = `Cannot set ${wanted.flag} for the pool: expected ${listed(poolFlags, "or")}`;
     throw new SkyringError("not_found", text);
   }
-  const value = wanted.value === null || meansUnset(flag, wanted.value)
-    ? undefined
+  const { value, zone } = wanted.value === null || meansUnset(flag, wanted.value)
+    ? { value: undefined, zone: undefined }
     : ports.parse(flag, wanted.value);
   await own.index(settingRecords, { fresh: true });
   await ports.assertAllowed(flag, value);
@@ -142,7 +146,8 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
   const expiredUntil = flag === "keep-versions"
     ? versionRetention(() => survey.known.flatMap(before), own.clock).cutoff(setAt)
     : undefined;
-  const entry = { value, expiredUntil, setAt, overrides: stored.others.map((other) => other.id) };
+  const overrides = stored.others.map((other) => other.id);
+  const entry = { value, zone, expiredUntil, setAt, overrides };
   await own.change(settingRecords, {
     id,
     edit(record) {

@@ -2,7 +2,11 @@
 
 import * as v from "valibot";
 import { splitDuration } from "../../../../shared/base/duration_words.ts";
-import { formatTimeOfDay } from "../../../../shared/base/maintenance_window.ts";
+import {
+  dailyMaintenanceAfter,
+  formatTimeOfDay,
+  parseTimeOfDay,
+} from "../../../../shared/base/maintenance_window.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import { durationFlags, settingLabels } from "../../../../shared/words/setting_words.ts";
 import { InputField, SelectField, TextField } from "../../base/fields.tsx";
@@ -28,7 +32,10 @@ const choices: Readonly<Record<string, readonly (readonly [string, string])[]>> 
   "stale-reads": [["false", "Refuse"], ["true", "Allow"]],
 };
 
-const wholeHours = Array.from({ length: 24 }, (_, hour) => formatTimeOfDay(hour * 3_600_000));
+const wholeHours = Array.from(
+  { length: 24 },
+  (_, hour) => formatTimeOfDay({ value: hour * 3_600_000 }),
+);
 
 const unitOptions = ["second", "minute", "hour", "day", "week", "month", "year"]
   .map((unit) => [`${unit}s`, `${unit}s`] as const);
@@ -61,7 +68,9 @@ export function SettingField({ flag, form }: {
   if (options !== undefined) return <SelectField {...input} options={options} />;
   if (flag === "maintenance-time") {
     const times = new Set([...wholeHours, input.value].sort());
-    return <SelectField {...input} options={times.entries()} data-times-of-day />;
+    const chosen = parseTimeOfDay(input.value);
+    const nextAt = chosen && dailyMaintenanceAfter(Date.now(), chosen);
+    return <SelectField {...input} options={times.entries()} data-times-of-day={nextAt ?? ""} />;
   }
   if (!durationFlags.includes(flag)) return <TextField {...input} placeholder={placeholder} />;
   return (

@@ -128,7 +128,7 @@ Deno.test("TrustedClock saves each new day at the pool's maintenance time", asyn
     uptime: () => ms,
     bootId: undefined,
     shared: () => undefined,
-    maintenanceTime: () => 18 * 3_600_000,
+    maintenanceTime: () => ({ value: 18 * 3_600_000 }),
   });
   for (; ms < 3 * 86_400_000; ms += 3_600_000) await clock.review();
   assert.deepEqual(saves, [10, 18, 18]);
