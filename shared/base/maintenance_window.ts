@@ -3,11 +3,11 @@
 // once a day. The daily time is the same on all nodes, because one node's maintenance also wakes
 // the disks of its peers.
 
-import { isoTime, shownDate } from "./times.ts";
+import { isoTime } from "./times.ts";
 
 const [minuteMs, dayMs] = [60_000, 86_400_000];
-/** The default time of daily maintenance, 03:00 UTC. */
-export const defaultMaintenanceTime: TimeOfDay = { value: 180 * minuteMs };
+/** The default time of daily maintenance, 03:00 UTC, as an offset from midnight. */
+export const defaultMaintenanceTime = 180 * minuteMs;
 /**
  * How long a maintenance window stays open: long enough for each background task to run, but
  * shorter than most disks' spin-down timeouts.
@@ -21,48 +21,21 @@ export interface TimeOfDay {
   readonly zone?: string | undefined;
 }
 
-/** The day that was last computed for a time. The catalog asks once for each tombstone. */
-const lastDays = new WeakMap<TimeOfDay, readonly [from: number, until: number]>();
-
-/**
- * The latest daily maintenance time at or before `wallMs`, in milliseconds since the epoch. A time
- * that a change of the clocks skips comes that much later, and one that it repeats comes once.
- */
+/** The latest daily `time` of UTC at or before `wallMs`, in milliseconds since the epoch. */
 export function dailyMaintenanceBefore(wallMs: number, time = defaultMaintenanceTime): number {
-  const { value, zone } = time;
-  if (zone === undefined) return Math.floor((wallMs - value) / dayMs) * dayMs + value;
-  const [from = 0, until = 0] = lastDays.get(time) ?? [];
-  if (from <= wallMs && wallMs < until) return from;
-  // A node that is too old to know the zone still has a daily time.
-  const knownAs = knownZone(zone) ?? "UTC";
-  const today = Temporal.Instant.fromEpochMilliseconds(shownDate(wallMs).getTime())
-    .toZonedDateTimeISO(knownAs).toPlainDate().toPlainDateTime();
-  const times = [-2, -1, 0, 1].map((days) =>
-    today.add({ days }).add({ milliseconds: Math.floor(value % dayMs) }).toZonedDateTime(knownAs)
-      .epochMilliseconds
-  );
-  const last = times.findLast((at) => at <= wallMs) ?? wallMs;
-  lastDays.set(time, [last, times.find((at) => at > wallMs) ?? last]);
-  return last;
-}
-
-/** The first daily maintenance time after `wallMs`. */
-export function dailyMaintenanceAfter(wallMs: number, time: TimeOfDay): number {
-  // A day on which the clocks change is longer or shorter, but never by half.
-  return dailyMaintenanceBefore(dailyMaintenanceBefore(wallMs, time) + 1.5 * dayMs, time);
+  return Math.floor((wallMs - time) / dayMs) * dayMs + time;
 }
 
 /** Reads a time of day with its zone: `02:00 Europe/Berlin`, `18:00 UTC` or `03:00+09:00`. */
 export function parseTimeOfDay(text: string): TimeOfDay | undefined {
   const pattern =
-    /^([01]?\d|2[0-3]):([0-5]\d) *(?:Z|([+-])(0\d|1[0-4]):([0-5]\d)|([a-z][\w/+-]+))$/i;
-  const [, hour, minute, sign, zoneHours = 0, zoneMinutes = 0, name = "UTC"] =
-    pattern.exec(text.trim()) ?? [];
-  const zone = knownZone(name);
-  if (hour === undefined || zone === undefined) return undefined;
+    /^([01]?\d|2[0-3]):([0-5]\d) *(?:Z|UTC|([+-])(0\d|1[0-4]):([0-5]\d)|([a-z][\w/+-]+))$/i;
+  const [, hour, minute, sign, zoneHours = 0, zoneMinutes = 0, zone] = pattern.exec(text.trim()) ??
+    [];
+  if (hour === undefined) return undefined;
   const offset = (Number(zoneHours) * 60 + Number(zoneMinutes)) * (sign === "-" ? -1 : 1);
   const value = ((Number(hour) * 60 + Number(minute) - offset) * minuteMs + dayMs) % dayMs;
-  return zone === "UTC" ? { value } : { value, zone };
+  return { value, zone };
 }
 
 /** The opposite: `02:00 Europe/Berlin`, or `18:00 UTC`. */
@@ -80,27 +53,13 @@ export class MaintenanceWindow {
     this.#openedAt = now;
   }
 
-  /** Whether maintenance may start now. A daily window missed during sleep opens on waking. */
-  isOpen(
-    { now, wallMs, time }: {
-      readonly now: number;
-      readonly wallMs: number;
-      readonly time?: TimeOfDay;
-    },
-  ): boolean {
-    const day = dailyMaintenanceBefore(wallMs, time);
+  /**
+   * Whether maintenance may start now. `day` is the latest daily maintenance time, so a window
+   * that was missed during sleep opens on waking.
+   */
+  isOpen({ now, day }: Readonly<Record<"now" | "day", number>>): boolean {
     if (day !== this.#day) this.open(now);
     this.#day = day;
     return now - this.#openedAt < maintenanceWindowMs;
-  }
-}
-
-/** A time zone's name in its usual spelling; undefined if this runtime does not know the zone. */
-function knownZone(name: string): string | undefined {
-  try {
-    return new Temporal.ZonedDateTime(0n, name).timeZoneId;
-  } catch (error) {
-    if (error instanceof RangeError) return undefined;
-    throw error;
   }
 }

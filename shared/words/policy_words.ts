@@ -3,7 +3,7 @@
 import { formatSize } from "../base/units.ts";
 import { counted, listed, percent } from "../base/words.ts";
 import { formWords } from "../upkeep/policies/form.ts";
-import type { Outlook, PolicyPlan } from "../upkeep/policies/plan.ts";
+import type { Outlook, PolicyPlan } from "../upkeep/health/policy_plan.ts";
 import type { VotersState, Writing } from "../upkeep/policies/writing.ts";
 
 /** More zones than this are not named one by one. */

@@ -7,7 +7,7 @@ import { asNodeId } from "../../shared/base/ids.ts";
 import { foundingRoster } from "../../shared/cluster/consensus/roster_change.ts";
 import type { Roster } from "../../shared/cluster/ring/roster.ts";
 import { formOf } from "../../shared/upkeep/policies/form.ts";
-import { outlookOf, planOf } from "../../shared/upkeep/policies/plan.ts";
+import { outlookOf, planOf } from "../../shared/upkeep/health/policy_plan.ts";
 import { type Policy, policyFolderOf } from "../../shared/upkeep/policies/policy.ts";
 import { job } from "./fake_actions.ts";
 

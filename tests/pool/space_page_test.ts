@@ -55,19 +55,10 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
   for (const page of ["/", "/ui/space"]) {
     assert.ok((await admin(`GET ${page}`)).text.includes(sizeOf(31_000, capacity)), page);
   }
-  const { room } = (await admin("GET /api/health")).json;
-  const holds = /3 copies<\/a><\/td><td class="num">(.*?)</.exec(
-    (await admin("GET /ui/policies")).text,
-  );
-  assert.equal(holds?.[1], formatSize(room.used + room.free));
   assert.deepEqual((await figures(anna))["Total"], [7_500]);
   assert.doesNotMatch((await anna("GET /ui/space?folder=")).text, /secret|team|On disks/);
   assert.equal((await anna("GET /ui/space?folder=team/")).status, 403);
-  await admin("PUT /api/buckets/team?force=1", { body: { trashDays: 2 } });
-  for (const [folder, days] of [["team/", 2], ["anna/", 30]]) {
-    const { text } = await admin(`GET /ui/space?folder=${folder}`);
-    assert.deepEqual(text.match(/(?<=Normally kept for )[^.]*/g), Array(2).fill(`${days} days`));
-  }
+  await agreesWithSettings(admin);
   const reader = await keyOf("anna", { folder: "anna/old", access: "read" });
   assert.equal((await reader("GET /ui/space")).status, 403);
   for (const action of ["space/purge", "space/uploads"]) {
@@ -96,3 +87,17 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
   await admin("PUT /api/files/team/copy", { body: "x".repeat(8_000) });
   assert.deepEqual((await figures(admin))["Duplicates and pending copies"], [-16_000]);
 });
+
+/** The capacity and the retention are the same as on the pages that set them. */
+async function agreesWithSettings(admin: Ask): Promise<void> {
+  const { room } = (await admin("GET /api/health")).json;
+  const holds = /3 copies<\/a><\/td><td class="num">(.*?)</.exec(
+    (await admin("GET /ui/policies")).text,
+  );
+  assert.equal(holds?.[1], formatSize(room.used + room.free));
+  await admin("PUT /api/buckets/team?force=1", { body: { trashDays: 2 } });
+  for (const [folder, days] of [["team/", 2], ["anna/", 30]]) {
+    const { text } = await admin(`GET /ui/space?folder=${folder}`);
+    assert.deepEqual(text.match(/(?<=Normally kept for )[^.]*/g), Array(2).fill(`${days} days`));
+  }
+}

@@ -5,7 +5,7 @@ import type { policyListAnswer } from "../../shared/api/policy_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { allowed, checkName } from "../../shared/base/name.ts";
 import { type Form, parseForm } from "../../shared/upkeep/policies/form.ts";
-import type { PolicyPlan } from "../../shared/upkeep/policies/plan.ts";
+import type { PolicyPlan } from "../../shared/upkeep/health/policy_plan.ts";
 import { callApi } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 

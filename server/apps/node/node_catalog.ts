@@ -8,7 +8,7 @@ import {
   recordMessageBytesMax,
   tombstoneAgeMs,
 } from "../../../shared/base/limits.ts";
-import { dailyMaintenanceBefore } from "../../../shared/base/maintenance_window.ts";
+import { lastDailyTime } from "../../platform/work/daily_time.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
@@ -78,8 +78,7 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   // The brake must count before it takes the lower number of names for the usual one.
   const saved = { summaryFile, indexFile, onRowsDiffer: options.disk.brake.countNames };
   // Expire tombstones once a day, on all nodes at once, so that idle disks can sleep.
-  const now = () =>
-    asStrictTime(dailyMaintenanceBefore(clock.strict(), options.live.maintenanceTime()));
+  const now = () => asStrictTime(lastDailyTime(clock.strict(), options.live.maintenanceTime()));
   const hasSums = watchSums(database);
   const catalog = await Catalog.open({ database, tombstoneAgeMs, now, clock, hasSums, ...saved });
   const channel = host.channel("catalog", catalogChannel);

@@ -19,6 +19,7 @@ import {
   type PoolSettings,
 } from "../../engine/upkeep/admin/setting_changes.ts";
 import { pathPlaces } from "../../platform/program/program.ts";
+import { knownZone } from "../../platform/work/daily_time.ts";
 import { type Config, isPinned, readValue } from "../launch/config.ts";
 import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
 import type { CommonParts } from "./engine_parts.ts";
@@ -40,7 +41,7 @@ export const configKeys = {
 /** Creates the settings in effect, which start with the node's own values. */
 export function makeLiveSettings(config: Config): LiveSettings {
   return new LiveSettings((flag) =>
-    flag === "maintenance-time" ? { ...defaultMaintenanceTime, isPinned: false } : ({
+    flag === "maintenance-time" ? { value: defaultMaintenanceTime, isPinned: false } : ({
       value: config[configKeys[flag]] ?? automatic,
       isPinned: config.control === "self" ||
         config.settings.some((one) => one.flag === flag && isPinned(one)),
@@ -101,7 +102,8 @@ export function lockingBucket(parts: SettingParts): Promise<string | undefined> 
 
 function readMaintenanceTime(text: string): TimeOfDay {
   const time = parseTimeOfDay(text);
-  if (time !== undefined) return time;
+  const zone = time?.zone && knownZone(time.zone);
+  if (time !== undefined && (time.zone === undefined || zone)) return { ...time, zone };
   const expected = "expected a time of day with its zone, such as 02:00 Europe/Berlin or 18:00Z";
   throw new SkyringError("bad_setting", `Cannot use ${text} for maintenance-time: ${expected}`);
 }

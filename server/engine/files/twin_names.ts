@@ -3,11 +3,15 @@
 
 import { type Caller, may } from "../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { FolderFacts } from "./own/folder_facts.ts";
 
 /** Who creates a name, and the catalog in which to look. */
 export interface TwinPorts {
-  readonly own: { readonly facts: Pick<FolderFacts, "findTwin" | "findMergedTwin"> };
+  readonly own: {
+    readonly facts: {
+      findTwin(name: string): Promise<string | undefined>;
+      findMergedTwin(folders: Record<"from" | "to", string>): Promise<string | undefined>;
+    };
+  };
   readonly caller: Caller;
 }
 

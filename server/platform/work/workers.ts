@@ -13,11 +13,11 @@
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import {
-  dailyMaintenanceBefore,
   defaultMaintenanceTime,
   MaintenanceWindow,
   type TimeOfDay,
 } from "../../../shared/base/maintenance_window.ts";
+import { lastDailyTime } from "./daily_time.ts";
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { idlePollMs, IdleScheduler } from "./idle_scheduler.ts";
 import { type SavedLedger, TaskLedger } from "../../../shared/base/task_ledger.ts";
@@ -136,7 +136,7 @@ export class Workers {
     onFailed,
     scheduler = new IdleScheduler(),
     storage = { saved: undefined, save: () => Promise.resolve() },
-    maintenanceTime = () => defaultMaintenanceTime,
+    maintenanceTime = () => ({ value: defaultMaintenanceTime }),
   }: WorkersOptions) {
     this.#maintenanceTime = maintenanceTime;
     this.#conditions = conditions;
@@ -177,7 +177,7 @@ export class Workers {
     let steppedAt = Date.now();
     return async (signal) => {
       // A task that was paused, or busy with one long step, can miss a whole window.
-      const missedWindow = steppedAt < dailyMaintenanceBefore(Date.now(), this.#maintenanceTime());
+      const missedWindow = steppedAt < lastDailyTime(Date.now(), this.#maintenanceTime());
       steppedAt = Date.now();
       if (!this.#isDiskResting() || missedWindow) isPending = true;
       const { completedAt = 0, position } = ledger.get(name) ?? {};
@@ -197,8 +197,7 @@ export class Workers {
   #isDiskResting(): boolean {
     return !this.#maintenance.isOpen({
       now: performance.now(),
-      wallMs: Date.now(),
-      time: this.#maintenanceTime(),
+      day: lastDailyTime(Date.now(), this.#maintenanceTime()),
     });
   }
 

@@ -59,10 +59,7 @@ function askLocally(field: HTMLInputElement): void {
   field.form?.querySelector("[data-zone]")?.remove();
 }
 
-/**
- * Offers the whole hours of the visitor's time zone. The chosen time keeps its own zone, and is
- * shown at the local time of its next occurrence, which the attribute holds.
- */
+/** Offers the whole hours of the visitor's time zone. The chosen time keeps its own zone. */
 function offerLocally(select: HTMLSelectElement): void {
   const [{ value }, { timeZone }] = [select, clock.resolvedOptions()];
   const hours = Array.from(
@@ -71,11 +68,19 @@ function offerLocally(select: HTMLSelectElement): void {
   );
   const options = hours.map((time) => new Option(time, time));
   if (!hours.includes(value)) {
-    const here = clock.format(Number(select.dataset["timesOfDay"])).slice(0, 5);
+    const here = localTimeOfDay(value);
     options.push(new Option(value.startsWith(here) ? value : `${here} here (${value})`, value));
   }
   for (const option of options) option.defaultSelected = option.value === value;
   select.replaceChildren(...options.sort((one, other) => one.text.localeCompare(other.text)));
   select.value = value;
   select.removeAttribute("data-times-of-day");
+}
+
+/** What the visitor's clock shows today at a time such as `02:00 Europe/Berlin`. */
+function localTimeOfDay(time: string): string {
+  const msOf = (text: string) => Date.parse(`1970-01-01T${text.slice(0, 5)}Z`);
+  const now = Date.now();
+  const there = new Date(now).toLocaleTimeString("en-GB", { timeZone: time.slice(6) });
+  return clock.format(now + msOf(time) - msOf(there)).slice(0, 5);
 }

@@ -1,7 +1,7 @@
 // The page of maintenance: the checks of `doctor`, and the forms that start `collect` and the
 // reading of all blocks.
 
-import { dailyMaintenanceAfter } from "../../../../shared/base/maintenance_window.ts";
+import { nextDailyTime } from "../../../platform/work/daily_time.ts";
 import { MaintenancePage, readAllForm } from "../../../../web/pages/pool/status/maintenance.tsx";
 import { examinePool } from "../../../engine/upkeep/health/findings.ts";
 import type { App } from "../../app/routes.ts";
@@ -16,7 +16,7 @@ export function routeMaintenancePage(app: App, ui: Ui): void {
     page(ui, req.raw, async (frame) => {
       const seen = { members: nodes(), peers: peers(), self: status().id };
       const findings = await examinePool(health.report(), seen);
-      const nextAt = dailyMaintenanceAfter(now(), poolSettings.maintenanceTime());
+      const nextAt = nextDailyTime(now(), poolSettings.maintenanceTime());
       return MaintenancePage({ view: { findings, nextAt }, frame });
     }));
   const toJobs = () => ({ next: "/ui/jobs" });

@@ -13,10 +13,8 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 import { type Consent, withConsent } from "../../../command/loss_consent.ts";
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
-import {
-  dailyMaintenanceAfter,
-  parseTimeOfDay,
-} from "../../../../shared/base/maintenance_window.ts";
+import { parseTimeOfDay } from "../../../../shared/base/maintenance_window.ts";
+import { nextDailyTime } from "../../../platform/work/daily_time.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -78,6 +76,6 @@ function withLocalZone(time: string): string {
 function localTimeOf(value: string): string {
   const time = parseTimeOfDay(value);
   if (time === undefined) return value;
-  const here = new Date(dailyMaintenanceAfter(Date.now(), time)).toTimeString().slice(0, 5);
+  const here = new Date(nextDailyTime(Date.now(), time)).toTimeString().slice(0, 5);
   return value.startsWith(here) ? value : `${here} here`;
 }

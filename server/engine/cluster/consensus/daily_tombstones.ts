@@ -1,10 +1,8 @@
 // Consensus looks for removable registers every minute. This rounds its cutoff down to the daily
 // maintenance time, so that a day's deletions expire together and wake the disk only once.
 
-import {
-  dailyMaintenanceBefore,
-  type TimeOfDay,
-} from "../../../../shared/base/maintenance_window.ts";
+import type { TimeOfDay } from "../../../../shared/base/maintenance_window.ts";
+import { lastDailyTime } from "../../../platform/work/daily_time.ts";
 import type { RegisterRows } from "../../../../shared/cluster/consensus/consensus_port.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 
@@ -21,7 +19,7 @@ export function withDailyTombstones(
   return {
     ...rows,
     removable({ beforeMs, after, limit }) {
-      const cutoff = dailyMaintenanceBefore(beforeMs, maintenanceTime?.());
+      const cutoff = lastDailyTime(beforeMs, maintenanceTime?.());
       if (cutoff === finishedCutoff) return [];
       const read = () => rows.removable({ beforeMs: cutoff, after, limit });
       // Consensus must not block while a disk spins up, so load the batch in the background.

@@ -6,10 +6,8 @@
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { tombstoneAgeMs, tombstoneRestMs } from "../../../../shared/base/limits.ts";
-import {
-  dailyMaintenanceBefore,
-  type TimeOfDay,
-} from "../../../../shared/base/maintenance_window.ts";
+import type { TimeOfDay } from "../../../../shared/base/maintenance_window.ts";
+import { lastDailyTime } from "../../../platform/work/daily_time.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
@@ -46,7 +44,7 @@ export function createTombstoneTask(options: TombstoneTaskOptions): WorkerOption
   const isStarting = (): boolean => now() - startedAt < tombstoneRestMs;
   let clearedCutoff: number | undefined;
   const areAllRemoved = async (): Promise<boolean> => {
-    const cutoff = dailyMaintenanceBefore(
+    const cutoff = lastDailyTime(
       options.strictNow() - tombstoneAgeMs,
       options.maintenanceTime?.(),
     );

@@ -4,10 +4,8 @@
 // Invariant: each call reads the wall clock first, so no step can run between a jump and its
 // detection. Outdated evidence only makes a wait longer.
 
-import {
-  dailyMaintenanceBefore,
-  type TimeOfDay,
-} from "../../../../shared/base/maintenance_window.ts";
+import type { TimeOfDay } from "../../../../shared/base/maintenance_window.ts";
+import { lastDailyTime } from "../../../platform/work/daily_time.ts";
 import {
   asTrustedTime,
   believedGapMsMax,
@@ -137,7 +135,7 @@ export class TrustedClock implements TrustedTimes {
     const hasWaited = (gaps.length > 0 || behindMs > 0) &&
       this.#last.running - running >= saveWaitEveryMs;
     // Days are counted from a fixed hour, or an admin could add some by changing the setting.
-    const day = dailyMaintenanceBefore(this.#last.wallMs, this.#ports.maintenanceTime?.());
+    const day = lastDailyTime(this.#last.wallMs, this.#ports.maintenanceTime?.());
     const isNewDay = days !== saved.days && day !== this.#reviewedDay;
     this.#reviewedDay = day;
     if (hasWaited || isNewDay || gaps.length !== saved.gaps.length) await this.save();

@@ -21,7 +21,7 @@ import {
   type PolicyPlan,
   type StoredFiles,
   suggestionFor,
-} from "../../../../shared/upkeep/policies/plan.ts";
+} from "../../../../shared/upkeep/health/policy_plan.ts";
 import {
   policiesMax,
   type Policy,

@@ -3,7 +3,7 @@
 import { formatSize } from "../../../../shared/base/units.ts";
 import { describeBacklog } from "../../../../shared/upkeep/health/zone_backlog.ts";
 import { formWords } from "../../../../shared/upkeep/policies/form.ts";
-import type { PolicyPlan } from "../../../../shared/upkeep/policies/plan.ts";
+import type { PolicyPlan } from "../../../../shared/upkeep/health/policy_plan.ts";
 import type { BlockMap } from "../../../../shared/upkeep/replication/block_map.ts";
 import { pips } from "../../../charts/pips.ts";
 import { Picture } from "../../base/picture.tsx";

@@ -9,7 +9,7 @@ import {
   formText,
   formWords,
 } from "../../../../shared/upkeep/policies/form.ts";
-import type { Outlook, PolicyPlan } from "../../../../shared/upkeep/policies/plan.ts";
+import type { Outlook, PolicyPlan } from "../../../../shared/upkeep/health/policy_plan.ts";
 import type { Policy } from "../../../../shared/upkeep/policies/policy.ts";
 import { Checkbox, FolderField, InputField, refusalAttributes } from "../../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../../base/frame.tsx";

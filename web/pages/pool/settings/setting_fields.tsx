@@ -2,11 +2,7 @@
 
 import * as v from "valibot";
 import { splitDuration } from "../../../../shared/base/duration_words.ts";
-import {
-  dailyMaintenanceAfter,
-  formatTimeOfDay,
-  parseTimeOfDay,
-} from "../../../../shared/base/maintenance_window.ts";
+import { formatTimeOfDay } from "../../../../shared/base/maintenance_window.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import { durationFlags, settingLabels } from "../../../../shared/words/setting_words.ts";
 import { InputField, SelectField, TextField } from "../../base/fields.tsx";
@@ -68,9 +64,7 @@ export function SettingField({ flag, form }: {
   if (options !== undefined) return <SelectField {...input} options={options} />;
   if (flag === "maintenance-time") {
     const times = new Set([...wholeHours, input.value].sort());
-    const chosen = parseTimeOfDay(input.value);
-    const nextAt = chosen && dailyMaintenanceAfter(Date.now(), chosen);
-    return <SelectField {...input} options={times.entries()} data-times-of-day={nextAt ?? ""} />;
+    return <SelectField {...input} options={times.entries()} data-times-of-day />;
   }
   if (!durationFlags.includes(flag)) return <TextField {...input} placeholder={placeholder} />;
   return (

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { formText, parseForm } from "../../../../../shared/upkeep/policies/form.ts";
-import { outlookOf, planOf, suggestionFor } from "../../../../../shared/upkeep/policies/plan.ts";
+import {
+  outlookOf,
+  planOf,
+  suggestionFor,
+} from "../../../../../shared/upkeep/health/policy_plan.ts";
 
 const TB = 2 ** 40;
 const none = { files: 0, bytes: 0, diskBefore: 0, diskAfter: 0, weakened: 0, isComplete: true };

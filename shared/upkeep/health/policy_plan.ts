@@ -7,10 +7,10 @@ import { counted, listed } from "../../base/words.ts";
 import { needPossible } from "../replication/push_rule.ts";
 import { allSlots, type Placement, placement } from "../../cluster/ring/placement.ts";
 import type { Member } from "../../cluster/ring/roster.ts";
-import { emptyRoomOf, type Holder } from "../health/room.ts";
-import { type Form, formWords, isForm, isThinner, nodesOfForm } from "./form.ts";
-import { whyFull } from "./room.ts";
-import { votersAdvice, type Voting, type Writing, writingOf } from "./writing.ts";
+import { emptyRoomOf, type Holder } from "./room.ts";
+import { type Form, formWords, isForm, isThinner, nodesOfForm } from "../policies/form.ts";
+import { whyFull } from "../policies/room.ts";
+import { votersAdvice, type Voting, type Writing, writingOf } from "../policies/writing.ts";
 
 /** A pool in which all files have one form. */
 export interface Outlook extends Form {
