@@ -135,7 +135,14 @@ function missing(pool: Survey): Problem[] {
   const last = Math.min(short, copies.blocks[1] + (copies.foreign ?? 0));
   const bare = pool.hasShards ? "none to spare" : "only one";
   const some = `, and ${whole(last)} of them ${agreeing(last, "has")} ${bare}`;
-  const worst = last === 0 ? "" : last === short ? `: ${bare}` : some;
+  // Files that were stored with one copy are among these blocks, but are not short.
+  const worst = copies.blocks[1] > copies.short
+    ? `, and ${counted(copies.blocks[1], "block", "has")} ${bare}`
+    : last === 0
+    ? ""
+    : last === short
+    ? `: ${bare}`
+    : some;
   const [nodes, action] = isBlocked
     ? [
       full,

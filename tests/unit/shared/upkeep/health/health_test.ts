@@ -203,6 +203,11 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "The disk of desk is nearly full: about 999 MB is left for blocks.",
   ],
   [crowded(three, { used: 95e9, diskCapacity: 100e9 }), "space_low", "The disk of desk is nearly"],
+  [
+    desk(wants, { count: { ...short, blocks: [0, 30, 10, 0] } }),
+    "copies_missing",
+    "10 blocks have too few copies, and 30 blocks have only one.",
+  ],
   [desk(wants), "moving_copies", "desk is fetching 10 copies."],
   [desk({ metadata: 85, report: { metadataMax: 100 } }), "metadata_low", "desk has used 85 %"],
   [desk({ metadata: 100, report: { metadataMax: 100 } }), "metadata_full", "desk has no space"],
