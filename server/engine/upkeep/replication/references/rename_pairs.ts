@@ -30,9 +30,12 @@ export class RenamePairs {
     if (key.kind !== "file") return undefined;
     const { current: file, mark, receipt } = decodeEntry(value.deleted ? before?.value : value);
     if (file === undefined) return undefined;
-    // This node may have missed the mark, so any deletion of a large file is worth the wait.
-    const mayBeRename = value.deleted ? file.blocks >= largeRenameBlocksMin : receipt !== undefined;
-    if (mark === undefined && !mayBeRename) return undefined;
+    if (mark === undefined) {
+      if (!value.deleted && receipt === undefined) return undefined;
+      // Without a mark, this may be an ordinary deletion, or a copy of a record that was renamed
+      // long ago. Only a large file is worth the wait then.
+      if (file.blocks < largeRenameBlocksMin && !this.#pairs.get(file.cid)) return undefined;
+    }
     const pair = this.#pairs.getOrCreate(file.cid, () => ({ changedAt: now }));
     pair.changedAt = now;
     if (value.deleted) pair.from = registerKey(key);
