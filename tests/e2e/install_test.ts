@@ -113,16 +113,19 @@ function recordDenoCalls(folder: string): () => string {
   };
 }
 
-/** The LGPL library works as a separate file, and comes with its licence. */
-async function checkHeicDecoder({ folder, run }: Omit<Place, "spawn">, port: number) {
+/** The decoders work and come with their licences. The LGPL library is a separate file. */
+async function checkDecoders({ folder, run }: Omit<Place, "spawn">, port: number) {
   const read = (name: string) => Deno.readTextFile(join(folder, "node_modules/skyring", name));
   assert.match(await read("LICENSE-libheif.txt"), /GNU LESSER GENERAL.*GNU GENERAL PUBLIC/s);
   assert.match(await read("libheif.js"), /HeifDecoder/);
-  await Deno.writeFile(join(folder, "a.heic"), mediaSample("with_thumbnail.heic"));
-  await run("skyring", ["upload", "a.heic"]);
-  const [link] = /\/s\/\S+/.exec(await run("skyring", ["share", "a.heic"])) ?? [];
-  const response = await fetch(`http://127.0.0.1:${port}${link}?view=thumbnail`);
-  assert.equal(await looksOf(await response.bytes()), "320x240 rgbw");
+  assert.match(await read("LICENSES.txt"), /the Independent JPEG Group/);
+  for (const [name, size] of [["with_thumbnail.heic", "320x240"], ["cmyk.jpg", "96x64"]] as const) {
+    await Deno.writeFile(join(folder, name), mediaSample(name));
+    await run("skyring", ["upload", name]);
+    const [link] = /\/s\/\S+/.exec(await run("skyring", ["share", name])) ?? [];
+    const response = await fetch(`http://127.0.0.1:${port}${link}?view=thumbnail`);
+    assert.equal(await looksOf(await response.bytes()), `${size} rgbw`);
+  }
 }
 
 /** The package has its own copy of the manual. */
@@ -164,7 +167,7 @@ Deno.test({
           await run(join(folder, "bin/skyring"), ["pull", "a.txt", "-"]),
           "from anywhere",
         );
-        await checkHeicDecoder({ folder, run }, port);
+        await checkDecoders({ folder, run }, port);
         await checkManual(folder, port);
         const [, name = ""] = /Skyring node (\S+) of/.exec(said) ?? [];
         await run("skyring", ["stop", name]);

@@ -33,8 +33,15 @@ export async function looksOf(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
   const bitmap = await createImageBitmap(new Blob([bytes]));
   const { width, height } = bitmap;
   const data: Uint8Array = Reflect.get(bitmap, Symbol.for("Deno_bitmapData")).call(bitmap);
+  return looksOfPixels({ width, height, data });
+}
+
+/** Like looksOf(), for a decoded picture. */
+export function looksOfPixels(
+  { width, height, data }: { width: number; height: number; data: ArrayLike<number> },
+): string {
   const quarters = [[1, 1], [3, 1], [1, 3], [3, 3]].map(([x = 0, y = 0]) => {
-    const at = (height * y / 4 * width + width * x / 4) * data.length / (width * height);
+    const at = ((height * y >> 2) * width + (width * x >> 2)) * data.length / (width * height);
     const isNear = (colour: readonly number[]) =>
       colour.every((value, index) => Math.abs(value - (data[at + index] ?? 0)) < 40);
     return Object.entries(colours).find(([, colour]) => isNear(colour))?.[0];
@@ -46,6 +53,8 @@ export async function looksOf(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
  * The same picture in a format that Deno cannot encode:
  * - `with_thumbnail.heic`: 640x480, from `heif-enc -t 320`.
  * - `tiled.heic`: 2000x1500 in 8x6 tiles of 256 pixels, rotated like an iPhone's portrait photo.
+ * - `cmyk.jpg`: 96x64 in CMYK, from `vips copy`.
+ * - `progressive.jpg`: 96x64, from `jpegtran -progressive`.
  * - `clip.webm`: one second of 96x64 in VP8, from ffmpeg.
  */
 export function mediaSample(name: string): Uint8Array<ArrayBuffer> {

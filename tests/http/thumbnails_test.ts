@@ -6,9 +6,7 @@ import { Thumbnails } from "../../server/engine/files/thumbnails/thumbnails.ts";
 import { ThumbnailCache } from "../../server/engine/files/thumbnails/thumbnail_cache.ts";
 import { asCid } from "../../shared/base/ids.ts";
 import { readPictureHeader } from "../../shared/files/thumbnails/picture_header.ts";
-import { reducedJpeg } from "../../shared/files/thumbnails/reduced_jpeg.ts";
 import { thumbnailWidth, versionMarkOf } from "../../shared/files/thumbnails/thumbnail_rules.ts";
-import { needing } from "../gate/needs.ts";
 import { looksOf, oriented, pictureOf } from "./pictures.ts";
 import { withRealFixture } from "./real_fixture.ts";
 import { sampleOf } from "../repetitions.ts";
@@ -83,62 +81,6 @@ Deno.test("a small machine makes the thumbnails of large photos, but of no large
       await thumbnails.stop();
     }
   }));
-
-async function filtered(program: string, args: string[], input: Uint8Array): Promise<Uint8Array> {
-  const child = new Deno.Command(program, { args, stdin: "piped", stdout: "piped" }).spawn();
-  const [{ stdout }] = await Promise.all([
-    child.output(),
-    ReadableStream.from([input]).pipeTo(child.stdin),
-  ]);
-  return stdout;
-}
-
-Deno.test({
-  ...needing(["cjpeg"], "reducedJpeg() gives what libjpeg gives at an eighth, for each kind"),
-  fn: async () => {
-    const [width, height] = [333, 205];
-    const pixels = new Uint8Array(width * height * 3).map((_, at) =>
-      40 + at / 3 % width * (at % 3) / 6 + at / width / 12 + (at * at * 7_919 % 41)
-    );
-    const picture = Uint8Array.from([
-      ...new TextEncoder().encode(`P6 ${width} ${height} 255\n`),
-      ...pixels,
-    ]);
-    const kinds = [
-      "-sample 1x1",
-      "-sample 2x2",
-      "-sample 2x1 -restart 3B",
-      "-sample 1x2 -quality 100",
-    ];
-    kinds.push("-grayscale", "-progressive", "-progressive -restart 1", "-optimize -quality 30");
-    for (const kind of kinds) {
-      const jpeg = await filtered("cjpeg", kind.split(" "), picture);
-      const wanted = (await filtered("djpeg", ["-scale", "1/8", "-rgb"], jpeg)).slice(-42 * 26 * 3);
-      const made = reducedJpeg(jpeg);
-      assert.deepEqual([made?.width, made?.height], [42, 26], kind);
-      const colours = made?.data.filter((_, at) => at % 4 < 3) ?? [];
-      // libjpeg keeps more detail of colours that are stored at half the size.
-      const off = Math.max(...wanted.map((value, at) => Math.abs(value - (colours[at] ?? 0))));
-      assert.ok(off <= (/1x1|gray/.test(kind) ? 2 : 12), `${kind}: off by ${off}`);
-    }
-    assert.equal(reducedJpeg(await filtered("cjpeg", ["-rgb"], picture)), undefined);
-  },
-});
-
-Deno.test("reducedJpeg() ends without an error, whatever is damaged", async () => {
-  const jpeg = oriented(await pictureOf(), 6);
-  const damage = fc.array(fc.tuple(fc.nat(jpeg.length - 1), fc.nat(255)), { maxLength: 6 });
-  fc.assert(
-    fc.property(damage, fc.nat(2 * jpeg.length), (changes, length) => {
-      const bytes = jpeg.slice(0, length);
-      for (const [at, value] of changes) bytes[at] = value;
-      const header = readPictureHeader(bytes);
-      const made = header && header.width * header.height < 1e6 ? reducedJpeg(bytes) : undefined;
-      return made === undefined || made.data.length === made.width * made.height * 4;
-    }),
-    { numRuns: 1_000 },
-  );
-});
 
 Deno.test("the cache of thumbnails keeps to its size, also after a restart", () =>
   withFolder(async (folder) => {

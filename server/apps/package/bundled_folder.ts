@@ -1,12 +1,16 @@
 // Makes a folder of scripts that need no other package: `deno bundle` puts all that they import
 // inside, and the licences of those packages lie beside them.
 
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
+import libjpegLicence from "./libjpeg_licence.txt" with { type: "text" };
 
 /** The checkout, whose files are bundled. */
 export const checkout: string = fileURLToPath(new URL("../../..", import.meta.url));
+
+/** The licences of compiled libraries that their packages omit. */
+const omittedLicences: Readonly<Record<string, string>> = { "@cwasm/jpeg-turbo": libjpegLicence };
 
 /** Makes an empty folder. @throws system errors */
 export async function emptyFolder(folder: string): Promise<void> {
@@ -93,6 +97,7 @@ async function licencesOf(packages: ReadonlyMap<string, string>): Promise<string
         `${id.replace(/\/([^/]+)$/, " $1")}\n`,
         await licenceIn(place),
         ...await readFiles(place, /^notice/i),
+        ...[omittedLicences[dirname(id)] ?? []].flat(),
       ].join("\n")
     );
   return (await Promise.all(texts)).join(`\n${"-".repeat(80)}\n`);
@@ -107,10 +112,11 @@ async function licenceIn(place: string): Promise<string> {
   const texts = await readFiles(place, /^licen[cs]e/i);
   if (texts.length > 0) return texts.join("\n");
   // Some packages only name their licence.
-  const { license, author, homepage } = JSON.parse(
+  const { license, author, homepage, repository } = JSON.parse(
     await Deno.readTextFile(join(place, "package.json")),
   );
   if (!/\b(MIT|Apache-2.0)\b/.test(license)) throw new Error(`Cannot find a licence in ${place}`);
   const text = /\bMIT\b/.test(license) ? "in LICENSE" : "at apache.org/licenses/LICENSE-2.0";
-  return `Copyright ${author ?? "its authors"}, ${homepage}\n${license}; its text is ${text}\n`;
+  const owner = `${author ?? "its authors"}, ${homepage ?? repository}`;
+  return `Copyright ${owner}\n${license}; its text is ${text}\n`;
 }

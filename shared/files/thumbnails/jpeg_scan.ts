@@ -1,9 +1,7 @@
-// Reads the Huffman codes of one scan of a JPEG picture, and keeps each block's first coefficient.
-// Source: ITU T.81, F.2.2 (sequential) and G.1.2.1 (progressive)
+// Reads a scan of a progressive JPEG picture that has the first coefficient of each block.
+// Source: ITU T.81, G.1.2.1
 
 const codeBitsMax = 16;
-/** Codes of up to this length are found in one step. */
-const quickBits = 9;
 
 /** One of a picture's colour components. */
 export interface Component {
@@ -29,7 +27,6 @@ export interface Frame {
   readonly acrossMax: number;
   readonly downMax: number;
   readonly components: readonly Component[];
-  readonly isProgressive: boolean;
 }
 
 /** Codes of one length are consecutive numbers, and `symbols` is in the order of all codes. */
@@ -38,17 +35,14 @@ export interface HuffmanTable {
   /** By length: the number after the last code, and what to add to a code for its index. */
   readonly ends: Int32Array;
   readonly offsets: Int32Array;
-  /** By the next bits: the shortest length that their code may have. */
-  readonly lengths: Uint8Array;
 }
 
-/** A scan's header. `first` and `rest` are the tables for the first and the other coefficients. */
+/** A scan's header. */
 export interface Scan {
   readonly frame: Frame;
   readonly parts: readonly {
     readonly component: Component;
-    readonly first: HuffmanTable | undefined;
-    readonly rest: HuffmanTable | undefined;
+    readonly table: HuffmanTable | undefined;
   }[];
   readonly restartUnits: number;
   /** Whether it adds one bit to each coefficient. */
@@ -59,16 +53,14 @@ export interface Scan {
 /** The table whose 16 counts of codes begin at `at`. @throws {RangeError} if it is cut off */
 export function huffmanTable(segment: DataView, at: number): HuffmanTable {
   const [ends, offsets] = [new Int32Array(codeBitsMax + 1), new Int32Array(codeBitsMax + 1)];
-  const lengths = new Uint8Array(1 << quickBits).fill(quickBits + 1);
   let count = 0;
   for (let length = 1, code = 0; length <= codeBitsMax; length++) {
-    const [more, spare] = [segment.getUint8(at + length - 1), quickBits - length];
-    if (spare >= 0) lengths.fill(length, code << spare, code + more << spare);
+    const more = segment.getUint8(at + length - 1);
     [offsets[length], ends[length]] = [count - code, code + more];
     [count, code] = [count + more, 2 * (code + more)];
   }
   const symbols = new Uint8Array(count).map((_, index) => segment.getUint8(at + 16 + index));
-  return { symbols, ends, offsets, lengths };
+  return { symbols, ends, offsets };
 }
 
 /** Fills the `means` of the scan's components. @throws {RangeError} for damaged data */
@@ -92,19 +84,9 @@ export function readScan(coded: Uint8Array, scan: Scan): void {
       for (let block = 0; block < across * down; block++) {
         const at = (y * down + Math.floor(block / across)) * stride + x * across + block % across;
         if (isRefinement) means[at] = (means[at] ?? 0) | bits.take(1) << shift;
-        else means[at] = (state.previous += bits.signed(bits.symbol(state.first) & 15)) << shift;
-        if (!frame.isProgressive) skipRest(bits, state.rest);
+        else means[at] = (state.previous += bits.signed(bits.symbol(state.table) & 15)) << shift;
       }
     }
-  }
-}
-
-function skipRest(bits: CodedBits, table: HuffmanTable | undefined): void {
-  for (let index = 1; index < 64; index++) {
-    const symbol = bits.symbol(table);
-    if ((symbol & 15) === 0 && symbol !== 0xf0) return;
-    index += symbol >> 4;
-    bits.take(symbol & 15);
   }
 }
 
@@ -134,8 +116,7 @@ class CodedBits {
   symbol(table: HuffmanTable | undefined): number {
     if (table === undefined) throw new RangeError("a missing table");
     const next = this.#peek();
-    const shortest = table.lengths[next >> codeBitsMax - quickBits] ?? 1;
-    for (let length = shortest; length <= codeBitsMax; length++) {
+    for (let length = 1; length <= codeBitsMax; length++) {
       const code = next >> codeBitsMax - length;
       if (code >= (table.ends[length] ?? 0)) continue;
       this.#count -= length;

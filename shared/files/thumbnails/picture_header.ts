@@ -1,6 +1,7 @@
 // Reads from a picture's header what decoding it would cost. A few bytes can describe billions of
 // pixels, and the decoder has no limit of its own.
-// Source: ITU T.81 annex B (JPEG), W3C PNG, GIF89a, RFC 9649 (WebP), BITMAPINFOHEADER (BMP)
+// Source: ITU T.81 annex B (JPEG), CIPA DC-008 (Exif), W3C PNG, GIF89a, RFC 9649 (WebP),
+// BITMAPINFOHEADER (BMP)
 
 import { joined } from "../../base/bytes.ts";
 
@@ -8,11 +9,20 @@ import { joined } from "../../base/bytes.ts";
 export interface PictureHeader {
   readonly width: number;
   readonly height: number;
-  /** The decoder's memory for each pixel. */
+  /** The decoder's memory for each pixel. It is 0 if the decoder scales, and limits itself. */
   readonly pixelBytes: number;
   readonly mayBeTransparent: boolean;
   /** What to give to the decoder. */
   readonly bytes: Uint8Array;
+  readonly jpeg?: JpegHeader;
+}
+
+/** What only a JPEG file's header has. */
+export interface JpegHeader {
+  readonly isProgressive: boolean;
+  readonly isCmyk: boolean;
+  /** The EXIF tag, from 1 to 8 if it is valid. */
+  readonly orientation: number;
 }
 
 /** Other chunks, such as texts and colour profiles, may be compressed and of any size. */
@@ -42,16 +52,37 @@ function readerOf(start: string): ((view: DataView) => Found) | undefined {
 }
 
 function readJpeg(view: DataView): Found {
+  let orientation: number | undefined;
   for (let at = 2; view.getUint8(at) === 0xff;) {
     const marker = view.getUint8(at + 1);
     if (marker === 0xff) at += 1;
     else if (marker >= 0xc0 && marker <= 0xc2) {
-      // A progressive picture keeps two more bytes for each colour until its last scan.
-      const pixelBytes = Math.max(3, view.getUint8(at + 9)) * (marker === 0xc2 ? 3 : 1);
       const [height, width] = [view.getUint16(at + 5), view.getUint16(at + 7)];
-      return { width, height, pixelBytes, mayBeTransparent: false };
-    } else if (marker === 0xc4 || marker >= 0xdb) at += 2 + view.getUint16(at + 2);
-    else return undefined;
+      const [isProgressive, isCmyk] = [marker === 0xc2, view.getUint8(at + 9) === 4];
+      const jpeg = { isProgressive, isCmyk, orientation: orientation ?? 1 };
+      return { width, height, pixelBytes: 0, mayBeTransparent: false, jpeg };
+    } else if (marker === 0xc4 || marker >= 0xdb) {
+      const end = at + 2 + view.getUint16(at + 2);
+      if (marker === 0xe1 && textAt(view, at + 4, 4) === "Exif") {
+        orientation ??= readOrientation(view, { start: at + 10, end });
+      }
+      at = end;
+    } else return undefined;
+  }
+  return undefined;
+}
+
+/** Damaged EXIF data has no orientation, but its picture may be intact. */
+function readOrientation(
+  view: DataView,
+  { start, end }: Readonly<Record<"start" | "end", number>>,
+): number | undefined {
+  if (start + 8 > end) return undefined;
+  const isLittle = view.getUint8(start) === 0x49;
+  const list = start + view.getUint32(start + 4, isLittle);
+  const count = list + 2 <= end ? view.getUint16(list, isLittle) : 0;
+  for (let at = list + 2; at < list + 2 + 12 * count && at + 12 <= end; at += 12) {
+    if (view.getUint16(at, isLittle) === 0x112) return view.getUint16(at + 8, isLittle);
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
-// Decodes a JPEG picture at an eighth of its width and height. A JPEG stores blocks of 8 by 8
-// pixels, and the first coefficient of each is the block's mean. So those coefficients alone are
-// the small picture, and the large one, 180 MiB for 64 megapixels, is never in memory.
-// Source: ITU T.81, annexes B, F and G; ITU T.871 (JFIF); CIPA DC-008 (Exif)
+// Decodes a progressive JPEG picture at an eighth of its width and height. libjpeg would keep all
+// of its coefficients, 180 MiB for 64 megapixels, which a small machine cannot spare. The first
+// coefficient of each block of 8 by 8 pixels is the block's mean, and has scans of its own.
+// Source: ITU T.81, annexes B and G; ITU T.871 (JFIF)
 
 import {
   type Component,
@@ -10,18 +10,12 @@ import {
   huffmanTable,
   readScan,
 } from "./jpeg_scan.ts";
+import type { Pixels } from "./resampling.ts";
 
 /** Pixels along one side of a block. */
 export const blockPixels = 8;
 /** A real picture has about ten scans. Each may cost a pass over all blocks. */
 const scansMax = 64;
-
-/** Upright rows of red, green, blue and alpha. */
-export interface Pixels {
-  readonly width: number;
-  readonly height: number;
-  readonly data: Uint8ClampedArray<ArrayBuffer>;
-}
 
 /** What the segments have said so far. */
 interface Reading {
@@ -30,13 +24,12 @@ interface Reading {
   readonly steps: number[];
   readonly tables: Map<number, HuffmanTable>;
   restartUnits: number;
-  orientation: number;
   isRgb: boolean;
   scans: number;
 }
 
 /**
- * The small picture; undefined for a damaged file, and for rare kinds such as CMYK. The caller
+ * The small picture; undefined for a damaged file, and for other kinds such as CMYK. The caller
  * limits the picture's size: see readPictureHeader().
  */
 export function reducedJpeg(bytes: Uint8Array): Pixels | undefined {
@@ -46,7 +39,6 @@ export function reducedJpeg(bytes: Uint8Array): Pixels | undefined {
     steps: [],
     tables,
     restartUnits: 0,
-    orientation: 1,
     isRgb: false,
     scans: 0,
   };
@@ -85,9 +77,9 @@ function takeSegment(
   const begins = (text: string) =>
     segment.byteLength >= 12 &&
     [...text].every((one, at) => segment.getUint8(at) === one.charCodeAt(0));
-  if (marker >= 0xc0 && marker <= 0xc2) {
+  if (marker === 0xc2) {
     if (reading.frame !== undefined) throw new RangeError("a second frame");
-    reading.frame = frameOf(segment, marker === 0xc2);
+    reading.frame = frameOf(segment);
     reading.isRgb ||= String.fromCharCode(...reading.frame.components.map(({ id }) =>
       id
     )) === "RGB";
@@ -104,11 +96,10 @@ function takeSegment(
       at += 17 + table.symbols.length;
     }
   } else if (marker === 0xdd) reading.restartUnits = segment.getUint16(0);
-  else if (marker === 0xe1 && begins("Exif")) reading.orientation = orientationOf(segment);
   else if (marker === 0xee && begins("Adobe")) reading.isRgb ||= segment.getUint8(11) === 0;
 }
 
-function frameOf(segment: DataView, isProgressive: boolean): Frame {
+function frameOf(segment: DataView): Frame {
   const [height, width, count] = [segment.getUint16(1), segment.getUint16(3), segment.getUint8(5)];
   const parts = Array.from({ length: count }, (_, index) => {
     const [at, sampling] = [6 + 3 * index, segment.getUint8(7 + 3 * index)];
@@ -129,7 +120,7 @@ function frameOf(segment: DataView, isProgressive: boolean): Frame {
     stride: columns * part.across,
     means: new Int16Array(columns * part.across * rows * part.down),
   }));
-  return { width, height, columns, rows, acrossMax, downMax, components, isProgressive };
+  return { width, height, columns, rows, acrossMax, downMax, components };
 }
 
 function takeScan(
@@ -140,33 +131,20 @@ function takeScan(
   const count = segment.getUint8(0);
   if (frame === undefined || count < 1 || count > 3) throw new RangeError("a scan out of place");
   // Such a scan has only the details inside the blocks.
-  if (frame.isProgressive && segment.getUint8(1 + 2 * count) > 0) return;
+  if (segment.getUint8(1 + 2 * count) > 0) return;
   if (++reading.scans > scansMax) throw new RangeError("too many scans");
   const parts = Array.from({ length: count }, (_, index) => {
     const component = frame.components.find(({ id }) => id === segment.getUint8(1 + 2 * index));
     if (component === undefined) throw new RangeError("an unknown component");
-    const numbers = segment.getUint8(2 + 2 * index);
-    return { component, first: tables.get(numbers >> 4), rest: tables.get(0x10 | numbers & 15) };
+    return { component, table: tables.get(segment.getUint8(2 + 2 * index) >> 4) };
   });
-  const bits = frame.isProgressive ? segment.getUint8(3 + 2 * count) : 0;
+  const bits = segment.getUint8(3 + 2 * count);
   readScan(coded, { frame, parts, restartUnits, isRefinement: bits > 15, shift: bits & 15 });
 }
 
-function orientationOf(exif: DataView): number {
-  const [start, isLittle] = [6, exif.getUint8(6) === 0x49];
-  const list = exif.byteLength < 14 ? Infinity : start + exif.getUint32(start + 4, isLittle);
-  const count = list + 2 <= exif.byteLength ? exif.getUint16(list, isLittle) : 0;
-  for (let at = list + 2; at < list + 2 + 12 * count && at + 12 <= exif.byteLength; at += 12) {
-    if (exif.getUint16(at, isLittle) === 0x112) return exif.getUint16(at + 8, isLittle);
-  }
-  return 1;
-}
-
-function pixelsOf(frame: Frame, { steps, orientation }: Reading): Pixels {
+function pixelsOf(frame: Frame, { steps }: Reading): Pixels {
   const columns = Math.ceil(frame.width / blockPixels);
   const rows = Math.ceil(frame.height / blockPixels);
-  const isTransposed = orientation >= 5 && orientation <= 8;
-  const [flipsX, flipsY] = [[2, 3, 7, 8], [3, 4, 6, 7]].map((some) => some.includes(orientation));
   const data = new Uint8ClampedArray(columns * rows * 4).fill(255);
   const sample = (part: Component | undefined, x: number, y: number) => {
     if (part === undefined) return 0;
@@ -177,8 +155,7 @@ function pixelsOf(frame: Frame, { steps, orientation }: Reading): Pixels {
   const [luma, blueness, redness] = frame.components;
   for (let y = 0; y < rows; y++) {
     for (let x = 0; x < columns; x++) {
-      const [left, top] = [flipsX ? columns - 1 - x : x, flipsY ? rows - 1 - y : y];
-      const at = 4 * (isTransposed ? left * rows + top : top * columns + left);
+      const at = 4 * (y * columns + x);
       const [light, blue, red] = [
         sample(luma, x, y) + 128,
         sample(blueness, x, y),
@@ -189,7 +166,5 @@ function pixelsOf(frame: Frame, { steps, orientation }: Reading): Pixels {
       data[at + 2] = light + 1.772 * blue;
     }
   }
-  return isTransposed
-    ? { width: rows, height: columns, data }
-    : { width: columns, height: rows, data };
+  return { width: columns, height: rows, data };
 }

@@ -17,6 +17,8 @@ export const tileSide = 320;
 export const previewSides = [1_280, 1_920] as const;
 /** Deno resizes through a buffer of the old width and new height, with four floats per pixel. */
 const resizePixelBytes = 16;
+/** Encoding makes several copies of the result, at four bytes per pixel each. */
+export const resultPixelBytes = 12;
 
 /** Whether a file may have a thumbnail, by its name and size. */
 export function mayHaveThumbnail(file: { readonly name: string; readonly size: number }): boolean {

@@ -28,7 +28,8 @@ Deno.test({
         `${width} x ${height}`,
         `{ echo P6 ${width} ${height} 255; head -c ${width * height * 3} /dev/urandom; } |
           cjpeg -quality 40 ${kind} > a.jpg
-        api files/a.jpg -T a.jpg; api 'files/a.jpg?view=thumbnail' | djpeg > thumbnail`,
+        api files/a.jpg -T a.jpg; api 'files/a.jpg?view=thumbnail' | djpeg > thumbnail
+        [ -n '${kind}' ] || api 'files/a.jpg?view=preview&screen=2160' | djpeg > preview`,
       );
     }
   },

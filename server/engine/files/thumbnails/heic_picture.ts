@@ -3,6 +3,7 @@
 
 import {
   canReplaceOriginal,
+  resultPixelBytes,
   thumbnailWidth,
 } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
@@ -11,8 +12,6 @@ import { type HeifFile, type HeifImage, openHeif } from "./libheif.ts";
 
 /** A machine with a smaller budget cannot spare the memory to compile the library. */
 const decodedBytesMin = 24 * MiB;
-/** Encoding makes several copies of the result, at four bytes per pixel each. */
-const resultPixelBytes = 12;
 
 /** The pixels of a reduced picture. */
 interface Decoded {

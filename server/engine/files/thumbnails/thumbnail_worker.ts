@@ -1,13 +1,14 @@
 // The thread that decodes pictures. It gets the bytes of a file, and answers with those of its
-// thumbnail, or with none. Deno's decoder turns the picture as its EXIF data says.
+// thumbnail, or with none. JPEG and HEIC photos are decoded in WebAssembly, other pictures by Deno.
 
 import {
   type PictureHeader,
   readPictureHeader,
 } from "../../../../shared/files/thumbnails/picture_header.ts";
-import { blockPixels, reducedJpeg } from "../../../../shared/files/thumbnails/reduced_jpeg.ts";
 import { thumbnailWidth } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
+import { collectGarbage } from "../../../platform/work/idle_memory.ts";
 import { decodeHeic, mayBeHeif } from "./heic_picture.ts";
+import { decodeJpeg } from "./jpeg_picture.ts";
 
 const jpegQuality = 0.75;
 
@@ -27,6 +28,8 @@ const port = self as unknown as {
 };
 port.onmessage = async ({ data }) => {
   port.postMessage(await thumbnailOf(data).catch(() => new Uint8Array(0)));
+  // V8 would keep the memory of several decoders and bitmaps, which the budget does not allow.
+  collectGarbage();
 };
 
 async function thumbnailOf({ file, ...limits }: ThumbnailOrder): Promise<Uint8Array> {
@@ -35,7 +38,11 @@ async function thumbnailOf({ file, ...limits }: ThumbnailOrder): Promise<Uint8Ar
     return await encode(await createImageBitmap(pixels), hasAlpha);
   }
   const header = readPictureHeader(file);
-  const bitmap = header && await (reduced(header, limits) ?? whole(header, limits));
+  if (header?.jpeg !== undefined) {
+    const { data, width, height } = decodeJpeg({ ...header, ...header.jpeg }, limits);
+    return await encode(await createImageBitmap(new ImageData(data, width, height)), false);
+  }
+  const bitmap = header && await whole(header, limits);
   if (header === undefined || bitmap === undefined) return new Uint8Array(0);
   return await encode(bitmap, header.mayBeTransparent);
 }
@@ -46,17 +53,6 @@ async function encode(bitmap: ImageBitmap, mayBeTransparent: boolean): Promise<U
   context.transferFromImageBitmap(bitmap);
   const type = mayBeTransparent ? "image/png" : "image/jpeg";
   return await (await canvas.convertToBlob({ type, quality: jpegQuality })).bytes();
-}
-
-/** A large JPEG has enough blocks to make its thumbnail from their means. */
-function reduced(header: PictureHeader, limits: Limits): Promise<ImageBitmap> | undefined {
-  const wanted = thumbnailWidth({ ...header, pixelBytes: 0 }, { shortSide: limits.shortSide });
-  const isLarge = wanted !== undefined && header.width >= wanted * blockPixels;
-  const pixels = isLarge && header.bytes[0] === 0xff ? reducedJpeg(header.bytes) : undefined;
-  const resizeWidth = pixels && thumbnailWidth({ ...pixels, pixelBytes: 4 }, limits);
-  if (pixels === undefined || resizeWidth === undefined) return undefined;
-  const picture = new ImageData(pixels.data, pixels.width, pixels.height);
-  return createImageBitmap(picture, { resizeWidth, resizeQuality: "low" });
 }
 
 function whole(header: PictureHeader, limits: Limits): Promise<ImageBitmap> | undefined {
