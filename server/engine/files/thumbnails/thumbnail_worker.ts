@@ -1,6 +1,7 @@
 // The thread that decodes pictures. It gets the bytes of a file, and answers with those of its
 // thumbnail, or with none. JPEG and HEIC photos are decoded in WebAssembly, other pictures by Deno.
 
+import { MiB } from "../../../../shared/base/limits.ts";
 import {
   type PictureHeader,
   readPictureHeader,
@@ -11,6 +12,8 @@ import { decodeHeic, mayBeHeif } from "./heic_picture.ts";
 import { decodeJpeg } from "./jpeg_picture.ts";
 
 const jpegQuality = 0.75;
+/** A collection costs a quarter as much as a thumbnail, so it waits for the garbage of a few. */
+const garbageBytesMax = 24 * MiB;
 
 /** A picture's file, and the most bytes that it may take when it is decoded. */
 export interface ThumbnailOrder {
@@ -22,15 +25,26 @@ export interface ThumbnailOrder {
 
 type Limits = Omit<ThumbnailOrder, "file">;
 
+/** The process's least resident memory since the last collection. */
+let lowestBytes = Deno.memoryUsage().rss;
+
 const port = self as unknown as {
   onmessage: (event: MessageEvent<ThumbnailOrder>) => void;
   postMessage(thumbnail: Uint8Array): void;
 };
 port.onmessage = async ({ data }) => {
   port.postMessage(await thumbnailOf(data).catch(() => new Uint8Array(0)));
-  // V8 would keep the memory of several decoders and bitmaps, which the budget does not allow.
-  collectGarbage();
+  collectIfGrown();
 };
+
+/** V8 would keep the memory of many decoders and bitmaps, which the budget does not allow. */
+function collectIfGrown(): void {
+  const { rss } = Deno.memoryUsage();
+  lowestBytes = Math.min(lowestBytes, rss);
+  if (rss - lowestBytes < garbageBytesMax) return;
+  collectGarbage();
+  lowestBytes = Deno.memoryUsage().rss;
+}
 
 async function thumbnailOf({ file, ...limits }: ThumbnailOrder): Promise<Uint8Array> {
   if (mayBeHeif(file)) {
