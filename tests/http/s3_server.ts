@@ -109,8 +109,10 @@ export async function withS3Server(
   const port = await http.start();
   const endpoint = `http://127.0.0.1:${port}`;
   const clients: S3Client[] = [];
-  const clientOf = (key: AccessKey) => {
-    const client = s3ClientAt(endpoint, key);
+  const clientOf = ({ id: accessKeyId, secret: secretAccessKey }: AccessKey) => {
+    const credentials = { accessKeyId, secretAccessKey };
+    const settings = { endpoint, forcePathStyle: true, region: "here", maxAttempts: 1 };
+    const client = new S3Client({ ...settings, credentials });
     clients.push(client);
     return client;
   };
@@ -121,31 +123,14 @@ export async function withS3Server(
     return { status: answer.status, json: JSON.parse(await answer.text() || "null") };
   };
   const raw: S3Server["raw"] = (path, sent) => send(endpoint + path, sent);
+  const callers = { s3: clientOf(rootKey), clientOf, api, ask, raw };
+  const parts = { ports: { ...ports, catalog: files.catalog }, app, services, events, accounts };
   try {
-    await use({
-      endpoint,
-      ports: { ...ports, catalog: files.catalog },
-      s3: clientOf(rootKey),
-      clientOf,
-      api,
-      ask,
-      app,
-      services,
-      events,
-      accounts,
-      raw,
-      state,
-    });
+    await use({ ...callers, ...parts, endpoint, state });
   } finally {
     for (const client of clients) client.destroy();
     await http.stop();
   }
-}
-
-function s3ClientAt(endpoint: string, key: AccessKey): S3Client {
-  const settings = { endpoint, forcePathStyle: true, region: "here", maxAttempts: 1 };
-  const credentials = { accessKeyId: key.id, secretAccessKey: key.secret };
-  return new S3Client({ ...settings, credentials });
 }
 
 /** Sends a request with any Host. */
