@@ -66,14 +66,10 @@ export async function writeItem(
   }
 }
 
-/**
- * Whether the user may have edited a rescued file. It compares modification times, or sizes if the
- * original's time is unknown.
- */
+/** Whether the user may have edited a rescued file, which then no longer has the item's date. */
 function mayBeEdited({ isFile, size, mtime }: Deno.FileInfo, item: RescuedItem): boolean {
   if (!isFile || size === 0) return false;
-  if (item.mtime === undefined) return size !== item.size;
-  return Math.abs((mtime?.getTime() ?? 0) - item.mtime) > fatTickMs;
+  return item.mtime === undefined || Math.abs((mtime?.getTime() ?? 0) - item.mtime) > fatTickMs;
 }
 
 function placeItem(

@@ -34,14 +34,17 @@ export async function openOutput(source: string, folder: string): Promise<Rescue
   const marker = join(folder, markerNameOf(source));
   await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
   await removeIfThere(join(folder, partFileName));
-  await Deno.writeTextFile(marker, "");
+  await Deno.writeTextFile(marker, "", { append: true });
   await flushFiles([marker]);
+  // A file without a date gets this one in every run, so that a later run can recognize an edit.
+  const beganAt = (await Deno.stat(marker)).mtime?.getTime();
   const leftovers = new DiskMap();
   for (const path of filesBelow(folder)) if (path !== marker) leftovers.add(path);
   const unflushed: string[] = [];
   return {
-    async write(content) {
-      const path = await writeItem(folder, { ...content, leftovers });
+    async write({ item, pieces }) {
+      const dated = { ...item, mtime: item.mtime ?? beganAt };
+      const path = await writeItem(folder, { item: dated, pieces, leftovers });
       if (unflushed.push(join(folder, path)) >= unflushedMax) await flushFiles(unflushed.splice(0));
       return path;
     },
