@@ -11,6 +11,7 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { holderOf, holdersIn, isHeld } from "../../platform/disk/folder_lock.ts";
+import { hasRetiredSecret } from "../../platform/disk/pool_secret.ts";
 import { inheritSecret } from "../launch/inherited_secret.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
@@ -44,8 +45,10 @@ export interface ClusterOptions {
   readonly dataRoot: string;
   /** Another folder that nodes may read: the user's folder. */
   readonly userFolder: string;
-  /** Environment for every node. It holds the secrets, which process lists would show as flags. */
+  /** Environment for every node. */
   readonly environment: Readonly<Record<string, string>>;
+  /** The variables with the pool's secrets, which process lists would show as flags. */
+  readonly credentials?: Readonly<Record<string, string>>;
   /** The program of a node; tests use a small one. */
   readonly entry: string;
   /** Called with each line that a node prints. */
@@ -112,9 +115,11 @@ export async function startCluster(
   const ended = Promise.withResolvers<void>();
   const nodes = () => [...slots.values()].map((slot) => rowOf(slot, options));
   const changed = () => options.onChange(nodes());
+  const credentialsOf = await chooseCredentials(options);
   const launch = (planned: PlannedNode, later: boolean) => {
     inheritSecret(planned.folder, plan.nodes.map(({ folder }) => folder));
-    const given = { ...options, environment, slots, later, isNew, onProcess: changed };
+    const own = { ...environment, ...credentialsOf(planned) };
+    const given = { ...options, environment: own, slots, later, isNew, onProcess: changed };
     const supervised = supervise(planned, given);
     const slot: Slot = { planned, supervised, stopped: false };
     slots.set(planned.name, slot);
@@ -144,6 +149,19 @@ export async function startCluster(
     ended: ended.promise,
     stopAll,
   };
+}
+
+/**
+ * Withholds the credentials from every folder with a retired secret, since its node may be revoked.
+ * One that was merely offline gets the new ones from the pool.
+ */
+export async function chooseCredentials(
+  { plan, dataRoot, credentials }: Pick<ClusterOptions, "plan" | "dataRoot" | "credentials">,
+): Promise<(node: PlannedNode) => ClusterOptions["credentials"]> {
+  const places = await freePlaces(clusterNodesMax, { basePort: plan.basePort, dataRoot });
+  const folders = places.map(({ folder }) => folder);
+  const areRetired = await Promise.all(folders.map((folder) => hasRetiredSecret(folder, folders)));
+  return ({ folder }) => areRetired[folders.indexOf(folder)] ? undefined : credentials;
 }
 
 interface Room {

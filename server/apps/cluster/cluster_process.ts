@@ -28,7 +28,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { askLine, isYes } from "../../platform/work/question.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
-import { outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
+import { hasRetiredSecret, outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 import { choosePool } from "../../../shared/cluster/membership/pool_choice.ts";
 import { readHomeFolders } from "../node/home_folders.ts";
 import { describeStart } from "../node/neighbours.ts";
@@ -36,11 +36,13 @@ import { takePoolSecret } from "../node/secret_choice.ts";
 
 const parentPollMs = 500;
 
-/** The common token and secret of all nodes. The first of their data folders keeps them. */
+/** The nodes' common token and secret. The first data folder that is up to date keeps them. */
 export async function shareSecrets(
   config: Config,
-  [founder = "", ...others]: readonly string[],
+  all: readonly string[],
 ): Promise<Config & { readonly token: string; readonly secrets: readonly string[] }> {
+  const areRetired = await Promise.all(all.map((folder) => hasRetiredSecret(folder, all)));
+  const [founder = all[0] ?? "", ...others] = all.filter((_, at) => !areRetired[at]);
   await Deno.mkdir(founder, { recursive: true, mode: 0o700 });
   const own = await describeStart(config, founder);
   // The cluster's nodes can read only the folders under data/, and so join only those.
@@ -146,11 +148,8 @@ async function runPlanned(
       userFolder: userFolder(),
       entry,
       config,
-      environment: {
-        ...output.environment,
-        SKYRING_TOKEN: config.token,
-        SKYRING_SECRET: config.secrets.join(),
-      },
+      environment: output.environment,
+      credentials: { SKYRING_TOKEN: config.token, SKYRING_SECRET: config.secrets.join() },
       say,
       onChange: changed,
     }, signal).then((started) => cluster = started);

@@ -51,6 +51,17 @@ export async function withoutRetired(
   return stored === undefined ? secrets : [stored];
 }
 
+/** Whether a folder's node has been revoked, or was offline during a revocation of its siblings. */
+export async function hasRetiredSecret(
+  folder: string,
+  siblings: readonly string[],
+): Promise<boolean> {
+  const stored = await readSecret(folder, "secret");
+  if (stored === undefined) return false;
+  const retired = await Promise.all(siblings.map((one) => readHashes(join(one, retiredFile))));
+  return retired.some((hashes) => hashes.has(hashOf(stored)));
+}
+
 /** Stores the secret of a revocation. @throws {SkyringError} disk_failed */
 export async function retireSecrets(
   folder: string,
