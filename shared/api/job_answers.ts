@@ -97,7 +97,7 @@ const lossesShape = v.object({
   filesUnknown: count,
   /** The names of the nodes that did not respond. */
   silent: texts,
-  /** Names that may lose an earlier version or their copy in the trash, which expire anyway. */
+  /** Names that may lose an earlier version or their copy in the trash. */
   historiesLost: count,
   /** The first names that `historiesLost` counts. */
   histories: texts,

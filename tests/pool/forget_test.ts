@@ -32,7 +32,11 @@ simulatedTest("forget names the files and the trash that it would lose", async (
     return /copy in the trash\.<\/b> one\/\d+/.test(html) && html;
   }, { withinMs: 10_000 });
   assert.doesNotMatch(page, /No block is lost/);
-  const { code, text } = await run("forget n2");
+  assert.match((await run("forget --dry-run n2")).text, /but only with --force/);
+  const second = await run("forget n2");
+  assert.equal(second.code, 4);
+  assert.match(second.text, /may lose earlier versions .* --force accepts their loss/);
+  const { code, text } = await run("forget --force n2");
   assert.equal(code, 0, text);
   assert.match(text, /The disk of n2 still has access/);
   assert.match(text, /earlier versions or trash +\d+\n +one\/\d+\n/);

@@ -216,7 +216,7 @@ async function forget(command: Command<ForgetFlags>): Promise<void> {
       }),
   ).catch((error) => {
     const { message, problem } = failureOf(error);
-    const isLost = typeof problem?.["blocksLost"] === "number";
+    const isLost = typeof (problem?.["blocksLost"] ?? problem?.["historiesLost"]) === "number";
     if (!isLost && typeof problem?.["filesUnknown"] !== "number") throw error;
     const advice = isLost
       ? ". --dry-run lists the files, and --force accepts their loss"
@@ -225,7 +225,8 @@ async function forget(command: Command<ForgetFlags>): Promise<void> {
   });
   const { done, forced, mayBeLost: lost } = answer;
   const node = command.args.operands[0] ?? "";
-  const needsForce = forced || !lost.complete || lost.blocksLost + lost.filesUnknown > 0;
+  const needsForce = forced || !lost.complete ||
+    lost.blocksLost + lost.filesUnknown + lost.historiesLost > 0;
   if (done) terminal.say(`${node} is forgotten${forced ? " by force" : ""}`);
   else terminal.say(`${node} would be forgotten${needsForce ? ", but only with --force" : ""}`);
   const checked = `${lost.blocksChecked}${lost.complete ? "" : " and more"}`;

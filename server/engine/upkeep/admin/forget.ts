@@ -214,16 +214,20 @@ async function removeFromRoster(
 
 /** A node may hold the only copy of something. @throws {SkyringError} conflict */
 function assertNothingLost(name: string, losses: Losses): void {
-  const { filesLost, blocksLost, filesUnknown, silent, complete } = losses;
+  const { filesLost, blocksLost, filesUnknown, historiesLost, silent, complete } = losses;
   if (blocksLost > 0) {
     const files = losses.files.slice(0, filesNamed);
-    const more = filesLost > files.length ? ` and ${whole(filesLost - files.length)} more` : "";
-    const text = `Cannot forget ${name}: ${counted(filesLost, "file")} ` +
-      `(${files.join(", ")}${more}) would be incomplete without it; ` +
-      "start the node, or upload the files again";
+    const text = `Cannot forget ${name}: ${describeFiles(files, filesLost)} would be incomplete ` +
+      "without it; start the node, or upload the files again";
     throw new SkyringError("conflict", text, { data: { files, filesLost, blocksLost } });
   }
-  if (complete && filesUnknown === 0) return;
+  if (complete && filesUnknown === 0) {
+    if (historiesLost === 0) return;
+    const histories = losses.histories.slice(0, filesNamed);
+    const text = `Cannot forget ${name}: ${describeFiles(histories, historiesLost)} may lose ` +
+      "earlier versions or a copy in the trash; start the node";
+    throw new SkyringError("conflict", text, { data: { histories, historiesLost } });
+  }
   const reason = silent.length === 0
     ? "this node cannot update its list of files right now"
     : `${listed(silent)} ${silent.length === 1 ? "does" : "do"} not respond`;
@@ -231,6 +235,11 @@ function assertNothingLost(name: string, losses: Losses): void {
   const text =
     `Cannot forget ${name}: ${reason}, so it is unknown whether ${which} would stay complete`;
   throw new SkyringError("conflict", text, { data: { filesUnknown, silent } });
+}
+
+function describeFiles(first: readonly string[], count: number): string {
+  const more = count > first.length ? ` and ${whole(count - first.length)} more` : "";
+  return `${counted(count, "file")} (${first.join(", ")}${more})`;
 }
 
 function isForgotten(roster: Roster | undefined, id: NodeId): boolean {

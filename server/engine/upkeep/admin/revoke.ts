@@ -244,7 +244,7 @@ function chooseNodes(ports: RevokePorts, request: RevokeRequest): NodeId[] {
 
 /**
  * `risk` says why the nodes may hold the last copy of a file, and is absent if they certainly do
- * not. As with `forget`, lost trash and versions are reported, but need no force.
+ * not. Lost trash and versions are reported, but must not delay the response to a theft.
  */
 async function checkCopies(
   { losses }: RevokePorts,

@@ -525,7 +525,7 @@ function firstNames(names: readonly string[]): string {
 
 function needsForce({ kind, plan, mayBeLost, refusal, cutsOthers }: OrderView): boolean {
   const isRisky = (plan !== null && (plan.below > 0 || plan.neededBytes > plan.freeBytes)) ||
-    (mayBeLost?.blocksLost ?? 0) + (mayBeLost?.filesUnknown ?? 0) > 0 ||
-    mayBeLost?.complete === false;
+    mayBeLost !== null && (!mayBeLost.complete ||
+        mayBeLost.blocksLost + mayBeLost.filesUnknown + mayBeLost.historiesLost > 0);
   return cutsOthers || (kind === "kill" ? refusal !== null : isRisky && kind !== "stop");
 }

@@ -20,6 +20,7 @@ const noLoss = {
   filesLost: 0,
   blocksLost: 0,
   filesUnknown: 0,
+  historiesLost: 0,
   silent: [],
   complete: true,
 };
@@ -62,6 +63,7 @@ Deno.test("forget needs force after a loss, a silent member or an incomplete che
   const refusals: [Partial<Losses>, RegExp][] = [
     [{ files: ["a"], filesLost: 1, blocksLost: 1 }, /1 file \(a\) would be incomplete/],
     [{ filesUnknown: 2, silent: ["desk"] }, /desk does not respond, .* whether 2 files/],
+    [{ histories: ["a"], historiesLost: 2 }, /2 files \(a and 1 more\) may lose earlier/],
     [{ complete: false }, /unknown whether all files/],
   ];
   for (const [losses, message] of refusals) {
