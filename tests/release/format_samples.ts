@@ -407,6 +407,7 @@ export const samples = {
       report: { killed: [{ node: "n1", boot: "0123abcd", by: "anna" }], widest: 5 },
     },
     "about time": { ...profile, report: { timeGap: { hours: 96, waitHours: 3 }, strictTime: at } },
+    "about its disk": { ...profile, report: { disk: { mark: "0123abcd", freeBytes: 5 } } },
     "about the router": { ...profile, report: { needsDns: true } },
     "about the pool": { ...profile, report: poolReport },
     "about tabs": { ...profile, report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2 }] } },

@@ -3,14 +3,16 @@
 // other programs' files move any blocks.
 
 import { resolve } from "node:path";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import {
   diskBudgetOf,
   diskShareOf,
   mayChangeShare,
 } from "../../../shared/upkeep/admin/disk_share.ts";
-import { freeBytes } from "../../platform/disk/disk_space.ts";
+import { blocksFolder, freeBytes } from "../../platform/disk/disk_space.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Config } from "../launch/config.ts";
+import { machineZone } from "../launch/machine.ts";
 import { startOf } from "../launch/start_command.ts";
 import { hasBeenInPool, readHomeFolders } from "./home_folders.ts";
 import type { SavedSettings } from "./saved_settings.ts";
@@ -60,6 +62,15 @@ export async function reviewShare(parts: CapacityParts, usedBytes: number): Prom
 /** Identifies a folder's file system on this machine; undefined if it cannot be read. */
 export function deviceOf(folder: string): Promise<number | undefined> {
   return Deno.stat(folder).then(({ dev }) => dev, () => undefined);
+}
+
+/** Identifies the file system of a node's blocks in the pool; undefined if it cannot be read. */
+export async function diskMarkOf(
+  { config, seat }: Omit<CapacityParts, "settings">,
+): Promise<string | undefined> {
+  const device = await deviceOf(blocksFolder(seat.lock.folder));
+  if (device === undefined) return undefined;
+  return toHex(sha256Text(`${machineZone(config.advertise)} ${device}`)).slice(0, 8);
 }
 
 async function countNodesOnDisk({ config, seat }: CapacityParts): Promise<number> {

@@ -30,7 +30,7 @@ import { fetchBlock } from "../../engine/blocks/pull.ts";
 import { decidersOf } from "../../../shared/cluster/ring/placement.ts";
 import type { EventHub } from "../../api/app/event_hub.ts";
 import type { CommonParts } from "./engine_parts.ts";
-import { automaticCapacity, reviewShare } from "./automatic_capacity.ts";
+import { automaticCapacity, diskMarkOf, reviewShare } from "./automatic_capacity.ts";
 import type { SavedSettings } from "./saved_settings.ts";
 import { possibleCapacity } from "./node_disk.ts";
 import type { NodeEngines } from "./node_engines.ts";
@@ -167,7 +167,11 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     policies,
     bulkJobs,
     collect,
-    growth: createGrowth({ ...ports.resize, review: () => reviewCapacity(options, local) }),
+    growth: createGrowth({
+      ...ports.resize,
+      review: () => reviewCapacity(options, local),
+      diskMark: () => diskMarkOf(options),
+    }),
     leaving: () => local.leaving(),
     handingOff: () => state.handingOff,
     lookup: (key, cid) => lookup(lookupPorts(options), { key, cid }),

@@ -2,7 +2,7 @@
 
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { erasureFeature } from "../../../shared/base/version.ts";
-import { capacityOf } from "../../../shared/upkeep/health/room.ts";
+import { capacityOf, withSharedDisks } from "../../../shared/upkeep/health/room.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { Form } from "../../../shared/upkeep/policies/form.ts";
 import { fillingOf, whyFull } from "../../../shared/upkeep/policies/room.ts";
@@ -31,9 +31,11 @@ interface PolicyParts extends Pick<CommonParts, "live" | "log" | "network"> {
 export function makePolicies(parts: PolicyParts): Policies & { readonly worker: WorkerOptions } {
   const { engines, network: { self, netmap, features }, jobs, log } = parts;
   const takers = () =>
-    parts.nodes().filter(({ state }) => !isGone(state)).map((node) => {
-      const holds = capacityOf({ ...node, report: netmap.profileOf(asNodeId(node.id))?.report });
-      const free = node.phase.phase === "full" ? 0 : Math.max(0, holds - node.used);
+    withSharedDisks(
+      parts.nodes().filter(({ state }) => !isGone(state))
+        .map((node) => ({ ...node, report: netmap.profileOf(asNodeId(node.id))?.report })),
+    ).map((node) => {
+      const free = node.phase.phase === "full" ? 0 : Math.max(0, capacityOf(node) - node.used);
       return { name: node.name, load: node.capacity, free };
     });
   const roomFor = (form: Form) => {

@@ -170,6 +170,8 @@ export const nodeReportShape = v.object({
   cannotVote: fact(v.literal(true)),
   /** Present while the disk can hold much less than the capacity: how many bytes of blocks. */
   diskCapacity: fact(count),
+  /** Its file system, by a `mark` that all nodes on it share, and the bytes that they can add. */
+  disk: fact(v.object({ mark: v.pipe(v.string(), v.maxLength(16)), freeBytes: count })),
   /** Present while the clock is wrong: how far it is ahead of the others (negative: behind). */
   clock: fact(v.object({ aheadMs: v.pipe(v.number(), v.safeInteger()) })),
   /** Present while a gap in its clock is not believed. */
@@ -266,8 +268,8 @@ export function briefReport(
   { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, absent: _absent, ...longer }: NodeReport,
 ): NodeReport {
   const { tabsSent: _tabsSent, killed: _killed, noService: _noService, ...shorter } = longer;
-  const { timeGap: _timeGap, strictTime: _strictTime, staleReads: _staleReads, ...report } =
-    shorter;
+  const { timeGap: _timeGap, strictTime: _strictTime, disk: _disk, ...shortest } = shorter;
+  const { staleReads: _staleReads, ...report } = shortest;
   const { awaited, collectorWaits, keysOfOldSecret, mdns, refused, stoppedWorkers } = report;
   const reason = "they may belong to files whose metadata was lost";
   return {

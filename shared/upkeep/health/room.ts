@@ -32,7 +32,7 @@ type Taker = Holder & Pick<MemberFacts, "state"> & {
 
 /** The room of the members that run. */
 export function roomOf({ members, layout, replicas, codes }: RoomFacts<Taker>): Room {
-  const alive = members.filter(({ state }) => !isGone(state));
+  const alive = withSharedDisks(members.filter(({ state }) => !isGone(state)));
   const pools = codes.find(({ folders }) => folders.includes(""));
   // Without a shard to spare, new files are stored as copies.
   const code = pools && alive.length > pools.need ? pools : undefined;
@@ -55,7 +55,7 @@ export function roomOf({ members, layout, replicas, codes }: RoomFacts<Taker>): 
 
 /** The room that a pool would have without any files, and with all its members running. */
 export function emptyRoomOf(pool: RoomFacts<Holder>): Room {
-  const members = pool.members.map((node) => ({
+  const members = withSharedDisks(pool.members).map((node) => ({
     ...node,
     capacity: capacityOf(node),
     used: 0,
@@ -94,6 +94,22 @@ export function capacityOf(
   return Math.min(capacity, report?.diskFull ? used : report?.diskCapacity ?? Infinity);
 }
 
+/** Divides each disk's free space among its members, in proportion to what each could still take. */
+export function withSharedDisks<Node extends Pick<MemberFacts, "capacity" | "used" | "report">>(
+  members: readonly Node[],
+): Node[] {
+  const disks = Map.groupBy(members, ({ report }) => report?.disk?.mark);
+  const wantedBy = (node: Node): number => Math.max(0, capacityOf(node) - node.used);
+  return members.map((node) => {
+    const { used, report } = node;
+    const sharers = disks.get(report?.disk?.mark) ?? [];
+    const wanted = sum(sharers.map(wantedBy));
+    if (!report?.disk || sharers.length < 2 || wanted <= report.disk.freeBytes) return node;
+    const diskCapacity = used + Math.floor(wantedBy(node) / wanted * report.disk.freeBytes);
+    return { ...node, report: { ...report, diskCapacity } };
+  });
+}
+
 /** Whether other files leave a member that still takes blocks little room on its disk. */
 export function isDiskNearlyFull(node: MemberFacts): boolean {
   if (node.report?.diskCapacity === undefined || isFull(node)) return false;
@@ -102,14 +118,15 @@ export function isDiskNearlyFull(node: MemberFacts): boolean {
   return capacityOf(node) - node.used < littleBytes;
 }
 
-/**
- * Returns the `diskCapacity` of a node's report, or undefined while the disk has enough room. The
- * node tells each change to all others, so this rounds down, by at most a 32nd.
- */
+/** Returns the `diskCapacity` of a node's report, or undefined while the disk has enough room. */
 export function diskCapacityOf(capacityBytes: number, possibleBytes: number): number | undefined {
-  if (possibleBytes >= capacityBytes * usableShare) return undefined;
-  const step = 2 ** Math.max(0, Math.floor(Math.log2(possibleBytes)) - 5);
-  return Math.floor(possibleBytes / step) * step;
+  return possibleBytes >= capacityBytes * usableShare ? undefined : roundForReport(possibleBytes);
+}
+
+/** A node tells each change of its report to all others, so this rounds down, by at most a 32nd. */
+export function roundForReport(bytes: number): number {
+  const step = 2 ** Math.max(0, Math.floor(Math.log2(bytes)) - 5);
+  return Math.floor(bytes / step) * step;
 }
 
 function freeOf(node: Taker): number {

@@ -11,7 +11,7 @@ import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
-import { diskCapacityOf } from "../../../../shared/upkeep/health/room.ts";
+import { diskCapacityOf, roundForReport } from "../../../../shared/upkeep/health/room.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
 import {
@@ -196,7 +196,7 @@ async function untilTrimmed(
 
 export interface GrowthPorts extends Pick<ResizePorts, "possible"> {
   readonly store: {
-    use(): { readonly capacityBytes: number };
+    use(): { readonly capacityBytes: number; readonly blockBytes: number };
     resize(capacityBytes: number): void;
   };
   readonly consensus: Pick<ResizePorts["consensus"], "propose">;
@@ -215,20 +215,30 @@ const growthMin = 1.1;
  * A disk that fills later leaves the capacity as it is, because a smaller one would move blocks.
  * `report` is what the node reports of such a disk. `review` may change what is asked for.
  */
-export function createGrowth(ports: GrowthPorts & { readonly review: () => Promise<void> }): {
+export function createGrowth(
+  ports: GrowthPorts & {
+    readonly review: () => Promise<void>;
+    readonly diskMark: () => Promise<string | undefined>;
+  },
+): {
   readonly worker: WorkerOptions;
-  readonly report: () => Pick<NodeReport, "diskCapacity">;
+  readonly report: () => Pick<NodeReport, "diskCapacity" | "disk">;
 } {
   let possibleBytes = Infinity;
+  let disk: NodeReport["disk"];
   const step = async () => {
     await ports.review();
+    const mark = disk?.mark ?? await ports.diskMark();
     possibleBytes = ports.possible();
+    const freeBytes = roundForReport(Math.max(0, possibleBytes - ports.store.use().blockBytes));
+    disk = mark === undefined ? undefined : { mark, freeBytes };
     return grow({ ...ports, possible: () => possibleBytes });
   };
   return {
     worker: { name: "capacity", needs: [], everyMs, step },
     report: () => ({
       diskCapacity: diskCapacityOf(ports.store.use().capacityBytes, possibleBytes),
+      disk,
     }),
   };
 }

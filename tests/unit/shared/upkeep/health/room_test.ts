@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { asNodeId, asSlot } from "../../../../../shared/base/ids.ts";
 import { slotCount } from "../../../../../shared/base/limits.ts";
 import type { PoolFacts } from "../../../../../shared/upkeep/health/facts.ts";
-import { diskCapacityOf, roomOf } from "../../../../../shared/upkeep/health/room.ts";
+import { diskCapacityOf, freeRoomAfter, roomOf } from "../../../../../shared/upkeep/health/room.ts";
 import { placement } from "../../../../../shared/cluster/ring/placement.ts";
 import { MiB, poolOf } from "./sample_pool.ts";
 
@@ -74,4 +74,20 @@ Deno.test("a disk that other files have filled limits the room like a small node
   assert.deepEqual([free, limitedBy], [27 * MiB, "n2"]);
   assert.equal(diskCapacityOf(300 * MiB, 280 * MiB), undefined);
   assert.equal(diskCapacityOf(300 * MiB, 0), 0);
+});
+
+Deno.test("nodes on one disk count its free space once", () => {
+  const pool = sized([300, 300, 300]);
+  const roomOn = (marks: string, free: number) => {
+    const members = pool.members.map((node, at) => (
+      { ...node, report: { disk: { mark: marks[at], freeBytes: free * MiB } } }
+    ));
+    const room = roomOf({ ...pool, members });
+    assert.equal(freeRoomAfter(room, { ...pool, members }), room.free);
+    return Math.round(room.free / MiB);
+  };
+  assert.equal(roomOn("abc", 300), 270);
+  assert.equal(roomOn("aab", 300), 135);
+  assert.equal(roomOn("aaa", 300), 90);
+  assert.equal(roomOn("aaa", 900), 270);
 });
