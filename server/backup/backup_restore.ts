@@ -3,9 +3,10 @@
 // whole leaves. The pool encodes those of coded files, or keeps copies if it has too few nodes.
 
 import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
+import { nodeApi } from "../../shared/api/endpoints/node_endpoints.ts";
 import { shrunkFilesMin } from "../../shared/backup/keep_rule.ts";
 import { isRefusal, type SkyringError } from "../../shared/base/errors.ts";
-import type { Cid } from "../../shared/base/ids.ts";
+import { type Cid, lineageBeginning } from "../../shared/base/ids.ts";
 import { MiB, tombstoneAgeMs } from "../../shared/base/limits.ts";
 import { counted } from "../../shared/base/words.ts";
 import { decodeEntry } from "../../shared/files/file_entry.ts";
@@ -28,7 +29,6 @@ import {
 } from "../engine/upkeep/rescue/saved_record.ts";
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
 import { type ExitCode, exitCodes } from "../command/cli_failure.ts";
-import { readLineage } from "./backup_job.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import { chooseRun, type ChosenRun } from "./chosen_run.ts";
@@ -127,15 +127,19 @@ export async function restoreBackup(
 }
 
 /**
- * Whether a run is of this pool, which may have forgotten what it has removed since then. Only
- * encrypted runs name their pool.
+ * Whether a run is of this pool, which may have forgotten what it has removed since then. A run
+ * that names no pool, as an unencrypted one, is taken to be of any pool that may have existed then.
  */
 async function predatesTombstones(
-  ports: BackupPorts,
+  { client }: BackupPorts,
   { backup, at, now }: { readonly backup: Backup; readonly at: number; readonly now: number },
 ): Promise<boolean> {
   if (now - at < tombstoneAgeMs) return false;
-  return (await unlessDamaged(backup.totalsOf(at)))?.pool === await readLineage(ports);
+  const { roster } = await callApi(client, nodeApi.getStatus);
+  const { lineage, foundedAt = Infinity, formerLineages = [] } = roster;
+  const pool = (await unlessDamaged(backup.totalsOf(at)))?.pool;
+  if (pool === undefined) return foundedAt <= at || formerLineages.length > 0;
+  return [lineageBeginning(lineage), ...formerLineages].includes(lineageBeginning(pool));
 }
 
 /** A recent run with over twice the files, as before a reinstall or a mass deletion. */

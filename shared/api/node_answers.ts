@@ -108,6 +108,10 @@ export const statusAnswer = answer(
     roster: v.object({
       epoch: count,
       lineage: text,
+      foundedAt: v.optional(v.pipe(count, v.description("When this lineage began, in ms"))),
+      formerLineages: v.optional(
+        v.pipe(texts, v.description("The beginnings of the lineages that forced removals ended")),
+      ),
       members: count,
       council: texts,
       features: texts,

@@ -5,17 +5,20 @@ import { restoreBackup } from "../../server/backup/backup_restore.ts";
 import { readBackup, storeAt } from "../../server/backup/backup_target.ts";
 import { tombstoneAgeMs } from "../../shared/base/limits.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
+import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { operate } from "./backup_fixture.ts";
 import { LocalPool } from "./local_pool.ts";
 
 /** Restores the whole pool, as if the run were this old. @returns its messages */
-async function restore(pool: LocalPool, { folder, ageMs }): Promise<string> {
+async function restore(pool: LocalPool, { folder, ageMs, target = "vault" }): Promise<string> {
   const now = Date.now() + ageMs;
   const [lines, ignore] = [[], () => {}];
   const say = (line: string) => void lines.push(line);
-  const [name, { signal }] = [`${folder}/vault`, new AbortController()];
-  const encrypted = { key: `${folder}/key`, store: () => storeAt({ name }, { signal }) };
+  const [name, { signal }] = [`${folder}/${target}`, new AbortController()];
+  const encrypted = target === "vault"
+    ? { key: `${folder}/key`, store: () => storeAt({ name }, { signal }) }
+    : undefined;
   using backup = await readBackup({ name, encrypted }, now);
   await restoreBackup({
     client: new SkyringClient(pool.node(0).url, { token: testToken }),
@@ -27,12 +30,13 @@ async function restore(pool: LocalPool, { folder, ageMs }): Promise<string> {
 }
 
 Deno.test("a run that is older than tombstones gives its keys only to another pool", async () => {
-  await using pool = await LocalPool.start({ nodes: 1 });
+  await using pool = await LocalPool.start({ nodes: 2 });
   const { send, run, read } = operate(pool);
   const { folder } = pool;
   await send("POST /api/access", { id: "program", secret: "a-long-chosen-secret", rights: "read" });
   await send("PUT /api/files/plan", "the plan");
   await run("backup --new-key --key-file key vault");
+  await run("backup plain");
   await send("DELETE /api/access/program");
   await send("DELETE /api/files/plan");
   const old = await restore(pool, { folder, ageMs: tombstoneAgeMs });
@@ -41,6 +45,27 @@ Deno.test("a run that is older than tombstones gives its keys only to another po
   assert.equal(await read("plan"), "the plan");
   assert.match(await restore(pool, { folder, ageMs: 0 }), /skipped .*program: deleted after/);
 
+  const assertSkipped = async () => {
+    for (const target of ["vault", "plain"]) {
+      assert.match(await restore(pool, { folder, ageMs: tombstoneAgeMs, target }), /skipped users/);
+    }
+  };
+  await assertSkipped();
+  // A forced removal gives the pool a new lineage.
+  const lineage = async () => (await pool.node(0).json("/api/status")).roster.lineage;
+  const before = await lineage();
+  pool.node(1).kill();
+  await until("the pool to be read-only", async () => {
+    const { writable } = await pool.node(0).json("/api/status");
+    return !writable && pool.node(0).look().nodes.some(({ state }) => state === "dead");
+  });
+  await run("forget --force n1");
+  assert.notEqual(await lineage(), before);
+  await until("writes", async () => (await pool.node(0).json("/api/status")).writable);
+  await assertSkipped();
+
   await using other = await LocalPool.start({ nodes: 1 });
   assert.match(await restore(other, { folder, ageMs: tombstoneAgeMs }), /added .*program/);
+  const plain = await restore(other, { folder, ageMs: tombstoneAgeMs, target: "plain" });
+  assert.doesNotMatch(plain, /skipped users/);
 });

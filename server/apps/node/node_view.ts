@@ -1,6 +1,6 @@
 // What a node reports about itself: its phase, its profile for the netmap, its status and the ring.
 
-import { asSlot, type NodeId } from "../../../shared/base/ids.ts";
+import { asSlot, lineageBeginning, type NodeId } from "../../../shared/base/ids.ts";
 import { replicasDefault, slotCount } from "../../../shared/base/limits.ts";
 import { balanceOf } from "../../../shared/cluster/ring/balance.ts";
 import { inRingOrder } from "../../../shared/cluster/ring/token.ts";
@@ -217,6 +217,9 @@ function statusOf(
     roster: {
       epoch: own.epoch,
       lineage: agreed.roster?.lineage ?? "",
+      foundedAt: agreed.roster?.foundedAt ?? 0,
+      formerLineages: [agreed.roster?.parent ?? [], agreed.roster?.older ?? []].flat()
+        .map(({ lineage }) => lineageBeginning(lineage)),
       members: agreed.roster?.members.length ?? 0,
       council: agreed.roster?.council ?? [],
       features: agreed.roster?.features?.map(({ name }) => name) ?? [],

@@ -77,6 +77,9 @@ export interface StatusSnapshot extends NodeSnapshot {
   readonly roster: {
     readonly epoch: number;
     readonly lineage: string;
+    /** When this lineage began, and the beginnings of those that forced removals ended. */
+    readonly foundedAt?: number;
+    readonly formerLineages?: readonly string[];
     readonly members: number;
     readonly council: readonly string[];
     /** The features that the pool has enabled. */
