@@ -61,6 +61,8 @@ const backupName = /(~|\.(tmp|bak)|___jb_old___|^[0-9A-F]{8})$|^\.?~|\.sb-\w+-\w
 const draftSuffix = /^(\.te?mp([.-]?\d+)?|___jb_tmp___)$/i;
 /** What Keepass2Android inserts before a document's extension for its draft. */
 const draftInfix = /\.tmp\.[0-9a-f]{8}(?=(\.[^./]*)?$)/;
+/** How scripts and libraries name a temporary file that keeps the document's extension. */
+const draftWord = /^tmp|(^|[^a-z])te?mp(?![a-z])/;
 /** An editor that deletes a document has already uploaded the draft, so the rename follows soon. */
 const deletedMsMax = 60_000;
 /** A drive creates the new file at once, and `sync` uploads it within a few seconds. */
@@ -189,7 +191,18 @@ function wasRemovedForSave(
 function mayBeEditorDraft(draft: string, document: string): boolean {
   const path = draft.slice(document.lastIndexOf("/") + 1);
   return staysInFolder(document, draft) &&
-    (!path.includes("/") || isTemporaryName(path));
+    (isTemporaryName(path) || !path.includes("/") && !isOtherDocument(path, document));
+}
+
+/**
+ * Whether a name belongs to another document of the same type, as `salaries.xlsx` does beside
+ * `budget.xlsx`. A draft has another extension, starts like its document, or says that it is one.
+ */
+function isOtherDocument(base: string, document: string): boolean {
+  const [, stem, extension] = /([^/]+)(\.[^./]+)$/.exec(document.toLowerCase()) ?? [];
+  const other = base.toLowerCase();
+  return stem !== undefined && extension !== undefined && other.endsWith(extension) &&
+    !other.startsWith(stem) && !draftWord.test(other);
 }
 
 function isTemporaryName(path: string): boolean {

@@ -62,6 +62,22 @@ Deno.test("an editor's save by rename keeps the document's ID", () =>
     }
   }));
 
+Deno.test("a file that is renamed over another document takes over neither its ID nor its links", () =>
+  withOffice(async (office) => {
+    const { bob } = office;
+    const drafts = ["budget-v2.csv", "Budget.new.csv", "tmpx7a.csv", "out-temp.csv", "sedA1b2C3"];
+    for (const [index, source] of [...drafts, "salaries.csv", "template.csv"].entries()) {
+      const [from, to] = [`bob/${index}/${source}`, `bob/${index}/budget.csv`];
+      await put(bob, { [to]: "public", [from]: "private" });
+      const expected = await idOf(bob, drafts.includes(source) ? to : from);
+      const link = await office.link(bob, { names: [to], follow: true });
+      await bob(`MOVE /dav/${from}`, { headers: { destination: `/dav/${to}` } });
+      assert.equal(await idOf(bob, to), expected, source);
+      const { text } = await office.stranger(`GET ${link.url}`);
+      assert.equal(text === "private", drafts.includes(source), `${source}: ${text}`);
+    }
+  }));
+
 Deno.test("a PUT with move=1 can be repeated, and changes nothing if its source has changed", () =>
   withOffice(async ({ bob }) => {
     const { cid: old } = (await bob("PUT /api/files/bob/a", { body: "old" })).json;

@@ -78,8 +78,11 @@ export function followWrite(
  */
 export function keepsTargetId({ files }: Model, { from, to }: Pair): boolean {
   const [original, target] = [files.get(from)?.present?.copyOf, files.get(to)];
+  // `b.txt` is no draft of `a.txt`, but `a copy.txt` may be.
+  const [, stem, extension] = /^(.*[^/])(\.\w+)$/.exec(to) ?? [];
+  const isOtherDocument = stem !== undefined && from.endsWith(extension) && !from.startsWith(stem);
   return target?.present !== undefined &&
-    (parentOf(from) === parentOf(to) ||
+    (parentOf(from) === parentOf(to) && !isOtherDocument ||
       original !== undefined && original.fileId === target.fileId);
 }
 
