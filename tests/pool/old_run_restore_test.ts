@@ -7,6 +7,7 @@ import { tombstoneAgeMs } from "../../shared/base/limits.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 import { operate } from "./backup_fixture.ts";
 import { LocalPool } from "./local_pool.ts";
 
@@ -29,43 +30,54 @@ async function restore(pool: LocalPool, { folder, ageMs, target = "vault" }): Pr
   return lines.join("\n");
 }
 
-Deno.test("a run that is older than tombstones gives its keys only to another pool", async () => {
-  await using pool = await LocalPool.start({ nodes: 2 });
-  const { send, run, read } = operate(pool);
-  const { folder } = pool;
-  await send("POST /api/access", { id: "program", secret: "a-long-chosen-secret", rights: "read" });
-  await send("PUT /api/files/plan", "the plan");
-  await run("backup --new-key --key-file key vault");
-  await run("backup plain");
-  await send("DELETE /api/access/program");
-  await send("DELETE /api/files/plan");
-  const old = await restore(pool, { folder, ageMs: tombstoneAgeMs });
-  assert.match(old, /skipped users, keys, links and settings/);
-  assert.doesNotMatch(old, /program/);
-  assert.equal(await read("plan"), "the plan");
-  assert.match(await restore(pool, { folder, ageMs: 0 }), /skipped .*program: deleted after/);
+simulatedTest(
+  "a run that is older than tombstones gives its keys only to another pool",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 3 });
+    const { send, run, read } = operate(pool);
+    const { folder } = pool;
+    await send("POST /api/access", {
+      id: "program",
+      secret: "a-long-chosen-secret",
+      rights: "read",
+    });
+    await send("PUT /api/files/plan", "the plan");
+    await run("backup --new-key --key-file key vault");
+    await run("backup plain");
+    await send("DELETE /api/access/program");
+    await send("DELETE /api/files/plan");
+    const old = await restore(pool, { folder, ageMs: tombstoneAgeMs });
+    assert.match(old, /skipped users, keys, links and settings/);
+    assert.doesNotMatch(old, /program/);
+    assert.equal(await read("plan"), "the plan");
+    assert.match(await restore(pool, { folder, ageMs: 0 }), /skipped .*program: deleted after/);
 
-  const assertSkipped = async () => {
-    for (const target of ["vault", "plain"]) {
-      assert.match(await restore(pool, { folder, ageMs: tombstoneAgeMs, target }), /skipped users/);
-    }
-  };
-  await assertSkipped();
-  // A forced removal gives the pool a new lineage.
-  const lineage = async () => (await pool.node(0).json("/api/status")).roster.lineage;
-  const before = await lineage();
-  pool.node(1).kill();
-  await until("the pool to be read-only", async () => {
-    const { writable } = await pool.node(0).json("/api/status");
-    return !writable && pool.node(0).look().nodes.some(({ state }) => state === "dead");
-  });
-  await run("forget --force n1");
-  assert.notEqual(await lineage(), before);
-  await until("writes", async () => (await pool.node(0).json("/api/status")).writable);
-  await assertSkipped();
+    const assertSkipped = async () => {
+      for (const target of ["vault", "plain"]) {
+        assert.match(
+          await restore(pool, { folder, ageMs: tombstoneAgeMs, target }),
+          /skipped users/,
+        );
+      }
+    };
+    await assertSkipped();
+    // A forced removal gives the pool a new lineage.
+    const lineage = async () => (await pool.node(0).json("/api/status")).roster.lineage;
+    const before = await lineage();
+    for (const index of [1, 2]) pool.node(index).kill();
+    await until("the pool to be read-only", async () => {
+      const { writable } = await pool.node(0).json("/api/status");
+      return !writable &&
+        pool.node(0).look().nodes.filter(({ state }) => state === "dead").length === 2;
+    });
+    for (const name of ["n1", "n2"]) await run(`forget --force ${name}`);
+    assert.notEqual(await lineage(), before);
+    await until("writes", async () => (await pool.node(0).json("/api/status")).writable);
+    await assertSkipped();
 
-  await using other = await LocalPool.start({ nodes: 1 });
-  assert.match(await restore(other, { folder, ageMs: tombstoneAgeMs }), /added .*program/);
-  const plain = await restore(other, { folder, ageMs: tombstoneAgeMs, target: "plain" });
-  assert.doesNotMatch(plain, /skipped users/);
-});
+    await using other = await LocalPool.start({ nodes: 1 });
+    assert.match(await restore(other, { folder, ageMs: tombstoneAgeMs }), /added .*program/);
+    const plain = await restore(other, { folder, ageMs: tombstoneAgeMs, target: "plain" });
+    assert.doesNotMatch(plain, /skipped users/);
+  },
+);
