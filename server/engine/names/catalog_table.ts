@@ -152,8 +152,24 @@ export function readWithVersions(
   page: NamePage,
 ): CatalogEntry[] {
   const rows = visibleRows(`SELECT ${columns} FROM catalog WHERE ${isKept}`);
-  return database.read<Row>(`${rows} LIMIT ?7`, ...pageParams(kind, page)).map(entryOf);
+  const found = database.read<Row>(`${rows} LIMIT ?7`, ...pageParams(kind, page)).map(entryOf);
+  // A damaged name that sorts after a range ends its scan, and hides all names behind it.
+  const { prefix, after = "", hidden = "" } = page;
+  const [[hiddenFrom, hiddenTo], end] = [rangeOf(hidden), afterPrefix(prefix)];
+  const before = found.filter(({ key }) => key.name < hiddenFrom);
+  const ranges = [[before, "", hiddenFrom], [found, hiddenTo, end]] as const;
+  for (const [read, from, to] of ranges.filter(([read]) => read.length < page.limit)) {
+    const last = read.at(-1)?.key.name ?? after;
+    const next = database.readOne<Row>(rowAfterRange, kind, prefix, last, from, to, end);
+    if (next !== undefined) assertIntact(next);
+  }
+  return found;
 }
+
+/** The row that ends a scan from the largest of ?2 to ?4 to the smaller of ?5 and ?6. */
+const rowAfterRange = `SELECT ${columns} FROM catalog NOT INDEXED
+  WHERE max(?2, ?3, ?4) < min(?5, ?6) AND (kind, name) >= (?1, max(?2, ?3, ?4))
+    AND (+kind <> ?1 OR +name >= min(?5, ?6)) ORDER BY kind, name LIMIT 1`;
 
 /** Live names of a kind in byte order. They have an index of their own. */
 export function readNamesOnly(database: Tables, kind: RecordKind, page: NamePage): string[] {

@@ -81,3 +81,18 @@ Deno.test("Catalog answers the same whether its disk is full or not, and saves a
     assert.deepEqual(answersOf(await disk.open(), names), answersOf(roomy, names));
   }
 });
+
+Deno.test("a listing of versions fails at the damaged name that ends its scan", async () => {
+  const page = { after: undefined, limit: 10, hidden: ".own/" };
+  for (const [prefix, next] of [["a/", "b/1"], ["", ".own/1"]]) {
+    const tables = tablesInMemory(catalogMigrations);
+    const database = tables as Database;
+    const catalog = await Catalog.open({ database, tombstoneAgeMs: Infinity, now: Date.now });
+    await catalog.merge(["#/1", ".own/1", "a/1", "b/1", "c/1"].map((name) => entry(name, 1)));
+    const list = (limit = 10) => catalog.withVersions("file", { ...page, prefix, limit });
+    assert.equal(list().length, prefix === "" ? 4 : 1);
+    await tables.write([{ sql: "UPDATE catalog SET sum = 2 WHERE name = ?", params: [next] }]);
+    assert.throws(() => list(), { code: "record_damaged" });
+    assert.equal(list(1).length, 1);
+  }
+});
