@@ -75,6 +75,34 @@ Deno.test("a link that a rename brings to another folder's trash counts as newer
     assert.deepEqual(unconfirmed, ["bob/final/prices"]);
   }));
 
+Deno.test("an older link counts for the versions and trash that were moved into its folder", () =>
+  withOffice(async ({ bob, link }) => {
+    await put(bob, { "bob/open/own": "old" });
+    await link(bob, { kind: "folder", names: ["bob/open/"] });
+    await moment();
+    await put(bob, { "bob/offer": "margin", "bob/d/plan": "margin", "bob/d/pay": "pay" });
+    const at = await moment();
+    await put(bob, { "bob/offer": "new", "bob/d/plan": "new", "bob/open/own": "new" });
+    await bob("DELETE /api/files/bob/d/pay");
+    await moment();
+    for (const [from, to] of [["offer", "open/draft"], ["open/draft", "open/offer"]]) {
+      await move(bob, `bob/${from}`, `bob/${to}`);
+    }
+    await move(bob, "bob/open/own", "bob/open/mine");
+    await move(bob, "bob/d/", "bob/open/d/");
+    await move(bob, "bob/open/", "bob/shown/");
+    for (const [name, count] of Object.entries({ offer: 1, "d/plan": 1, mine: 0 })) {
+      const { items } = (await bob(`GET /api/files/bob/shown/${name}?view=versions`)).json;
+      const query = `name=bob/shown/${name}&at=${items[0].replacedAt}`;
+      const { obstacles } = (await bob(`GET /api/trash/obstacles?${query}`)).json;
+      assert.equal(obstacles.length, count, name);
+    }
+    const undo = await bob("POST /api/undo", { body: { folder: "bob/shown/d", at } });
+    assert.match(undo.json.obstacles.join(), /shows the folder/);
+    const { unconfirmed } = (await bob("POST /api/trash?prefix=bob/shown/d/")).json;
+    assert.deepEqual(unconfirmed, ["bob/shown/d/pay"]);
+  }));
+
 Deno.test("a moved link counts as newer even if its files take the names of the deleted ones", () =>
   withOffice(async ({ bob, link }) => {
     await put(bob, { "bob/draft/prices": "public", "bob/final/prices": "secret" });

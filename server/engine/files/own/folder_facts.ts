@@ -1,6 +1,6 @@
 // Read-only questions about users' folders, answered regardless of the caller's permissions. A
 // rename must detect a target that its caller cannot list, and a key that may only upload must
-// learn that its bucket exists. No answer contains a CID, content or headers.
+// learn that its bucket exists. No answer contains a whole CID, content or headers.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
@@ -8,6 +8,8 @@ import { foldersOf } from "../../../../shared/files/lineage.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { isImplied, moveHeader } from "../../../../shared/files/file_labels.ts";
 import { isLocked } from "../../../../shared/files/object_lock.ts";
+import type { NameState } from "../../../../shared/files/timeline.ts";
+import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { systemClock } from "../../../platform/work/clock.ts";
 import type { FileInfo, Pool } from "../pool.ts";
 import { entryPages, filePages, openIfThere, requireWhole } from "../pool_reads.ts";
@@ -16,7 +18,7 @@ import type { Catalog } from "../../names/catalog.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 
-export type FactsCatalog = ScanPorts["catalog"] & Pick<Catalog, "settled" | "clock">;
+export type FactsCatalog = ScanPorts["catalog"] & Pick<Catalog, "settled" | "clock" | "getAny">;
 
 /** What a folder contains, as the target of a rename. */
 export interface FolderUsage {
@@ -67,6 +69,12 @@ export class FolderFacts {
   /** Whether the local catalog shows the file with this ID under this name. */
   async hasFile(name: string, { id }: { readonly id: string }): Promise<boolean> {
     return (await this.#pool.peek(name))?.id === id;
+  }
+
+  /** The states of a name in the local catalog, the present one first. */
+  timelineOf(name: string): readonly NameState[] {
+    const value = this.#catalog.getAny({ kind: "file", name })?.value;
+    return value === undefined ? [] : timelineOf(decodeEntry(value));
   }
 
   /** Whether a file or a folder has this name, which is given without a trailing slash. */

@@ -1,6 +1,7 @@
 // Whether restoring a deleted file or an earlier version would show it to more people. Whoever has
 // a permission or a key can already read both, but a folder link and public access show only
-// current files. So they count if they began after the file was deleted or replaced.
+// current files. So they count if they began, or the content was moved into their folder, after
+// the file was deleted or replaced.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
@@ -13,6 +14,9 @@ import type { Caller } from "../../../../shared/access/people/rights.ts";
 import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
 import { someObstacles } from "./folder_renames.ts";
 import type { FolderLinks } from "./folder_links.ts";
+import { allRenames } from "./rename_records.ts";
+import type { Lineage } from "../../../../shared/files/lineage.ts";
+import { type Moves, wasMovedIn } from "../../../../shared/jobs/folders/moved_in.ts";
 import type { SkippedFiles } from "./operation_kind.ts";
 import type { DeletedFile } from "../../files/pool.ts";
 import { folderOf } from "../../../../shared/base/name.ts";
@@ -25,6 +29,7 @@ export class RestoreAccess {
   readonly #ports: FolderPorts;
   readonly #attachments = new Map<string, Promise<readonly Attachment[]>>();
   #last: { readonly folder: string; readonly attached: Promise<Attachment[]> } | undefined;
+  #lineage: Promise<Lineage> | undefined;
 
   constructor(ports: FolderPorts) {
     this.#ports = ports;
@@ -50,9 +55,30 @@ export class RestoreAccess {
       const attached = this.#read(parent, (links) => links.to(parent));
       this.#last = { folder: parent, attached };
     }
-    return (await this.#last.attached)
-      .filter(({ folder, showsSince = 0 }) => showsSince > leftAt && composed.startsWith(folder))
+    const above = (await this.#last.attached).filter(({ folder }) => composed.startsWith(folder));
+    const timelineOf = (one: string) => this.#ports.own.facts.timelineOf(one);
+    return (await this.newTo(above, { name: composed, leftAt, timelineOf }))
       .map((item) => warningAbout(item, { caller: this.#ports.caller, effect: appliesWords }));
+  }
+
+  /**
+   * Selects the links and public access that never showed a content which left at a time. Without
+   * `timelineOf`, it follows only the renames of folders.
+   */
+  async newTo(
+    attached: readonly Attachment[],
+    { name, leftAt, timelineOf = () => [] }: Partial<Pick<Moves, "timelineOf">> & {
+      readonly name: string;
+      readonly leftAt: number;
+    },
+  ): Promise<Attachment[]> {
+    if (attached.every(({ showsSince }) => showsSince === undefined)) return [];
+    const moves = { lineage: await (this.#lineage ??= allRenames(this.#ports.own)), timelineOf };
+    return attached.filter(({ folder, showsSince }) =>
+      showsSince !== undefined &&
+      (showsSince > leftAt ||
+        name.startsWith(folder) && wasMovedIn(moves, { name, folder, leftAt }))
+    );
   }
 
   /** Includes paused access, because the restore may resume it. */

@@ -181,8 +181,8 @@ export class RestoreChecks {
     const place = file.keptBy?.name ?? departure ?? past.currentName(name);
     (await this.#gained({ from: place, to: name })).forEach(note);
     // Whoever has a permission can read the trash and earlier versions, but a link cannot.
-    (await this.#attachedTo(name, this.#renames))
-      .filter(({ showsSince = 0 }) => showsSince > past.at).forEach(note);
+    const attached = await this.#attachedTo(name, this.#renames);
+    (await this.#access.newTo(attached, { name, leftAt: past.at })).forEach(note);
   }
 
   /** What would newly open or expire a file that goes from one name to another. */
