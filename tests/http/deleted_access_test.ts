@@ -193,6 +193,23 @@ officeTest(
   },
 );
 
+officeTest("a key that a revocation has paused follows a rename", async (office) => {
+  const { admin, order, ports: { own } } = office;
+  await put(admin, { "site/old/a": "a" });
+  const key = await order("POST /api/access", {
+    grants: [{ prefix: "site/old/", actions: ["read"] }],
+  });
+  const { sealed } = (await own.get(chosenKeys, key.id)).value;
+  const seal = (sealed) =>
+    own.change(chosenKeys, { id: key.id, edit: (stored) => ({ ...stored, sealed }) });
+  await seal([]);
+  await move(admin, "site/old/", "site/new/");
+  await seal(sealed);
+  await put(admin, { "site/old/private": "private" });
+  assert.equal(await readsByS3(office, "site/new/a", key), true);
+  assert.equal(await readsByS3(office, "site/old/private", key), false);
+});
+
 officeTest("a deletion pauses keys that are outdated, or have no record", async (office) => {
   const { admin, order, ports: { own } } = office;
   await put(admin, { "site/a": "a" });
