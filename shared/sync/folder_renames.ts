@@ -94,7 +94,8 @@ export function renameKeys<Value>(entries: Map<string, Value>, rename: FolderRen
 
 /**
  * Some disks have no stable identities, and earlier releases recorded none. There, a missing folder
- * counts as renamed if one new folder has most of its files under the same paths.
+ * counts as renamed if one new folder has most of its files under the same paths. If such a file
+ * has kept its inode, the folder must have kept its own too.
  */
 export function renamesByContent(
   missing: ReadonlySet<string>,
@@ -111,6 +112,7 @@ export function renamesByContent(
     ({ key }) => key,
   );
   const tallies = new Map<string, { files: number; readonly votes: Map<string, number> }>();
+  const withStableInodes = new Set<string>();
   for (const [name, base] of common) {
     const sources = isFolder(name) ? [] : foldersAbove(name).filter((one) => missing.has(one));
     for (const from of sources) {
@@ -121,7 +123,9 @@ export function renamesByContent(
       const twins = keysOf(name, base).flatMap((key) => arrived.get(key)?.slice(0, twinsMax) ?? []);
       for (const twin of new Set(twins.map((one) => one.name))) {
         const to = twin.slice(0, -path.length);
-        if (twin.endsWith(`/${path}`)) tally.votes.set(to, (tally.votes.get(to) ?? 0) + 1);
+        if (!twin.endsWith(`/${path}`)) continue;
+        tally.votes.set(to, (tally.votes.get(to) ?? 0) + 1);
+        if (base.inode && here.get(twin)?.inode === base.inode) withStableInodes.add(to);
       }
     }
   }
@@ -130,7 +134,9 @@ export function renamesByContent(
     const [to, ...copies] = [...votes].flatMap(([name, count]) => count > files / 2 ? [name] : []);
     if (to === undefined || copies.length > 0 || old.has(to)) return [];
     const [known, found] = [folders.get(from), here.get(to)];
-    const isOther = known?.born && known.born !== found?.born;
+    const isOther = known?.born
+      ? known.born !== found?.born
+      : withStableInodes.has(to) && known?.inode && found?.inode && known.inode !== found.inode;
     return isOther ? [] : [{ from, to }];
   });
 }
