@@ -94,7 +94,7 @@ export function capacityOf(
   return Math.min(capacity, report?.diskFull ? used : report?.diskCapacity ?? Infinity);
 }
 
-/** Divides each disk's free space among its members, in proportion to what each could still take. */
+/** Divides each disk's free space among its members, in proportion to what each could take. */
 export function withSharedDisks<Node extends Pick<MemberFacts, "capacity" | "used" | "report">>(
   members: readonly Node[],
 ): Node[] {
