@@ -1,11 +1,17 @@
 // The gateway as a process: flags, signals, output, exit code (0 stopped, 1 failed, 2 refused to
 // start). Its folder under data/gateway/ has a lock file, by which the command line finds it.
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { withoutSecrets } from "../../../shared/base/visible.ts";
 import { type Config, httpsUrlOf, publicUrlOf, takeFlags } from "../launch/config.ts";
-import { type FolderHolder, holdersIn, lockFolder } from "../../platform/disk/folder_lock.ts";
+import {
+  type FolderHolder,
+  foldersIn,
+  holdersIn,
+  lockFolder,
+} from "../../platform/disk/folder_lock.ts";
+import { hasRetiredSecret } from "../../platform/disk/pool_secret.ts";
 import { readSecret, writeSecret } from "../../platform/disk/secret_file.ts";
 import { lineHint } from "../../api/line/line_address.ts";
 import { version } from "../../../shared/base/version.ts";
@@ -211,7 +217,11 @@ async function tokensOf(
   holders: readonly FolderHolder[],
 ): Promise<string[]> {
   const ours = holders.filter(({ http }) => http !== null && nodes.includes(new URL(http).origin));
-  const tokens = await Promise.all(ours.map(({ folder }) => readSecret(folder, "token")));
+  const tokens = await Promise.all(ours.map(async ({ folder }) => {
+    // A revoked node of a cluster still runs, and must not lead the gateway away from the pool.
+    const isRetired = await hasRetiredSecret(folder, await foldersIn(dirname(folder)));
+    return isRetired ? undefined : await readSecret(folder, "token");
+  }));
   return tokens.filter((token) => token !== undefined);
 }
 
