@@ -35,11 +35,11 @@ export function wasMovedIn(
       .filter(({ to, movedAt }) => movedAt > leftAt && foldersOf(name).includes(to))
       .map(({ from, to }) => ({ from: to, to: from }))
       .map((back) => ({ name: renamed(name, back), folder: renamed(folder, back) }));
-    withFolders.forEach(add);
     const states = timelineOf(name);
-    // The content ended under this name, so the files that arrived later did not bring it.
-    if (states.some(({ from }) => from === leftAt)) continue;
-    for (const { other = name, from } of states.filter(isArrival)) {
+    // Such content came neither with a later file, nor from a merged folder that lacked its name.
+    const hasEndedHere = states.some(({ from }) => from === leftAt);
+    withFolders.filter((one) => !hasEndedHere || timelineOf(one.name).length > 0).forEach(add);
+    for (const { other = name, from } of hasEndedHere ? [] : states.filter(isArrival)) {
       if (from <= leftAt || withFolders.some((one) => one.name === other)) continue;
       add({ name: other, folder });
     }

@@ -329,7 +329,7 @@ function withoutConfirmation(model: Model, name: string): Outcome {
     kind === "link" && folder !== undefined && name.startsWith(folder)
   );
   if (links.length === 0 && !model.buckets.get(topOf(name))?.isPublic) return "done";
-  // Trash that has moved, and kept versions, may be restored without a warning.
+  // The model does not follow the audience of trash that has moved. Kept versions have none.
   if (deletion === undefined || hasMarker) return "either";
   const isNew = (id: string) => !deletion.audience.includes(id);
   // A link whose creator has regained access is not new.
