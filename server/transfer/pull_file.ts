@@ -38,7 +38,7 @@ export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
   readonly progress: Progress;
   readonly claims: Claims;
   readonly decrypt?: DecryptWith | undefined;
-  /** The verified content of `file`, if the caller has fetched it. */
+  /** The verified content of `file` as it is stored, if the caller has fetched it. */
   readonly fetched?: Uint8Array | undefined;
   /** If given, the download must leave a reserve on the disk. */
   readonly space?: SpaceBudget | undefined;
@@ -149,7 +149,9 @@ async function fillPart(
   const isSmall = pace !== undefined && !copy && file.size - from <= pace.rangeBytes;
   if (isSmall) await pace.admit(file.size - from);
   let [kept, counted] = [0, 0];
-  const content = fetched ? wholeOf(file, fetched) : await context.client.files.get(file.name, {
+  context.signal.throwIfAborted();
+  const whole = fetched && decrypt ? await context.client.files.decrypt(fetched, decrypt) : fetched;
+  const content = whole ? wholeOf(file, whole) : await context.client.files.get(file.name, {
     pace: isSmall ? undefined : pace,
     old: copy ? copyOf(copy) : undefined,
     onProgress: (state) => kept = state.kept ?? 0,
@@ -187,10 +189,10 @@ async function fillPart(
 }
 
 function wholeOf(
-  { cid, size }: KnownFile,
+  { cid }: KnownFile,
   bytes: Uint8Array,
 ): Omit<FileContent, "bytes" | "text" | "type"> {
-  const body = streamOf(only(bytes));
+  const [body, size] = [streamOf(only(bytes)), bytes.length];
   return { cid, size, start: 0, end: size, stale: false, copiesUnknown: false, body };
 }
 

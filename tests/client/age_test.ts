@@ -9,29 +9,14 @@ import { nativePrimitives } from "../../server/command/native_primitives.ts";
 import { Keyring } from "../../web/client/keyring.ts";
 import { portablePrimitives } from "../../web/client/primitives.ts";
 import { needing } from "../gate/needs.ts";
-import {
-  type DecryptWith,
-  encryptedBody,
-  headerLength,
-  openSealed,
-} from "../../web/client/encryption.ts";
+import { decryptWhole, type DecryptWith, encryptedBody } from "../../web/client/encryption.ts";
 import { bodyOf, bytesIn } from "../../web/client/sent_body.ts";
 import { run } from "./client_package.ts";
 import { identity, recipient } from "./encryption_cases.ts";
 import { madeBytes } from "./test_case.ts";
 
-async function decrypted(
-  bytes: Uint8Array,
-  keys: DecryptWith,
-  keyring = new Keyring(),
-): Promise<Uint8Array> {
-  const header = headerLength(bytes);
-  if (header === undefined) throw new Error("the header has no end");
-  const sealed = await openSealed(bytes, { header, size: bytes.length, keys, keyring });
-  const whole = { start: 0, end: sealed.size };
-  const { start, end } = sealed.chunksOf(whole);
-  const chunks = ReadableStream.from([bytes.subarray(start, end)]);
-  return await bytesIn(ReadableStream.from(sealed.decrypt(chunks, whole)));
+function decrypted(bytes: Uint8Array, keys: DecryptWith, keyring = new Keyring()) {
+  return decryptWhole(bytes, { keys, keyring });
 }
 
 Deno.test({

@@ -39,6 +39,9 @@ export const encryptionCases: readonly ClientTest[] = [
         await (await files.get("sealed/700000", { decrypt, start: 300_000, end: 300_010 })).bytes();
       });
       same(fetched, 65_536 + 65_552, "the beginning and one chunk");
+      const opened = await files.get("sealed/700000", { decrypt });
+      await files.put("sealed/700000", "replaced");
+      same(await opened.bytes(), whole, "the version that was opened");
       same(await codeOf(files.get("sealed/1", { decrypt, start: 1 })), "range_unsatisfiable");
       await files.put("sealed/not", "plain");
       same(await codeOf(files.get("sealed/not", { decrypt })), "cannot_decrypt");

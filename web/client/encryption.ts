@@ -10,7 +10,8 @@
 
 import { hkdf } from "@noble/hashes/hkdf.js";
 import { sha256 } from "@noble/hashes/sha2.js";
-import { Decrypter, Encrypter } from "age-encryption";
+import { Encrypter } from "age-encryption";
+import { joined, only } from "../../shared/base/bytes.ts";
 import { messageOf, SkyringError } from "../../shared/base/errors.ts";
 import { isUnmatched, Keyring } from "./keyring.ts";
 import type { Primitives } from "./primitives.ts";
@@ -106,15 +107,20 @@ export interface SealedFile {
   decrypt(chunks: AsyncIterable<Uint8Array>, plain: Span): AsyncGenerator<Uint8Array>;
 }
 
-/** The length of a header, if `bytes` has all of it. @throws {SkyringError} cannot_decrypt */
-export function headerLength(bytes: Uint8Array): number | undefined {
-  const text = new TextDecoder("latin1").decode(bytes);
-  if (!text.startsWith("age-encryption.org/v1\n")) {
-    throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file is not encrypted with age");
-  }
-  const last = text.indexOf("\n--- ") + 1;
-  const end = last === 0 ? -1 : text.indexOf("\n", last);
-  return end === -1 || bytes.length < end + 1 + nonceBytes ? undefined : end + 1;
+/** What opens files. */
+interface Opener {
+  readonly keys: DecryptWith;
+  readonly keyring: Keyring;
+}
+
+/** Decrypts a file that is in memory. @throws {SkyringError} cannot_decrypt */
+export async function decryptWhole(bytes: Uint8Array, opener: Opener): Promise<Uint8Array> {
+  const sealed = await openSealed(bytes, { ...opener, size: bytes.length });
+  const whole = { start: 0, end: sealed.size };
+  const pieces: Uint8Array[] = [];
+  const chunks = only(bytes.subarray(sealed.chunksOf(whole).start));
+  for await (const piece of sealed.decrypt(chunks, whole)) pieces.push(piece);
+  return joined(pieces);
 }
 
 /**
@@ -123,13 +129,9 @@ export function headerLength(bytes: Uint8Array): number | undefined {
  */
 export async function openSealed(
   beginning: Uint8Array,
-  { header, size, keys, keyring = new Keyring() }: {
-    readonly header: number;
-    readonly size: number;
-    readonly keys: DecryptWith;
-    readonly keyring?: Keyring;
-  },
+  { size, keys, keyring }: Opener & { readonly size: number },
 ): Promise<SealedFile> {
+  const header = headerLength(beginning);
   const fileKey = await fileKeyOf(beginning.subarray(0, header), { keys, keyring });
   const { primitives } = keyring;
   const first = header + nonceBytes;
@@ -164,18 +166,24 @@ export async function openSealed(
   };
 }
 
+function headerLength(bytes: Uint8Array): number {
+  const text = new TextDecoder("latin1").decode(bytes);
+  if (!text.startsWith("age-encryption.org/v1\n")) {
+    throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file is not encrypted with age");
+  }
+  const last = text.indexOf("\n--- ") + 1;
+  const end = last === 0 ? 0 : text.indexOf("\n", last) + 1;
+  if (end > 0 && bytes.length >= end + nonceBytes) return end;
+  throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file's header is incomplete");
+}
+
 async function fileKeyOf(
   header: Uint8Array,
-  { keys: { passphrase, identities = [] }, keyring }: {
-    readonly keys: DecryptWith;
-    readonly keyring: Keyring;
-  },
+  { keys: { passphrase, identities = [] }, keyring }: Opener,
 ): Promise<Uint8Array> {
-  const decrypter = new Decrypter();
   try {
     const derived = passphrase === undefined ? [] : await keyring.identitiesOf(passphrase, header);
-    for (const identity of [...derived, ...identities]) decrypter.addIdentity(identity);
-    return await decrypter.decryptHeader(header);
+    return await keyring.decrypterOf([...derived, ...identities]).decryptHeader(header);
   } catch (cause) {
     const isWrongKey = isUnmatched(cause);
     const text = `Cannot decrypt: ${isWrongKey ? "wrong passphrase or key" : messageOf(cause)}`;
@@ -215,9 +223,13 @@ async function* rowsOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   for await (let piece of pieces) {
     while (piece.length > 0) {
       const taken = piece.subarray(0, sealedBytes - length);
+      piece = piece.subarray(taken.length);
+      if (taken.length === sealedBytes) {
+        yield taken;
+        continue;
+      }
       row.set(taken, length);
       length += taken.length;
-      piece = piece.subarray(taken.length);
       if (length === sealedBytes) {
         yield row;
         length = 0;

@@ -2,13 +2,13 @@
 
 import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
 import { only } from "../../shared/base/bytes.ts";
-import { SkyringError } from "../../shared/base/errors.ts";
+import { isSkyringError, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { streamOf } from "../../shared/peer/byte_stream.ts";
 import { pathFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { changedDownload, type OldCopy } from "./changed_leaves.ts";
 import { checkedDownload, verifiedSize } from "./checked_download.ts";
-import { downloadedBytes, type DownloadPace, type Part } from "./download.ts";
+import { type Download, downloadedBytes, type DownloadPace, type Part } from "./download.ts";
 import type { DecryptWith } from "./encryption.ts";
 import { type Doubts, doubtsOf } from "./file_info.ts";
 import type { Keyring } from "./keyring.ts";
@@ -84,8 +84,7 @@ export async function openFile(
   }
   if (cid !== undefined) headers["if-range"] = `"${cid}"`;
   const params = { name };
-  const chosen = versionId === undefined ? { at } : { "version-id": versionId };
-  const path = pathFor(fileApi.getFile, { params, query: chosen });
+  const path = pathOf(name, options);
   const method = usesRanges ? "HEAD" : "GET";
   const answer = await connection.ask(method, path, { ...call, headers });
   const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
@@ -118,31 +117,44 @@ export async function openDecrypted(
     readonly keyring: Keyring;
   },
 ): Promise<FileContent> {
-  const { headerLength, openSealed } = await import("./encryption.ts");
+  const { openSealed } = await import("./encryption.ts");
   // The encryption also shows whether somebody has changed the bytes.
   const file = await openFile(connection, name, { ...call, end: beginningBytes, verify: false });
   const head = await file.bytes();
-  const header = headerLength(head);
-  if (header === undefined) {
-    throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file's header is incomplete");
-  }
-  const sealed = await openSealed(head, { header, size: file.size, keys: decrypt, keyring });
+  const sealed = await openSealed(head, { size: file.size, keys: decrypt, keyring });
   const { size } = sealed;
   const isOther = cid !== undefined && cid !== file.cid;
   const part = partIn(size, isOther ? {} : { start, end });
   const chunks = sealed.chunksOf(part);
   const source = chunks.end <= head.length
     ? only(head.subarray(chunks.start, chunks.end))
-    : downloadedBytes(connection, undefined, {
+    : rangeOf(connection, pathOf(name, call), {
       ...call,
       cid: file.cid,
       part: { ...chunks, size: file.size },
-      onProgress: undefined,
     });
   const total = part.end - part.start;
   const plain = counted(sealed.decrypt(source, part), (done) => onProgress?.({ done, total }));
   const { type, stale, copiesUnknown } = file;
   return contentOf(streamOf(plain), { ...part, cid: file.cid, type, stale, copiesUnknown });
+}
+
+function pathOf(name: string, { versionId, at }: GetOptions): string {
+  const query = versionId === undefined ? { at } : { "version-id": versionId };
+  return pathFor(fileApi.getFile, { params: { name }, query });
+}
+
+/** Reads by name if that still has the content, because a node hashes what it serves by CID. */
+async function* rangeOf(
+  connection: Connection,
+  path: string,
+  { cid, part, ...call }: CallOptions & Pick<Download, "cid" | "part">,
+): AsyncGenerator<Uint8Array> {
+  const headers = { range: `bytes=${part.start}-${part.end - 1}`, "if-range": `"${cid}"` };
+  const asked = connection.ask("GET", path, { ...call, headers, patienceMs: 0 });
+  const answer = await undefinedIf(isSkyringError, asked);
+  const first = answer?.status === 206 ? answer : void await answer?.body?.cancel();
+  yield* downloadedBytes(connection, first, { ...call, cid, part });
 }
 
 /** HTTP answers an invalid range with the whole file. @throws {SkyringError} bad_request */

@@ -49,7 +49,7 @@ export interface PutOptions extends WriteOptions {
   readonly encrypt?: EncryptFor | undefined;
   /**
    * Lets bytes of up to 256 KiB share a request with other such calls that wait at the same time,
-   * which is much faster for many files. It does nothing with `encrypt` or `signal`.
+   * which is much faster for many files. It does nothing with `signal`.
    */
   readonly batch?: boolean | undefined;
   /** Called just before the request that stores the file. It cancels the upload by throwing. */

@@ -33,13 +33,14 @@ import {
   type WriteOptions,
 } from "./file_writes.ts";
 import { moveAtNode, type Moved, moveEach, type MoveOptions } from "./folder_moves.ts";
+import type { DecryptWith } from "./encryption.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { KeptVersions } from "./kept_versions.ts";
 import type { Keyring } from "./keyring.ts";
 import { pagesOf } from "./pages.ts";
 import { type PastVersions, readVersions } from "./past_files.ts";
 import type { Primitives } from "./primitives.ts";
-import { bodyOf, bytesOfPiece, type Content, typeOfContent } from "./sent_body.ts";
+import { bodyOf, bytesIn, bytesOfPiece, type Content, typeOfContent } from "./sent_body.ts";
 import { Trash } from "./trash.ts";
 import { Undo } from "./undo.ts";
 import { batchedBytesMax } from "./upload_batches.ts";
@@ -118,7 +119,7 @@ export class Files {
   async put(name: string, content: Content, options: PutOptions = {}): Promise<FileInfo> {
     const { size, chunkSize, onProgress, encrypt, partBytes, resume, mtime } = options;
     const plain = bodyOf(content, size);
-    const body = encrypt === undefined
+    let body = encrypt === undefined
       ? plain
       : await (await import("./encryption.ts")).encryptedBody(plain, {
         to: encrypt,
@@ -128,8 +129,10 @@ export class Files {
     const isOpen = encrypt === undefined && this.#nameSecret === undefined;
     const type = options.type ?? (isOpen ? typeOfContent(content) : undefined);
     const needs = options.type === undefined ? undefined : typeNeed;
-    const bytes = options.batch && !encrypt && !needs && !options.signal && bytesOfPiece(content);
-    const batched = bytes && bytes.length <= batchedBytesMax ? bytes : undefined;
+    const bytes = options.batch && !needs && !options.signal && bytesOfPiece(content);
+    let batched = bytes && bytes.length <= batchedBytesMax ? bytes : undefined;
+    // If the batch fails, the same ciphertext is sent again under the same idempotency key.
+    if (batched && encrypt) body = bodyOf(batched = await bytesIn(body.open()));
     const key = resume && !encrypt ? `at ${mtime}` : undefined;
     const answer = await this.#write(name, options, {
       query: { "chunk-size": chunkSize, type },
@@ -165,6 +168,12 @@ export class Files {
     if (decrypt === undefined) return await openFile(this.#connection, stored, options);
     const keyring = await this.#keys();
     return await openDecrypted(this.#connection, stored, { ...options, decrypt, keyring });
+  }
+
+  /** Decrypts a whole file that the caller has fetched. @internal */
+  async decrypt(sealed: Uint8Array, keys: DecryptWith): Promise<Uint8Array> {
+    const { decryptWhole } = await import("./encryption.ts");
+    return await decryptWhole(sealed, { keys, keyring: await this.#keys() });
   }
 
   /**

@@ -39,7 +39,7 @@ const [saltBytes, wrappedKeyBytes] = [16, 32];
 const unlockedMax = 1_000;
 
 interface KeyPair {
-  readonly identity: string;
+  readonly recipient: string;
   readonly protectedKey: Uint8Array;
 }
 
@@ -51,6 +51,7 @@ export class Keyring {
   /** Identities by protected key and passphrase; undefined for a wrong passphrase. */
   readonly #unlocked = new RecentMap<string, Promise<string | undefined>>(unlockedMax);
   #lastDerivation: Promise<unknown> = Promise.resolve();
+  #last: { identities: readonly (Identity | string)[]; decrypter: Decrypter } | undefined;
 
   constructor(primitives: Primitives = portablePrimitives) {
     this.primitives = primitives;
@@ -70,9 +71,9 @@ export class Keyring {
    */
   async keyPairOf(passphrase: string): Promise<[string, Recipient]> {
     const create = () => this.#create(passphrase);
-    const { identity, protectedKey } = await remembered(this.#current, passphrase, create);
+    const { recipient, protectedKey } = await remembered(this.#current, passphrase, create);
     const carrier = { wrapFileKey: () => [new Stanza([keyStanza], protectedKey)] };
-    return [await identityToRecipient(identity), carrier];
+    return [recipient, carrier];
   }
 
   /**
@@ -87,11 +88,27 @@ export class Keyring {
     return identity === undefined ? [] : [identity];
   }
 
+  /**
+   * A decrypter with these identities. It is reused, because adding a private key computes the
+   * public one, which is a third of the work of opening a file.
+   * @internal
+   */
+  decrypterOf(identities: readonly (Identity | string)[]): Decrypter {
+    const last = this.#last;
+    const isSame = last?.identities.length === identities.length &&
+      last.identities.every((one, at) => one === identities[at]);
+    if (isSame) return last.decrypter;
+    const decrypter = new Decrypter();
+    for (const identity of identities) decrypter.addIdentity(identity);
+    this.#last = { identities, decrypter };
+    return decrypter;
+  }
+
   async #create(passphrase: string): Promise<KeyPair> {
     const identity = await generateX25519Identity();
     const encrypter = new Encrypter();
     encrypter.addRecipient(this.#recipientOf(passphrase, () => saltOf(identity)));
-    return { identity, protectedKey: await encrypter.encrypt(`${keyComment}${identity}\n`) };
+    return await pairOf(identity, await encrypter.encrypt(`${keyComment}${identity}\n`));
   }
 
   async #unlock(protectedKey: Uint8Array, passphrase: string): Promise<string | undefined> {
@@ -100,9 +117,8 @@ export class Keyring {
     try {
       const identity = (await decrypter.decrypt(protectedKey, "text")).replace(keyComment, "")
         .trim();
-      const pair = { identity, protectedKey };
-      if (!this.#current.has(passphrase) && hasOwnSalt(pair)) {
-        this.#current.set(passphrase, Promise.resolve(pair));
+      if (!this.#current.has(passphrase) && hasOwnSalt(identity, protectedKey)) {
+        this.#current.set(passphrase, pairOf(identity, protectedKey));
       }
       return identity;
     } catch (error) {
@@ -147,11 +163,15 @@ export class Keyring {
   }
 }
 
+async function pairOf(identity: string, protectedKey: Uint8Array): Promise<KeyPair> {
+  return { recipient: await identityToRecipient(identity), protectedKey };
+}
+
 function saltOf(identity: string): Uint8Array {
   return sha256(fromString(`${keyStanza}\n${identity}`)).subarray(0, saltBytes);
 }
 
-function hasOwnSalt({ identity, protectedKey }: KeyPair): boolean {
+function hasOwnSalt(identity: string, protectedKey: Uint8Array): boolean {
   const [, stanza] = toString(protectedKey, "ascii").split("\n", 2);
   return stanza === `-> scrypt ${toString(saltOf(identity), "base64")} ${workFactor.usual}`;
 }

@@ -145,13 +145,15 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
     terminal: { ...terminal, quiet },
   });
   // Only a read by name can confirm the versions in a doubtful list.
-  const isUsed = targets.length > 1 && doubted.size === 0 && !decryptionOf(command);
+  const isUsed = targets.length > 1 && doubted.size === 0;
   const small = new SmallFiles(command.client, { isUsed });
+  const context = transferContextOf(command);
+  const decrypt = targets.length > 0 ? decryptionOf(command) : undefined;
   const work = async (wanted: Wanted) => {
     const onAnswer = ({ stale }: Doubts) => void (stale && doubted.add(wanted.name));
-    const options = { ...wanted, progress, claims, root, onAnswer };
+    const options = { ...wanted, progress, claims, root, decrypt, onAnswer };
     pulled.push(
-      await small.pull(wanted.file, (fetched) => download(command, { ...options, fetched })),
+      await small.pull(wanted.file, (fetched) => pullFile(context, { ...options, fetched })),
     );
     progress.label(label());
   };

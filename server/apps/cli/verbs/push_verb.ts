@@ -79,8 +79,9 @@ async function push(command: Command<PushFlags>): Promise<void> {
   let failed: readonly FailedFile[] = [];
   let [unsent, keptBytes] = [0, 0];
   const grown = new Set<string>();
-  const isBatched = ({ deed }: Task) =>
-    deed === "send" && tasks.length > 1 && encrypt === undefined;
+  // Files that each wait for a key derivation are never ready at the same time.
+  const derivesEach = encrypt !== undefined && "passphrase" in encrypt && !encrypt.keyPair;
+  const isBatched = ({ deed }: Task) => deed === "send" && tasks.length > 1 && !derivesEach;
   const context = transferContextOf(command);
   const work = async (task: Task) => {
     const onGrown = () => void grown.add(task.name);

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { hashBlock } from "../../../../../../server/engine/blocks/block_hash.ts";
 import { cidOfDigest } from "../../../../../../shared/blocks/cid.ts";
+import { identity, recipient } from "../../../../../client/encryption_cases.ts";
 import { type Forge, withVerbs } from "../verb_bench.ts";
 
 /** Names and texts of all files below a folder. */
@@ -143,6 +144,26 @@ Deno.test("pull -r fetches small files together, and by name if the batch is wro
     await run("pull", "-r", "dir", "again");
     assert.deepEqual(await textsIn(join(folder, "again")), files);
   }, forge);
+});
+
+Deno.test("encrypted small files share requests in both directions", async () => {
+  let requests = 0;
+  await withVerbs(async ({ folder, store, run }) => {
+    const files = Object.fromEntries(Array.from({ length: 60 }, (_, at) => [at, "x".repeat(at)]));
+    Deno.mkdirSync(join(folder, "dir"));
+    for (const [name, text] of Object.entries(files)) {
+      Deno.writeTextFileSync(join(folder, "dir", name), text);
+    }
+    Deno.writeTextFileSync(join(folder, "key"), identity);
+    await run("upload", "-r", "--encrypt", "--to", recipient, "dir");
+    // How many files are ready for the same batch depends on timing.
+    assert.ok(requests < 60, `${requests}`);
+    requests = 0;
+    await store("dir/plain", "not encrypted");
+    await assert.rejects(run("download", "-r", "--identity", "key", "dir", "back"), /1 of 61/);
+    assert.deepEqual(await textsIn(join(folder, "back")), files);
+    assert.ok(requests < 10, `${requests}`);
+  }, () => void requests++);
 });
 
 Deno.test("pull -r fetches small files by name behind a proxy that allows no batch", async () => {
