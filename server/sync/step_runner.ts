@@ -13,6 +13,7 @@ import { ReaderGone } from "../command/terminal.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
 import { entryAt, reasonOf } from "../transfer/local/local_entry.ts";
 import { usableBytes } from "../transfer/local/space_budget.ts";
+import { BatchedDownloads } from "./batched_downloads.ts";
 import { recordPlan } from "./interrupted_steps.ts";
 import { DownloadSources } from "./local_content.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -89,15 +90,15 @@ export async function runSteps(
   const planned = sized.toSorted((a, b) => a.turn - b.turn);
   const keepForRecovery = recordPlan(pass, planned, { survey, isNested, operation, flushes });
   using log = openTransferLog(root, { operation, state: pass.state });
-  const work = async (step: Step) => {
+  const work = async (step: Step, fetched?: Uint8Array) => {
     // Downloads do not wait for the check for folder renames, which would stall them for a round
-    // trip every second. A download fails by itself if its name no longer has the planned content.
+    // trip every second. A download by name fails if the name no longer has the planned content.
     if (await pass.remote.hasNewRenames({ waits: step.deed !== "pull" })) return;
     const attempt = (attempts.get(step.name) ?? 0) + 1;
     attempts.set(step.name, attempt);
     log.start(step);
     try {
-      const change = await carryOut(round, step);
+      const change = await carryOut(round, { ...step, fetched });
       log.add(step);
       pass.failures.delete(step.name);
       if (change === undefined) return;
@@ -140,22 +141,24 @@ async function runTurns(
   round: Round,
   planned: readonly (Step & { readonly size: number; readonly turn: number })[],
   { work, openLane }: {
-    readonly work: (step: Step) => Promise<void>;
+    readonly work: (step: Step, fetched?: Uint8Array) => Promise<void>;
     readonly openLane: () => (() => Promise<void>) | undefined;
   },
 ): Promise<void> {
+  const downloads = new BatchedDownloads(round, planned);
   for (const [turn, some] of Map.groupBy(planned, ({ turn }) => turn)) {
     const { size } = round.created;
     createFolders(round, some);
     if (round.created.size > size) round.commit();
     // A folder is deleted after the folders in it.
     const ordered = some[0]?.deed.startsWith("delete") ? some.toReversed() : some;
-    const isBatched = ({ deed }: Step) => deed === "push";
+    const isBatched = (step: Step) => step.deed === "push" || downloads.includes(step);
+    const run = (step: Step) => downloads.run(step, work);
     const { signal } = round.context;
     const closeLane = turn === transferTurn ? openLane() : undefined;
     // Otherwise a few large files would take all transfer slots ahead of the small ones.
     if (closeLane) ordered.sort((a, b) => Math.floor(a.size / MiB) - Math.floor(b.size / MiB));
-    const failed = await transferEach(ordered, { work, signal, isAlone: false, isBatched })
+    const failed = await transferEach(ordered, { work: run, signal, isAlone: false, isBatched })
       .finally(closeLane);
     const gone = failed.find(({ error }) => error instanceof ReaderGone);
     if (gone !== undefined) throw gone.error;

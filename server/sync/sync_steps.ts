@@ -29,7 +29,7 @@ import { setAttributes, setMode } from "../transfer/local/local_files.ts";
 import type { Claims } from "../transfer/local/part_file.ts";
 import { listIgnored } from "../transfer/local/pattern_changes.ts";
 import type { Progress } from "../command/progress.ts";
-import { pullFile } from "../transfer/pull_file.ts";
+import { pullFile, type PullOptions } from "../transfer/pull_file.ts";
 import { pushFile, pushLatest } from "../transfer/push_file.ts";
 import { requireContent } from "../transfer/same_content.ts";
 import { type DownloadSources, syncedCidOf } from "./local_content.ts";
@@ -111,12 +111,17 @@ export function noteSettled(
 }
 
 /** Carries out one step. @returns what to report, if anything */
-export async function carryOut(round: Round, step: Step): Promise<SyncChange | undefined> {
+export async function carryOut(
+  round: Round,
+  { fetched, ...step }: Step & Pick<PullOptions, "fetched">,
+): Promise<SyncChange | undefined> {
   const { deed, name, from = name } = step;
   requireSameFolders(round, name);
   if (from !== name) requireSameFolders(round, from);
   if (deed === "push") return { text: `uploaded ${name}`, transfer: await push(round, name) };
-  if (deed === "pull") return { text: `downloaded ${name}`, transfer: await pull(round, name) };
+  if (deed === "pull") {
+    return { text: `downloaded ${name}`, transfer: await pull(round, name, { fetched }) };
+  }
   const text = await rearrange(round, { ...step, deed });
   return text === undefined ? undefined : { text };
 }
@@ -323,7 +328,9 @@ async function push(round: Round, name: string): Promise<Transfer> {
 
 async function fetchInto(
   round: Round,
-  { name, onPlace }: { name: string; onPlace: (path: string) => Promise<void> | void },
+  { name, fetched, onPlace }: Pick<PullOptions, "name" | "fetched"> & {
+    readonly onPlace: (path: string) => Promise<void> | void;
+  },
 ): Promise<Transfer> {
   const { context, survey, progress, claims, root } = round;
   const [file, path] = [sideOf(survey.there, name), newPlaceOf(round, name)];
@@ -336,6 +343,7 @@ async function fetchInto(
     progress,
     claims,
     root,
+    fetched,
     space: isSmallIgnoreFile(name, file.size) ? undefined : round.space,
     pace: round.host.controls?.throttle.downloads,
     source: round.sources.pathFor(name),
@@ -362,7 +370,11 @@ async function fetchInto(
   return transfer;
 }
 
-async function pull(round: Round, name: string): Promise<Transfer> {
+async function pull(
+  round: Round,
+  name: string,
+  { fetched }: Pick<PullOptions, "fetched"> = {},
+): Promise<Transfer> {
   const onPlace = (path: string) => {
     if (round.survey.here.has(name)) {
       return requireCommon(round, name).then(() => withholdIgnored(round, name));
@@ -370,7 +382,7 @@ async function pull(round: Round, name: string): Promise<Transfer> {
     withholdIgnored(round, name);
     return requireAsFound(path, undefined);
   };
-  return await fetchInto(round, { name, onPlace });
+  return await fetchInto(round, { name, fetched, onPlace });
 }
 
 /** Requires that a local file has the common content, whatever its stamp says. */

@@ -28,6 +28,20 @@ export const scenarios: Scenarios = {
     await colleague(({ write }) => write("b/x/f", ledger.newText("secret", { isLarge })));
     await syncWith(downloading, () => user.write("b/x/f", ledger.newText("secret")));
   },
+  async "changes-during-batched-download"({ ledger, computer, user, colleague, syncWith }) {
+    await colleague(({ write }) => {
+      for (let at = 0; at < 33; at++) write(`b/x/${at}`, ledger.newText("secret"));
+    });
+    await syncWith(/^POST .api.backup.blocks/, async () => {
+      user.write("b/x/0", ledger.newText("secret"));
+      await colleague(({ write, remove, rename }) => {
+        write("b/x/1", ledger.newText("secret"));
+        remove("b/x/2");
+        rename(["b/x/3", "b/moved"]);
+      });
+    });
+    computer.cutPower();
+  },
   async "edit-during-upload"({ ledger, user, colleague, syncWith }) {
     user.write("b/x/f", ledger.newText("secret", { isLarge }));
     await syncWith(uploading, async () => {

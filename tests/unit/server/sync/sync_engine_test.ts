@@ -66,6 +66,29 @@ Deno.test("downloads do not wait for the periodic check for folder renames", asy
   });
 });
 
+Deno.test("sync fetches many new small files together, and changed ones by name", async () => {
+  const named: string[] = [];
+  let onBatch = () => Promise.resolve();
+  await withVerbs(async ({ folder, store, run }) => {
+    const files = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [at, `file ${at}`]));
+    await store("shared/0", "first");
+    await run(...syncOne);
+    for (const [name, text] of Object.entries(files)) await store(`shared/${name}`, text);
+    named.length = 0;
+    onBatch = async () => {
+      onBatch = () => Promise.resolve();
+      await store("shared/1", files[1] = "replaced after the listing");
+    };
+    await run(...syncOne);
+    await run(...syncOne);
+    assert.deepEqual(textsOf(join(folder, "one")), files);
+    assert.deepEqual(named, ["0", "1"]);
+  }, async ({ url }) => {
+    named.push(.../\/api\/files\/shared\/(\d+)$/.exec(url)?.slice(1) ?? []);
+    if (url.endsWith("/api/backup/blocks")) await onBatch();
+  });
+});
+
 Deno.test("sync transfers no content for copied or swapped files", () =>
   withVerbs(async (bench) => {
     const one = join(bench.folder, "one");

@@ -49,7 +49,7 @@ Deno.test("sync stops its downloads when the folder is swapped meanwhile", async
     };
     assert.match(await failureOf(bench, "sync", "--once", "one"), /it was replaced/);
     assert.deepEqual(Object.keys(textsOf(root)).filter((name) => !name.startsWith(".")), []);
-  }, ({ url }) => void (url.includes("/api/files/one/") && onDownload()));
+  }, ({ url }) => void (url.endsWith("/api/backup/blocks") && onDownload()));
 });
 
 /** Runs a test with the folder `card`, in which `locked` commands cannot create files. */
