@@ -21,6 +21,7 @@ const chunkBytes = 64 * 1024;
 const tagBytes = 16;
 const sealedBytes = chunkBytes + tagBytes;
 const nonceBytes = 16;
+const newline = 0x0a;
 
 /** Who can read a file: whoever knows a passphrase, or has a key (`age1...`) of its own. */
 export type EncryptFor =
@@ -167,13 +168,14 @@ export async function openSealed(
 }
 
 function headerLength(bytes: Uint8Array): number {
-  const text = new TextDecoder("latin1").decode(bytes);
-  if (!text.startsWith("age-encryption.org/v1\n")) {
+  const isAt = (at: number, text: string) =>
+    [...text].every((one, next) => bytes[at + next] === one.charCodeAt(0));
+  if (!isAt(0, "age-encryption.org/v1\n")) {
     throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file is not encrypted with age");
   }
-  const last = text.indexOf("\n--- ") + 1;
-  const end = last === 0 ? 0 : text.indexOf("\n", last) + 1;
-  if (end > 0 && bytes.length >= end + nonceBytes) return end;
+  for (let at = 0, end; (end = bytes.indexOf(newline, at) + 1) > 0; at = end) {
+    if (isAt(at, "--- ") && bytes.length >= end + nonceBytes) return end;
+  }
   throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file's header is incomplete");
 }
 

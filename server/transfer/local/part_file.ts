@@ -39,7 +39,7 @@ export async function openPart(
 ): Promise<PartFile> {
   Deno.mkdirSync(dirname(path), { recursive: true });
   const part = join(dirname(path), partName(basename(path)));
-  const file = await openLocked(part, { path, mode });
+  const file = openLocked(part, { path, mode });
   const identity = realPathOf(part);
   try {
     refuseClaimed(identity, { path, claims });
@@ -140,14 +140,13 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
 }
 
 /** Opens a part and locks it. It tries again when another process finished the part meanwhile. */
-async function openLocked(
+function openLocked(
   part: string,
   { path, mode }: { readonly path: string; readonly mode: number },
-): Promise<Deno.FsFile> {
+): Deno.FsFile {
   for (let opens = 0; opens < opensMax; opens++) {
-    const file = await Deno.open(part, { read: true, write: true, create: true, mode });
-    // Some network disks have no locks. Pulls work there without them.
-    if (!await file.tryLock(true).catch(() => true)) {
+    const file = Deno.openSync(part, { read: true, write: true, create: true, mode });
+    if (!tryLock(file)) {
       file.close();
       break;
     }
@@ -160,6 +159,14 @@ async function openLocked(
     exitCodes.failed,
     `Cannot download to ${path}: another process is already downloading it`,
   );
+}
+
+function tryLock(file: Deno.FsFile): boolean {
+  try {
+    return file.tryLockSync(true);
+  } catch {
+    return true; // Some network disks have no locks. Pulls work there without them.
+  }
 }
 
 function refuseClaimed(

@@ -5,6 +5,8 @@ import { Buffer } from "node:buffer";
 
 /** Most disks allocate in blocks of this size, so a smaller hole saves nothing. */
 const pageBytes = 4096;
+/** Passing a smaller write to another thread costs more than the write. */
+const directBytesMax = 64 * 1024;
 const zeros = new Uint8Array(pageBytes);
 
 /** Appends to a file whose position is at its end, `length`. @throws the system's error */
@@ -26,6 +28,9 @@ export async function appendSparse(
       if (end === bytes.length) await file.truncate(length + end);
       at = file.seekSync(length + end, Deno.SeekMode.Start) - length;
     }
-    while (at < end) at += await file.write(bytes.subarray(at, end));
+    while (at < end) {
+      const rest = bytes.subarray(at, end);
+      at += bytes.length <= directBytesMax ? file.writeSync(rest) : await file.write(rest);
+    }
   }
 }

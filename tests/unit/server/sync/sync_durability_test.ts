@@ -23,13 +23,10 @@ Deno.test("sync rewrites a file that the disk could not flush", () =>
     change(one, "photo", "photo");
     const real = Deno.openSync;
     const sync = () => Promise.reject(new Error("Input/output error (os error 5)"));
-    const openSync: typeof real = (path, options) =>
-      Object.assign(real(path, options), String(path).endsWith("photo") ? { sync } : {});
     // The download that would repair the file cannot be flushed either.
-    const realOpen = Deno.open;
-    const open: typeof realOpen = async (path, options) =>
-      Object.assign(await realOpen(path, options), String(path).includes("-part-") ? { sync } : {});
-    await withDeno({ open, openSync }, async () => {
+    const openSync: typeof real = (path, options) =>
+      Object.assign(real(path, options), /photo$|-part-/.test(String(path)) ? { sync } : {});
+    await withDeno({ openSync }, async () => {
       const failure = await failureOf(bench, "sync", "--once", "one", "shared");
       assert.match(failure, /Cannot flush .*photo to disk: Input\/output error/);
     });
