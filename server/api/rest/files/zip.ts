@@ -38,17 +38,23 @@ const utf8Flag = 0x0800;
 const descriptorFlag = 0x0008;
 const deflate = 8;
 const blockHeadBytes = 5;
+/** The lengths of an entry's headers without its name and extra fields. */
+const [localFixedBytes, directoryFixedBytes] = [30, 46];
 const most16 = 0xffff;
 const most32 = 0xffffffff;
 /** Smaller files and records are sent together, because a write costs more than their copy. */
 const gatheredBytesMin = 64 * 1024;
-const none = new Uint8Array(0);
+const encoder = new TextEncoder();
 
 /** The archive's length in bytes. */
 export function zipLength(entries: readonly ZipEntry[]): number {
-  const last = layOut(entries).reduce<Placed | undefined>((_, one) => one, undefined);
-  const start = last === undefined ? 0 : endOf(last);
-  return directory(entries, []).reduce((sum, part) => sum + part.length, start);
+  let [count, size, end] = [0, 0, 0];
+  for (const one of layOut(entries)) {
+    count++;
+    size += directoryFixedBytes + one.name.length + widthOf(directoryExtra(one));
+    end = endOf(one);
+  }
+  return end + size + endRecords({ count, size, end }).length;
 }
 
 /**
@@ -72,7 +78,7 @@ export async function* zipOf<Entry extends ZipEntry>(
   };
   for (const one of layOut(entries)) {
     const { size } = one.entry;
-    gather(localHeader(one));
+    localHeader(one).forEach(gather);
     let [crc, at] = [0, 0];
     for await (const piece of size === 0 ? [] : read(one.entry)) {
       crc = crc32(piece, crc);
@@ -81,7 +87,7 @@ export async function* zipOf<Entry extends ZipEntry>(
       else yield* at === 0 ? [flush(), ...parts] : parts;
       at += piece.length;
     }
-    if (size > 0) gather(descriptor(one, crc));
+    if (size > 0) gather(record(...descriptorFields(one, crc)));
     crcs.push(crc);
     if (gatheredBytes >= gatheredBytesMin) yield flush();
   }
@@ -96,7 +102,7 @@ export async function* zipOf<Entry extends ZipEntry>(
 function* layOut<Entry extends ZipEntry>(entries: readonly Entry[]): Generator<Placed<Entry>> {
   let end = 0;
   for (const entry of entries) {
-    const name = new TextEncoder().encode(safeName(entry.name));
+    const name = encoder.encode(safeName(entry.name));
     if (name.length === 0) continue; // the folder that the archive itself stands for
     const packed = entry.size + blockHeadBytes * Math.ceil(entry.size / most16);
     const one = { entry, name, offset: end, packed };
@@ -106,8 +112,10 @@ function* layOut<Entry extends ZipEntry>(entries: readonly Entry[]): Generator<P
 }
 
 function endOf(one: Placed): number {
-  const { offset, packed } = one;
-  return offset + localHeader(one).length + packed + (packed > 0 ? descriptor(one, 0).length : 0);
+  const { offset, name, packed } = one;
+  const descriptorBytes = packed > 0 ? widthOf(descriptorFields(one, 0)) : 0;
+  return offset + localFixedBytes + name.length + widthOf(localExtra(one)) + packed +
+    descriptorBytes;
 }
 
 /** A name that stays in the folder into which it is unpacked, also where `\` divides folders. */
@@ -132,11 +140,15 @@ function inBlocks(piece: Uint8Array, { at, size }: { at: number; size: number })
   return parts;
 }
 
+function widthOf(fields: readonly Field[]): number {
+  return fields.reduce((sum, field) => sum + field[0], 0);
+}
+
 function record(...fields: readonly Field[]): Uint8Array {
-  const bytes = new Uint8Array(fields.reduce((sum, [width]) => sum + width, 0));
+  const bytes = new Uint8Array(widthOf(fields));
   let at = 0;
-  for (const [width, value] of fields) {
-    for (let byte = 0; byte < width; byte++) bytes[at++] = Math.floor(value / 256 ** byte) % 256;
+  for (let { 0: width, 1: value } of fields) {
+    for (; width > 0; width--, value = Math.floor(value / 256)) bytes[at++] = value % 256;
   }
   return bytes;
 }
@@ -155,44 +167,51 @@ function commonFields({ size, changedAt }: ZipEntry): Field[] {
 }
 
 /** The time in UTC, if 31 bits hold it, and the numbers that are too large for their fields. */
-function extraOf({ changedAt }: ZipEntry, large: readonly number[]): Uint8Array {
+function extraOf({ changedAt }: ZipEntry, large: readonly number[]): Field[] {
   const seconds = Math.floor(changedAt / 1_000);
-  return joined([
-    large.length === 0
-      ? none
-      : record([2, 1], [2, 8 * large.length], ...large.map((value): Field => [8, value])),
-    seconds < 0 || seconds >= 2 ** 31 ? none : record([2, 0x5455], [2, 5], [1, 1], [4, seconds]),
-  ]);
+  const fields: Field[] = [];
+  if (large.length > 0) fields.push([2, 1], [2, 8 * large.length]);
+  for (const value of large) fields.push([8, value]);
+  if (seconds >= 0 && seconds < 2 ** 31) fields.push([2, 0x5455], [2, 5], [1, 1], [4, seconds]);
+  return fields;
 }
 
-function localHeader({ entry, name, packed }: Placed): Uint8Array {
+function localExtra({ entry, packed }: Placed): Field[] {
+  return extraOf(entry, packed >= most32 ? [0, 0] : []);
+}
+
+function directoryExtra({ entry, offset, packed }: Placed): Field[] {
+  const sizes = packed >= most32 ? [entry.size, packed] : [];
+  return extraOf(entry, offset >= most32 ? [...sizes, offset] : sizes);
+}
+
+function localHeader(one: Placed): Uint8Array[] {
+  const { entry, name, packed } = one;
   const unknown = packed >= most32 ? most32 : 0;
-  const extra = extraOf(entry, packed >= most32 ? [0, 0] : []);
+  const extra = record(...localExtra(one));
   const lengths = record([4, 0], [4, unknown], [4, unknown], [2, name.length], [2, extra.length]);
-  return joined([record([4, 0x04034b50], ...commonFields(entry)), lengths, name, extra]);
+  return [record([4, 0x04034b50], ...commonFields(entry)), lengths, name, extra];
 }
 
-function descriptor({ entry, packed }: Placed, crc: number): Uint8Array {
+function descriptorFields({ entry, packed }: Placed, crc: number): Field[] {
   const width = packed >= most32 ? 8 : 4;
-  return record([4, 0x08074b50], [4, crc], [width, packed], [width, entry.size]);
+  return [[4, 0x08074b50], [4, crc], [width, packed], [width, entry.size]];
 }
 
-function directoryEntry({ entry, name, offset, packed }: Placed, crc: number): Uint8Array {
+function directoryEntry(one: Placed, crc: number): Uint8Array[] {
+  const { entry, name, offset, packed } = one;
   const isLarge = packed >= most32;
-  const extra = extraOf(entry, [
-    ...(isLarge ? [entry.size, packed] : []),
-    ...(offset >= most32 ? [offset] : []),
-  ]);
+  const extra = record(...directoryExtra(one));
   // The mode of Unix lies above the attributes of MS-DOS, of which 0x10 means a folder.
   const attributes = unixModeOf(entry) * 0x10000 + (entry.name.endsWith("/") ? 0x10 : 0);
-  return joined([
+  return [
     record([4, 0x02014b50], [2, madeOnUnix], ...commonFields(entry), [4, crc]),
     record([4, isLarge ? most32 : packed], [4, isLarge ? most32 : entry.size]),
     record([2, name.length], [2, extra.length], [2, 0], [2, 0], [2, 0]),
     record([4, attributes], [4, Math.min(offset, most32)]),
     name,
     extra,
-  ]);
+  ];
 }
 
 /**
@@ -210,11 +229,16 @@ function* directory(entries: readonly ZipEntry[], crcs: readonly number[]): Gene
   let [count, size] = [0, 0];
   let last: Placed | undefined;
   for (last of layOut(entries)) {
-    const part = directoryEntry(last, crcs[count++] ?? 0);
-    size += part.length;
-    yield part;
+    for (const part of directoryEntry(last, crcs[count++] ?? 0)) {
+      size += part.length;
+      yield part;
+    }
   }
-  const end = last === undefined ? 0 : endOf(last);
+  yield endRecords({ count, size, end: last === undefined ? 0 : endOf(last) });
+}
+
+/** For a directory of `count` entries and `size` bytes that begins at `end`. */
+function endRecords({ count, size, end }: Record<"count" | "size" | "end", number>): Uint8Array {
   const parts: Uint8Array[] = [];
   if (count >= most16 || end + size >= most32) {
     parts.push(
@@ -228,5 +252,5 @@ function* directory(entries: readonly ZipEntry[], crcs: readonly number[]): Gene
     record([4, 0x06054b50], [2, 0], [2, 0], [2, few], [2, few]),
     record([4, Math.min(size, most32)], [4, Math.min(end, most32)], [2, 0]),
   );
-  yield joined(parts);
+  return joined(parts);
 }
