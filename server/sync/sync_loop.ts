@@ -28,7 +28,7 @@ const restlessMsMax = 600_000;
 /** The wait after a run that failed as a whole. */
 const retryMs = 5_000;
 /** The fraction of time spent on full scans, which find changes that the file watcher missed. */
-const scanShare = 1 / 1_000;
+const scanShare = 1 / 4_000;
 /** The same after events that may have overflowed the watcher. */
 const overflowScanShare = 1 / 20;
 const [scanEveryMsMin, scanEveryMsMax] = [60_000, 3_600_000];
