@@ -630,6 +630,9 @@ export interface Pool extends IndexedReads, TrashViews {
       readonly mayEstimate?: boolean;
     },
   ): Promise<BlockPage>;
-  /** One verified block from this node or from any holder. */
-  block(cid: Cid, signal?: AbortSignal): Promise<Uint8Array>;
+  /**
+   * One verified block from this node or from any holder. With `isSentOnce`, its buffer is reused
+   * as soon as the HTTP server has sent it as a piece (blocks/buffer_pool.ts).
+   */
+  block(cid: Cid, signal?: AbortSignal, use?: { readonly isSentOnce?: true }): Promise<Uint8Array>;
 }

@@ -157,9 +157,11 @@ export function createPool(given: PoolPorts): Pool {
       return { ...await blockRows(ports, { file, ...page, loadInner }), stale };
     },
 
-    async block(cid, signal) {
+    async block(cid, signal, { isSentOnce } = {}) {
       await ports.assertReadable();
-      return await fetchBlock(ports, cid, { signal });
+      const bytes = await fetchBlock(ports, cid, { signal });
+      if (isSentOnce) ports.buffers?.handOver(bytes);
+      return bytes;
     },
   };
 }

@@ -2,6 +2,7 @@
 // asks the members who has the block.
 
 import { blockApi } from "../../../../shared/api/endpoints/block_endpoints.ts";
+import { only } from "../../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { App } from "../../app/routes.ts";
 import { serve } from "../../app/serve.ts";
@@ -10,7 +11,7 @@ import { etagOf, isNotModified } from "../../http/conditions.ts";
 import { knownDigest } from "../../http/digests.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { encodeCursor, pageIn, parseCid, refuseServiceWorker } from "../../http/requests.ts";
-import { bytesResponse, jsonResponse } from "../../http/responses.ts";
+import { jsonResponse, piecesResponse } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
 
 /** Type of a block's bytes, as the IPFS trustless gateway names it. */
@@ -45,9 +46,10 @@ export function routeBlocks(app: App, services: Services): void {
       if (held.length > 0) return new Response(null, { headers });
       throw new SkyringError("not_found", `Cannot find block ${cid}: no node has it`);
     }
-    const bytes = await services.pool.block(cid, request.signal);
+    const bytes = await services.pool.block(cid, request.signal, { isSentOnce: true });
     const digest = knownDigest(cid);
     if (digest !== undefined) headers["repr-digest"] = digest;
-    return bytesResponse(bytes, { status: 200, headers });
+    headers["content-length"] = String(bytes.length);
+    return piecesResponse(only(bytes), { status: 200, headers });
   });
 }
