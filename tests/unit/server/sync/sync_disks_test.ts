@@ -73,15 +73,15 @@ Deno.test("sync fills a full disk with what fits, and keeps the old version of t
     await bench.run("sync", "--once", "dir");
     await bench.store("dir/large", "x".repeat(1000));
     await bench.store("dir/small", "fits");
-    const { write } = Deno.FsFile.prototype;
-    Deno.FsFile.prototype.write = function (bytes) {
-      if (bytes.length < 100) return write.call(this, bytes);
-      return Promise.reject(systemError("ENOSPC", "No space left on device"));
+    const { writeSync } = Deno.FsFile.prototype;
+    Deno.FsFile.prototype.writeSync = function (bytes) {
+      if (bytes.length < 100) return writeSync.call(this, bytes);
+      throw systemError("ENOSPC", "No space left on device");
     };
     try {
       assert.match(await failureOf(bench, "sync", "--once", "dir"), /large: no space left on/);
     } finally {
-      Deno.FsFile.prototype.write = write;
+      Deno.FsFile.prototype.writeSync = writeSync;
     }
     assert.deepEqual(textsOf(join(bench.folder, "dir")), { large: "old", small: "fits" });
   });
