@@ -24,6 +24,7 @@ import {
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
+import { discardPiece } from "../platform/net/socket_buffers.ts";
 import { PoolBlocks } from "../transfer/pool_blocks.ts";
 import { RecordCounts } from "./record_counts.ts";
 import type { OwnSnapshot } from "./own_snapshot.ts";
@@ -308,7 +309,10 @@ async function saveLeaf(
   const leave = await run.room.take(leaf.size);
   try {
     // Another file may have brought it while this one waited.
-    if (!writer.has(leaf.cid)) await fetchBlock(run, leaf);
+    if (writer.has(leaf.cid)) return;
+    const bytes = await fetchBlock(run, leaf);
+    // A block of another codec may also be an inner block, which another file is about to read.
+    if (codecOf(leaf.cid) === "raw") discardPiece(bytes);
   } finally {
     leave();
   }

@@ -25,7 +25,7 @@ export function freeBehind({ buffer, byteOffset, length }: Uint8Array): void {
   (buffer as ArrayBuffer).transfer(0);
 }
 
-/** Frees a piece that has just come from a socket, and that nobody will read. @throws never */
+/** Frees a piece that nobody will read, if it is large and fills its buffer. @throws never */
 export function discardPiece(piece: Uint8Array): void {
   adoptPiece(piece);
   freeBehind(piece);
