@@ -2,7 +2,7 @@
 // processes with their documented rights, on this machine, loopback; the limits of the machine are
 // measured in the same run, since only shares of them say anything. Prints rows as they come and
 // writes them to bench-results/ as JSON. Sections: limits, store, one, keys, tab, idle, push, s3,
-// pull, small, heal, big, settled, ring, rivals, and those of `longParts`.
+// pull, small, heal, big, settled, ring, rivals, features, and those of `longParts`.
 
 import assert from "node:assert/strict";
 import { cpus as processors } from "node:os";
@@ -14,7 +14,6 @@ import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { againstRelease } from "./against_release.ts";
 import { agedCosts } from "./aged.ts";
 import { backupRates, listRates } from "./backup_rates.ts";
-import { backupVersusRestic } from "./backup_versus.ts";
 import { changedBlocks } from "./changed_blocks.ts";
 import { coderRates } from "./coder_rates.ts";
 import { crowdCosts } from "./crowd_bench.ts";
@@ -22,6 +21,7 @@ import { diskCosts } from "./disks.ts";
 import { distanceCosts } from "./distance.ts";
 import { edgeCosts } from "./edge.ts";
 import { erasureCost } from "./erasure_cost.ts";
+import { featureCosts } from "./features/features.ts";
 import { folderCosts } from "./folder_costs.ts";
 import { footprint } from "./footprint.ts";
 import { diskRate, hashRate } from "./machine_rates.ts";
@@ -69,8 +69,9 @@ const fillMsMax = 4 * runMsMax;
 
 const { values: args } = parseArgs({
   options: {
-    mib: { type: "string", default: "512" },
-    files: { type: "string", default: "10000" },
+    /** The size of a large file, and the number of small ones. `features` has lower defaults. */
+    mib: { type: "string" },
+    files: { type: "string" },
     keys: { type: "string", default: "20000" },
     big: { type: "boolean", default: false },
     only: { type: "string" },
@@ -99,7 +100,7 @@ const { values: args } = parseArgs({
     browse: { type: "string", default: "0" },
     "memory-mb": { type: "string" },
     cgroup: { type: "string" },
-    /** A folder with real files (many, backup, uplinks); how many nodes start at once (many). */
+    /** A folder with real files (many, uplinks); how many nodes start at once (many). */
     from: { type: "string", default: "/usr/bin" },
     joiners: { type: "string", default: "3" },
     /** For terabytes: the sizes of the models, and the size of the node that they stand for. */
@@ -107,6 +108,9 @@ const { values: args } = parseArgs({
     "as-tib": { type: "string", default: "4" },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
+    /** For features: the seed of the first run, and an installed `skyring` to measure. */
+    seed: { type: "string", default: "1" },
+    command: { type: "string" },
     /** For crowd: the size of the class. */
     visitors: { type: "string", default: "30" },
     /** Which measurements to run, in benchmarks such as `versus`, `crowd` and `distance`. */
@@ -138,7 +142,6 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
         ? { bytes: MB * Number(args["memory-mb"]), cgroup: args.cgroup }
         : undefined,
     }),
-  backup: (bench) => backupVersusRestic(bench, args.from),
   changed: async (bench) =>
     changedBlocks(bench, {
       tools: args.rows?.split(","),
@@ -260,8 +263,8 @@ async function run(): Promise<void> {
   const bench: Bench = {
     report,
     folder,
-    bytes: Number(args.mib) * MiB,
-    smallFiles: Number(args.files),
+    bytes: Number(args.mib ?? 512) * MiB,
+    smallFiles: Number(args.files ?? 10_000),
     keys: Number(args.keys),
     flags: args.profile === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${args.profile}`],
   };
@@ -285,6 +288,15 @@ async function run(): Promise<void> {
       await backupRates(bench);
     }
     if (wants("rivals")) await rivals(bench, { nodes, route: args.route });
+    if (chosen?.includes("features")) {
+      await featureCosts(bench, {
+        rows: args.rows?.split(","),
+        sizes: { files: Number(args.files ?? 3_000), mib: Number(args.mib ?? 256) },
+        seeds: Array.from({ length: runs }, (_, run) => Number(args.seed) + run),
+        restMs: 1_000 * Number(args.rest),
+        command: args.command && resolve(args.command),
+      });
+    }
     for (let run = 0; run < runs; run++) {
       const runFolder = await Deno.makeTempDir({ dir: folder });
       for (const name of chosen ?? []) await longParts[name]?.({ ...bench, folder: runFolder });
@@ -315,7 +327,7 @@ const bound = setTimeout(
     ? runs * fillMsMax
     : runs * runMsMax,
 );
-await buildFor([]);
+if (args.only !== "features") await buildFor([]);
 await run();
 clearTimeout(bound);
 Deno.exit(0); // libp2p's listener keeps the process alive after its stop

@@ -4,34 +4,37 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Program } from "../e2e/node_child.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { childrenCpuSeconds, peakBytesOf } from "./process_meter.ts";
+import { childrenCpuSeconds, familyOf, peakBytesOf } from "./process_meter.ts";
 import { v8Arguments } from "../../server/apps/launch/permissions.ts";
 
 export interface CommandCost {
   readonly seconds: number;
   readonly cpuSeconds: number;
+  /** Of its largest process. */
   readonly peakMib: number;
 }
 
-/** @throws unless the command exits with 0 */
+/** `output` is empty unless `stdout` is "piped". @throws unless the command exits with 0 */
 export async function measureCommand(
   program: string,
-  options: Deno.CommandOptions,
-): Promise<CommandCost> {
+  { stdout = "null", ...options }: Deno.CommandOptions,
+): Promise<CommandCost & { readonly output: string }> {
   const startedAt = performance.now();
   const cpuBefore = childrenCpuSeconds();
-  const child = new Deno.Command(program, { ...options, stdout: "null", stderr: "piped" }).spawn();
+  const child = new Deno.Command(program, { ...options, stdout, stderr: "piped" }).spawn();
   let peakBytes = 0;
   const timer = setInterval(() => {
     try {
-      peakBytes = peakBytesOf(child.pid) || peakBytes;
+      peakBytes = Math.max(peakBytes, ...familyOf(child.pid).map((pid) => peakBytesOf(pid) || 0));
     } catch {
-      clearInterval(timer); // the process has ended
+      return; // a process has just ended
     }
   }, 20);
-  const { success, stderr } = await child.output().finally(() => clearInterval(timer));
-  assert.ok(success, `${options.args?.join(" ")}\n${new TextDecoder().decode(stderr)}`);
+  const ended = await child.output().finally(() => clearInterval(timer));
+  const decoder = new TextDecoder();
+  assert.ok(ended.success, `${options.args?.join(" ")}\n${decoder.decode(ended.stderr)}`);
   return {
+    output: stdout === "piped" ? decoder.decode(ended.stdout) : "",
     seconds: (performance.now() - startedAt) / 1_000,
     cpuSeconds: childrenCpuSeconds() - cpuBefore,
     peakMib: peakBytes / 2 ** 20,

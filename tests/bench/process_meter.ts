@@ -1,6 +1,11 @@
 // What the system says of a process: CPU time and memory, from /proc. Linux only, as the bench.
 
 const ticksPerSecond = 100;
+const clockCalls = {
+  clock_getcpuclockid: { parameters: ["i32", "buffer"], result: "i32" },
+  clock_gettime: { parameters: ["i32", "buffer"], result: "i32" },
+} as const;
+let libc: Deno.DynamicLibrary<typeof clockCalls> | undefined;
 
 /** User and system seconds of all threads of a process so far. */
 export function cpuSecondsOf(pid: number): number {
@@ -15,6 +20,24 @@ export function mainThreadSecondsOf(pid: number): number {
 /** The same for all children of this process that have ended, and their descendants. */
 export function childrenCpuSeconds(): number {
   return statSeconds(`/proc/${Deno.pid}/stat`, 13);
+}
+
+/** The same for a process and all that it has started, whether they still run or not. */
+export function familyCpuSecondsOf(pid: number): number {
+  return familyOf(pid).reduce(
+    (sum, member) => sum + clockSecondsOf(member) + statSeconds(`/proc/${member}/stat`, 13),
+    0,
+  );
+}
+
+/** Reads a process's CPU clock, which is finer than /proc. Source: clock_getcpuclockid(3) */
+function clockSecondsOf(pid: number): number {
+  libc ??= Deno.dlopen("libc.so.6", clockCalls);
+  const [clock, time] = [new Int32Array(1), new BigInt64Array(2)];
+  const failed = libc.symbols.clock_getcpuclockid(pid, clock) ||
+    libc.symbols.clock_gettime(clock[0], time);
+  if (failed) throw new Error(`Cannot read the CPU clock of process ${pid}`);
+  return Number(time[0]) + Number(time[1]) / 1e9;
 }
 
 function statSeconds(path: string, userField: number): number {

@@ -21,9 +21,10 @@ export async function areInstalled(...programs: readonly string[]): Promise<bool
 /** Starts a program without output. `within`: a program that starts the other, with its options. */
 export function startRival(
   command: readonly string[],
-  { within = [], env = {} }: {
+  { within = [], env = {}, stderr = "null" }: {
     readonly within?: readonly string[];
     readonly env?: Record<string, string>;
+    readonly stderr?: "null" | "inherit";
   } = {},
 ): RivalProcess {
   const [program = "", ...args] = [...within, "setpriv", "--pdeathsig", "KILL", ...command];
@@ -32,7 +33,7 @@ export function startRival(
     env,
     stdin: "null",
     stdout: "null",
-    stderr: "null",
+    stderr,
   }).spawn();
   let ended = false;
   void child.status.then(() => ended = true);

@@ -71,25 +71,44 @@ export async function connectS3(door: S3Door): Promise<S3Client> {
   };
 }
 
-/** The request line and the signed headers. Source: AWS, "Signature Version 4 signing process" */
-function headOf({ port, id, secret }: S3Door, { method, path }: S3Call): string {
-  const name = `${port} ${method} ${path}`;
+/** The request line and the signed headers. */
+function headOf(door: S3Door, { method, path }: S3Call): string {
+  const name = `${door.port} ${method} ${path}`;
   const known = heads.get(name);
   if (known !== undefined && performance.now() - known.at < signedForMs) return known.text;
+  const fields = signedHeaders(door, { method, path }).map((field) => field.join(":"));
+  const text = [`${method} ${path} HTTP/1.1`, ...fields, ""].join("\r\n");
+  heads.set(name, { text, at: performance.now() });
+  return text;
+}
+
+/**
+ * Signs a request. Its `path` and `query` must be in canonical form, and `headers` in lower case.
+ * Source: AWS, "Signature Version 4 signing process"
+ */
+export function signedHeaders(
+  { port, id, secret }: S3Door,
+  { method, path, query = "", headers = {} }: {
+    readonly method: string;
+    readonly path: string;
+    readonly query?: string;
+    readonly headers?: Readonly<Record<string, string>>;
+  },
+): [name: string, value: string][] {
   const date = new Date().toISOString().replace(/[-:]|\.\d{3}/g, "");
   const scope = `${date.slice(0, 8)}/${region}/s3/aws4_request`;
   const payload = "UNSIGNED-PAYLOAD";
-  const fields = [
-    `host:127.0.0.1:${port}`,
-    `x-amz-content-sha256:${payload}`,
-    `x-amz-date:${date}`,
-  ];
-  const names = "host;x-amz-content-sha256;x-amz-date";
-  const canonical = [method, path, "", ...fields, "", names, payload].join("\n");
+  const fields = Object.entries({
+    ...headers,
+    "host": `127.0.0.1:${port}`,
+    "x-amz-content-sha256": payload,
+    "x-amz-date": date,
+  }).sort(([one], [other]) => one < other ? -1 : 1);
+  const names = fields.map(([name]) => name).join(";");
+  const lines = fields.map((field) => field.join(":"));
+  const canonical = [method, path, query, ...lines, "", names, payload].join("\n");
   const signed = ["AWS4-HMAC-SHA256", date, scope, hash("sha256", canonical)].join("\n");
-  const authorization = `authorization: AWS4-HMAC-SHA256 Credential=${id}/${scope}, ` +
+  const authorization = `AWS4-HMAC-SHA256 Credential=${id}/${scope}, ` +
     `SignedHeaders=${names}, Signature=${sign(signingKey(secret, scope), signed)}`;
-  const text = [`${method} ${path} HTTP/1.1`, ...fields, authorization, ""].join("\r\n");
-  heads.set(name, { text, at: performance.now() });
-  return text;
+  return [...fields, ["authorization", authorization]];
 }

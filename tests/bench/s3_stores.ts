@@ -24,6 +24,8 @@ export interface S3Store {
   readonly gateway?: S3Door;
   /** From the start of its first process to that write. */
   readonly startSeconds: number;
+  /** The processes that were started for it, without their children. */
+  readonly processes: readonly RivalProcess[];
   /** Processor time of all its processes so far. */
   cpuSeconds(): number;
   /** The most memory that one of its processes has had. */
@@ -53,6 +55,8 @@ const starters = {
   "MinIO": (site: Site) => startMinio(site, { hasTls: false }),
   "MinIO with TLS": (site: Site) => startMinio(site, { hasTls: true }),
   "MinIO 4+2": (site: Site) => startMinio(site, { hasTls: false, processes: 6 }),
+  "MinIO alone": (site: Site) => startMinio(site, { hasTls: false, processes: 1 }),
+  "MinIO alone with TLS": (site: Site) => startMinio(site, { hasTls: true, processes: 1 }),
   "Garage": startGarage,
 } as const;
 const capacityGiB = 40;
@@ -94,14 +98,15 @@ export async function startStore(
     const cpuSeconds = () => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
     const peakBytes = () => Math.max(...pids.map(peakBytesOf));
     const more = gateway === undefined ? {} : { gateway: { ...key, port: gateway } };
-    return { name, door, ...more, startSeconds, cpuSeconds, peakBytes, stop };
+    return { name, door, ...more, processes, startSeconds, cpuSeconds, peakBytes, stop };
   } catch (error) {
     await stop();
     throw error;
   }
 }
 
-async function takesWrite(door: S3Door): Promise<boolean> {
+/** Whether a store creates the bucket `bench` and stores an object in it. */
+export async function takesWrite(door: S3Door): Promise<boolean> {
   const body = { bytes: 65_536, pieces: [randomBytes(65_536)] };
   const put = async (call: { path: string; body?: typeof body }) => {
     using client = await connectS3(door);
@@ -147,20 +152,24 @@ async function startSkyring(
       .then((answer) => answer.json()).catch(() => undefined);
     return status?.roster?.members === nodes && status.ready === true;
   });
-  if (code === undefined) return { port, gateway };
-  await untilReady("the code", async () => {
-    const answer = await fetchWithToken(
-      `http://127.0.0.1:${port}/api/policies/${code[1]}?force=1`,
-      {
-        method: "PUT",
-        headers: { "content-type": "application/json" },
-        body: JSON.stringify({ need: code[0], replicas: 3 }),
-      },
-    );
+  if (code !== undefined) await setCode(`http://127.0.0.1:${port}`, code);
+  return { port, gateway };
+}
+
+/** Gives a folder the code k+2. It retries, because a new pool may still be changing its voters. */
+export function setCode(
+  url: string,
+  [need, folder]: readonly [k: number, folder: string],
+): Promise<void> {
+  return untilReady("the code", async () => {
+    const answer = await fetchWithToken(`${url}/api/policies/${folder}?force=1`, {
+      method: "PUT",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ need, replicas: 3 }),
+    });
     await answer.body?.cancel();
     return answer.ok;
   });
-  return { port, gateway };
 }
 
 async function startMinio(
@@ -170,14 +179,16 @@ async function startMinio(
   // In a container, MinIO waits for ever for members on loopback.
   const own = Deno.networkInterfaces()
     .find(({ family, address }) => family === "IPv4" && !address.startsWith("127."));
-  const host = existsSync("/.dockerenv") && own?.address || "127.0.0.1";
+  const host = processes > 1 && existsSync("/.dockerenv") && own?.address || "127.0.0.1";
   const ports = Array.from({ length: processes }, freePort);
   const certificate = hasTls
     ? await makeCertificate(join(folder, ".minio/certs"), host)
     : undefined;
-  const drives = ports.map((port, at) =>
-    `http${hasTls ? "s" : ""}://${host}:${port}${join(disks[at] ?? folder, `${port}`)}`
-  );
+  const drives = processes === 1
+    ? [join(folder, "drive")]
+    : ports.map((port, at) =>
+      `http${hasTls ? "s" : ""}://${host}:${port}${join(disks[at] ?? folder, `${port}`)}`
+    );
   for (const port of ports) {
     const address = `${host === "127.0.0.1" ? host : ""}:${port}`;
     start(["minio", "server", "--address", address, ...drives], {
@@ -186,7 +197,7 @@ async function startMinio(
       MINIO_ROOT_PASSWORD: key.secret,
       // Else it refuses drives on the system's disk.
       MINIO_CI_CD: "1",
-      MINIO_STORAGE_CLASS_STANDARD: "EC:2",
+      ...processes > 1 && { MINIO_STORAGE_CLASS_STANDARD: "EC:2" },
       MINIO_UPDATE: "off",
       MINIO_BROWSER: "off",
       MINIO_CALLHOME_ENABLE: "off",
@@ -195,8 +206,8 @@ async function startMinio(
   return { port: ports[0] ?? 0, ...certificate && { certificate } };
 }
 
-/** Puts a self-signed certificate where MinIO looks for one. @returns it as PEM */
-async function makeCertificate(folder: string, host: string): Promise<string> {
+/** Writes a self-signed `public.crt` and its `private.key`. @returns the certificate as PEM */
+export async function makeCertificate(folder: string, host: string): Promise<string> {
   await Deno.mkdir(folder, { recursive: true });
   await succeed("openssl", [
     ..."req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bench".split(" "),

@@ -60,41 +60,59 @@ async function createSkyring({ folder, program, cleanup }: Site): Promise<SyncTo
 }
 
 async function createSyncthing({ folder, cleanup }: Site): Promise<SyncTool> {
-  const ports = { a: freePort(), b: freePort() };
-  const line = cleanup.use(await openLine(`http://127.0.0.1:${ports.a}`));
-  const homeOf = (side: string) => join(folder, `home-${side}`);
+  const port = freePort();
+  const line = cleanup.use(await openLine(`http://127.0.0.1:${port}`));
+  // Give only device b its peer's address, so that all traffic crosses the byte-counting relay.
+  const start = await configureSyncthing(folder, {
+    delaySeconds: 10,
+    devices: {
+      a: { port, peers: { b: "dynamic" } },
+      b: { port: freePort(), peers: { a: line.url.replace("http", "tcp") } },
+    },
+  });
+  return { traffic: () => [bytesOf(line)], start };
+}
+
+/**
+ * Configures Syncthing devices that each sync the subfolder of their name. `peers` has the address
+ * of each device that one knows. @returns a function that starts a device
+ */
+export async function configureSyncthing(
+  folder: string,
+  { delaySeconds, devices }: {
+    readonly delaySeconds: number;
+    readonly devices: Record<string, { port: number; peers: Record<string, string> }>;
+  },
+): Promise<(name: string) => RivalProcess> {
+  const homeOf = (name: string) => join(folder, `home-${name}`);
+  const configOf = (name: string) => join(homeOf(name), "config.xml");
   const env = { HOME: folder, STNOUPGRADE: "1" };
-  const ids: string[] = [];
-  for (const side of ["a", "b"]) {
-    const run = (...args: string[]) =>
-      succeed("syncthing", [...args, `--home=${homeOf(side)}`], { env });
-    await run("generate", "--no-default-folder", "--skip-port-probing");
-    ids.push((await run("serve", "--device-id")).trim());
+  const ids = new Map<string, string | undefined>();
+  for (const name of Object.keys(devices)) {
+    await succeed("syncthing", ["generate", `--home=${homeOf(name)}`], { env });
+    ids.set(name, /<device id="([A-Z0-9-]{63})"/.exec(Deno.readTextFileSync(configOf(name)))?.[1]);
   }
-  for (const [side, port] of Object.entries(ports)) {
+  for (const [name, { port, peers }] of Object.entries(devices)) {
     const options = { ...offline, listenAddress: `tcp://127.0.0.1:${port}`, setLowPriority: false };
-    // Give only device b its peer's address, so that all traffic crosses the byte-counting relay.
+    const known = Object.entries({ ...peers, [name]: "dynamic" });
+    const members = known.map(([peer]) => `<device id="${ids.get(peer)}"/>`);
+    const addresses = known.map(([peer, address]) =>
+      `<device id="${ids.get(peer)}"><address>${address}</address></device>`
+    );
+    const settings = Object.entries(options).map(([key, value]) => `<${key}>${value}</${key}>`);
     const config = `<configuration version="36">
-      <folder id="bench" path="${join(folder, side)}" rescanIntervalS="3600"
-        fsWatcherEnabled="true" fsWatcherDelayS="10">
-        <device id="${ids[0]}"/><device id="${ids[1]}"/>
-      </folder>
-      <device id="${ids[0]}"><address>${line.url.replace("http", "tcp")}</address></device>
-      <device id="${ids[1]}"/>
+      <folder id="bench" path="${join(folder, name)}" rescanIntervalS="3600"
+        fsWatcherEnabled="true" fsWatcherDelayS="${delaySeconds}">${members.join("")}</folder>
+      ${addresses.join("")}
       <gui enabled="false"/>
-      <options>${
-      Object.entries(options).map(([key, value]) => `<${key}>${value}</${key}>`).join("")
-    }</options>
+      <options>${settings.join("")}</options>
     </configuration>`;
-    Deno.writeTextFileSync(join(homeOf(side), "config.xml"), config);
+    Deno.writeTextFileSync(configOf(name), config);
   }
-  return {
-    traffic: () => [bytesOf(line)],
-    start: (side) =>
-      startRival(["syncthing", "serve", "--no-restart", `--home=${homeOf(side)}`], {
-        // STMONITORED stops Syncthing from running under its own monitor process. Syncthing is then
-        // a direct child of the benchmark, and exits with it.
-        env: { ...env, STMONITORED: "yes" },
-      }),
-  };
+  return (name) =>
+    startRival(["syncthing", "serve", "--no-restart", `--home=${homeOf(name)}`], {
+      // STMONITORED stops Syncthing from running under its own monitor process. Syncthing is then
+      // a direct child of the benchmark, and exits with it.
+      env: { ...env, STMONITORED: "yes" },
+    });
 }
