@@ -78,6 +78,11 @@ function Ways({ node, start, isWaiting }: StartView) {
       </p>
       <p class="caption">{instructionOf(start)}</p>
       {start?.command !== undefined && <Command text={start.command} />}
+      {start?.command?.includes(":?}") && (
+        <p class="caption block-s">
+          Secrets are not shown, so first set the variables that it names.
+        </p>
+      )}
     </>
   );
 }
