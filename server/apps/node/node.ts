@@ -36,6 +36,8 @@ type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks"
 const endMsMax = 10_000;
 /** How long a stop waits for the voters of the writes that are under way. */
 const drainMsMax = 3_000;
+/** The file index is suspended once it has been unused for one whole interval. */
+const indexRest = { ms: 20_000, idleMs: 20_000 } as const;
 
 /** Opens and starts a node. @throws {SkyringError} corrupt, disk_failed, bad_setting, conflict */
 export async function startNode(
@@ -123,7 +125,11 @@ function releaseMemory({ network: { scheduler }, disk, engines }: NodeParts): ()
     collectGarbage();
   };
   const residentBytes = () => Deno.memoryUsage().rss;
-  return releaseWhenIdle({ scheduler, activity: engines.activity, release, residentBytes });
+  const cancels = [
+    releaseWhenIdle({ scheduler, activity: engines.activity, release, residentBytes }),
+    scheduler.every(indexRest, () => void engines.catalog.index.suspendIfUnused()),
+  ];
+  return () => cancels.forEach((cancel) => cancel());
 }
 
 function withSavedSettings(given: NodeOptions): StartOptions {

@@ -64,8 +64,8 @@ export class FileIndex {
   readonly #store: IndexStore | IndexThread;
   #session: Session | undefined;
   /**
-   * The catalog's fingerprint at startup. If the index file has the same fingerprint when it is
-   * opened, it needs only the changes queued since then, and no full comparison with the catalog.
+   * The catalog's fingerprint at startup or suspension. If the index file has the same one when it
+   * is opened, it needs only the changes queued since then, and no comparison with the catalog.
    */
   #baseline: string | undefined;
   readonly #pending: IndexChange[] = [];
@@ -81,6 +81,10 @@ export class FileIndex {
   /** Failures since the index was last complete. */
   #unrecovered = 0;
   #markers = 0;
+  /** The queries and commits that are running. */
+  #uses = 0;
+  #wasUsed = false;
+  #suspending: Promise<void> | undefined;
 
   /** Creates the index. If `file` is omitted, the index is built in memory on first use. */
   constructor(source: IndexSource, file?: IndexFile) {
@@ -220,11 +224,21 @@ export class FileIndex {
     this.invalidate();
   }
 
+  /**
+   * Closes a saved index that nothing has used since the previous call, which frees its thread and
+   * its cache. The next query or change opens it again. Never rejects.
+   */
+  suspendIfUnused(): Promise<void> {
+    return this.#suspending ??= this.#suspend().catch(alreadyReported)
+      .finally(() => this.#suspending = undefined);
+  }
+
   /** Commits and stops the worker. Never rejects. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearTimeout(this.#timer);
+    if (this.#suspending) await this.#suspending;
     // Commit pending index changes, or the next start must compare the index with the catalog.
     const hasChanged =
       (this.#baseline ?? this.#source.fingerprint()) !== this.#source.fingerprint();
@@ -237,10 +251,36 @@ export class FileIndex {
     this.#store.close();
   }
 
+  async #suspend(): Promise<void> {
+    const session = this.#session;
+    // A commit stays scheduled until the index is complete and saved.
+    const isUnused = () => !this.#wasUsed && this.#uses === 0 && this.#timer === undefined;
+    const wasUnused = isUnused();
+    this.#wasUsed = false;
+    if (session === undefined || !wasUnused) return;
+    const isOnDisk = await this.#callIn(session)("isOnDisk", undefined);
+    if (!isOnDisk || !isUnused() || session !== this.#session) return;
+    [this.#session, this.#baseline] = [undefined, this.#source.fingerprint()];
+    await this.#store.handle(["close", undefined]);
+    if (this.#session === undefined) this.#store.close();
+  }
+
+  /** Keeps the index from being suspended until the result is disposed of. */
+  #use(): Disposable {
+    this.#uses++;
+    return {
+      [Symbol.dispose]: () => {
+        this.#uses--;
+        this.#wasUsed = true;
+      },
+    };
+  }
+
   async #query<Result>(
     { prefixes, deadline }: { readonly prefixes: readonly string[]; readonly deadline: number },
     query: (call: IndexCall, isWhole: boolean) => Promise<Result>,
   ): Promise<Result> {
+    using _use = this.#use();
     for (let attempt = 1;; attempt++) {
       const session = this.#currentSession();
       try {
@@ -331,6 +371,7 @@ export class FileIndex {
 
   /** Commits the index and resumes any build. @returns whether the saved index is up to date */
   async #commitAndBuild(): Promise<boolean> {
+    using _use = this.#use();
     const session = this.#currentSession();
     await session.opened;
     for (let batch = 0; batch < backfillBatchesPerCommit && !session.isBackfilled; batch++) {

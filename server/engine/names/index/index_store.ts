@@ -48,7 +48,15 @@ const queries = {
   readMarks,
 };
 
-type Command = "open" | "apply" | "replaceRange" | "expire" | "backfill" | "commit" | "close";
+type Command =
+  | "open"
+  | "apply"
+  | "replaceRange"
+  | "expire"
+  | "backfill"
+  | "commit"
+  | "isOnDisk"
+  | "close";
 
 /** The signatures of the index worker's commands and queries, by name. Each takes one argument. */
 export type IndexOperations =
@@ -177,6 +185,11 @@ export class IndexStore {
     tables.run("COMMIT"); // exec() would omit the error code that identifies a full quota
     tables.exec("BEGIN");
     return true;
+  }
+
+  /** Whether the index outlasts close(). */
+  isOnDisk(): boolean {
+    return this.#path !== undefined;
   }
 
   close(): void {

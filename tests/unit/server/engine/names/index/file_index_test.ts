@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { createPrng } from "../../../../../../shared/base/prng.ts";
+import { until } from "../../../../../e2e/until.ts";
 import { memoryDatabase } from "../../files/real_pool.ts";
 import { assertMatchesScan } from "./full_scan.ts";
 import {
@@ -131,6 +133,42 @@ Deno.test("a clean restart trusts the index, and check() repairs wrong rows", as
     assert.deepEqual(totals, [9, 9]);
   }
   await node.catalog.close();
+});
+
+Deno.test("suspendIfUnused() closes only a saved and unused index, which misses no change", async () => {
+  using file = temporaryIndex();
+  using cleanup = new DisposableStack();
+  const { setTimeout: realTimeout } = globalThis;
+  cleanup.defer(() => void (globalThis.setTimeout = realTimeout));
+  // An index commit is due at once, instead of after some seconds.
+  globalThis.setTimeout = (action, ms) => realTimeout(action, ms === 5_000 ? 0 : ms);
+  const node = await openNode(memoryDatabase(), file);
+  const { index } = node.catalog;
+  const isOpen = () => existsSync(`${file.path}-wal`);
+  const suspend = () =>
+    until("the suspension", () => index.suspendIfUnused().then(() => !isOpen()));
+  await fill(node, numbered("a/", 9));
+  await index.readComplete([""], async (call) => {
+    for (let round = 0; round < 3; round++) await index.suspendIfUnused();
+    assert.equal(await call("countMarkers", ""), 0);
+    assert.ok(isOpen());
+  });
+  await suspend();
+  await fill(node, ["b"]);
+  assert.deepEqual(await index.status(), { state: "ready" }, "it needs no comparison");
+  assert.equal((await node.pool.totals("")).files, 10);
+  await index.suspendIfUnused();
+  assert.ok(isOpen(), "it was used since the previous call");
+  await suspend();
+  for (let round = 0; round < 3; round++) {
+    await Promise.all([index.suspendIfUnused(), fill(node, [`c${round}`])]);
+    assert.equal((await node.pool.totals("")).files, 11 + round);
+    await suspend();
+  }
+  await index.check();
+  assert.deepEqual(await index.status(), { state: "ready" });
+  await node.catalog.close();
+  assert.deepEqual(node.errors, []);
 });
 
 /** Gives each row of a table its whole path, as 0.10.0 stored it. */
