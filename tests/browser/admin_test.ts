@@ -2,15 +2,15 @@
 // tests/soak/dashboard_backup_test.ts repeats the backup with MinIO, at phone and desktop size.
 
 import { NodePool } from "../e2e/node_pool.ts";
-import { needing } from "../gate/needs.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
 import * as journeys from "./admin_journeys.ts";
-import { withBrowser, withPage } from "./chromium.ts";
+import { testInBrowsers } from "./browsers.ts";
+import { withPage } from "./chromium.ts";
 
-Deno.test({
-  ...needing(["chromium"], "an admin adds a machine, backs up, restarts and restores in a browser"),
+testInBrowsers({
+  name: "an admin adds a machine, backs up, restarts and restores in a browser",
   ...inProcess,
-  async fn() {
+  async fn(_test, withBrowser) {
     const [id, secret] = ["backup", "the-secret-of-the-store"];
     await using other = await LocalPool.start({
       nodes: 1,

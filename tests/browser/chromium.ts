@@ -36,8 +36,8 @@ export const launchFlags: readonly string[] = [
 ];
 const shotsFolder = fileURLToPath(new URL("../../shots/", import.meta.url));
 
-/** Firefox cuts the event stream before it unloads a page, and htmx logs that in these words. */
-const cutByFirefox = /^htmx: htmx:sse:error: Error in input stream/;
+/** Firefox cuts the event stream and polls before it unloads a page, and htmx logs these words. */
+const cutByFirefox = /^htmx: htmx:(sse:error: Error in input stream|error: NetworkError when)/;
 
 /** Each browser's driver has its own class of locators. */
 const awaitingVisits = new WeakSet<object>();

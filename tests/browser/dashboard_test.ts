@@ -114,8 +114,6 @@ testInBrowsers({
           orders(browser, base));
         await test.step("a node is sent away, and its job is followed to the end", () =>
           leave(browser, base));
-        // The remaining steps are unverified in Firefox.
-        if (!isChromium(browser)) return;
         await test.step("a node is stopped and forgotten from the page, after previews", () =>
           stopAndForget(browser, base));
         await test.step("a node that does not answer is told on the page", async () => {
@@ -261,6 +259,10 @@ async function inspect(browser: Browser, base: string): Promise<void> {
       await page.goto(base + path);
       assert.ok((await page.locator("h1").innerText()).length > 3, name);
       const isSampled = sampledPages.some(([sampled]) => sampled === name);
+      if (name === "policies") {
+        await page.setViewportSize({ width: 360, height: 900 });
+        assert.equal(await page.evaluate(menuWraps), false, "the longest menu wraps at 360 px");
+      }
       for (const [size, width, scheme] of views) {
         await page.setViewportSize({ width, height: 900 });
         await page.emulateMedia({ colorScheme: scheme });

@@ -9,9 +9,9 @@ import axe from "../packages/axe_core.ts";
 import type { Browser, BrowserContext, Page } from "../packages/playwright.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
-import { needing } from "../gate/needs.ts";
 import { fetchWithToken as fetch, testToken } from "../http/token_fetch.ts";
-import { shoot, shootBoth, type Watched, withBrowser, withPage } from "./chromium.ts";
+import { isChromium, testInBrowsers } from "./browsers.ts";
+import { shoot, shootBoth, type Watched, withPage } from "./chromium.ts";
 import { withFullStorage } from "./full_storage_journey.ts";
 import { axeFaults, dropFiles, overflow } from "./in_page.ts";
 
@@ -22,9 +22,9 @@ const bulkBytes = 20_000_000;
 const smallestQuota = 32_000_000;
 const farName = "--host-resolver-rules=MAP skyring.test 127.0.0.1";
 
-Deno.test({
-  ...needing(["chromium"], "a browser tab seeds"),
-  fn: (test) => withBrowser((browser) => seed(test, browser), [farName]),
+testInBrowsers({
+  name: "a browser tab seeds",
+  fn: (test, withBrowser) => withBrowser((browser) => seed(test, browser), [farName]),
 });
 
 async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
@@ -38,7 +38,7 @@ async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
     await withPage(browser, {}, async (watched) => {
       await test.step("it joins when it is asked to, and helps", () => joins(watched, base));
       await test.step("a file that is kept comes here whole", () => keeps(watched));
-      await test.step("the ring shows it", () => isOnRing(pool.node(1).url));
+      await test.step("the ring shows it", () => isOnRing(browser, pool.node(1).url));
       await test.step("it asks the ring itself who owns a file", () => looksUp(watched, base));
       await test.step("a reload goes on as the same peer", () => reloads(watched, base));
       await test.step("a second page shares the peer, and takes it over", () =>
@@ -50,10 +50,13 @@ async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
       await test.step("the page has no fault at any size and theme", () => looksWell(watched));
       await test.step("pausing and forgetting do what they say", () => forgets(watched, base));
     });
-    await test.step("without IndexedDB it seeds from memory and says so", () =>
-      privately(browser, base));
-    await test.step("a browser whose storage is full says so, and stops downloading", () =>
-      withFullStorage(browser, { base, name: "bulk/1" }));
+    // Firefox's driver can neither grant local network access nor set a storage quota.
+    if (isChromium(browser)) {
+      await test.step("without IndexedDB it seeds from memory and says so", () =>
+        privately(browser, base));
+      await test.step("a browser whose storage is full says so, and stops downloading", () =>
+        withFullStorage(browser, { base, name: "bulk/1" }));
+    }
     await test.step("a file outlives all nodes that held it, through a fresh one", () =>
       outlives(browser, pool, kept));
   });
@@ -109,11 +112,12 @@ async function joins({ page }: Watched, base: string): Promise<void> {
 }
 
 /** At another node than the one from which the tab's page came. */
-async function isOnRing(base: string): Promise<void> {
+async function isOnRing(browser: Browser, base: string): Promise<void> {
+  const name = isChromium(browser) ? "Chrome" : "Firefox";
   await until("the tab's name and blocks on the ring", async () => {
     const html = await (await fetch(`${base}/ui/part/overview`)).text();
-    return /<title>Chrome: [1-9]\d* blocks?<\/title>.*a browser tab with extra copies/s
-      .test(html);
+    const title = `<title>${name}: [1-9]\\d* blocks?</title>`;
+    return new RegExp(`${title}.*a browser tab with extra copies`, "s").test(html);
   });
 }
 
