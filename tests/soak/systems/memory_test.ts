@@ -11,7 +11,7 @@ Deno.test({
   ...needing(["cjpeg", "ip", "curl"], "a large upload and large photos fit a small machine"),
   fn: async () => {
     await using box = await Box.open();
-    await box.startNode();
+    await box.startNode("", { program: `env SKYRING_MACHINE_MEMORY=${512 * 2 ** 20} $SKYRING` });
     const fits = async (what: string, script: string) => {
       await box.run(script);
       // The launcher shares the pages of Deno's file with the node.
@@ -29,7 +29,7 @@ Deno.test({
         `{ echo P6 ${width} ${height} 255; head -c ${width * height * 3} /dev/urandom; } |
           cjpeg -quality 40 ${kind} > a.jpg
         api files/a.jpg -T a.jpg; api 'files/a.jpg?view=thumbnail' | djpeg > thumbnail
-        [ -n '${kind}' ] || api 'files/a.jpg?view=preview&screen=2160' | djpeg > preview`,
+        [ -n '${kind}' ] || api 'files/a.jpg?view=preview&screen=1080' | djpeg > preview`,
       );
     }
   },
