@@ -40,3 +40,15 @@ export function collectGarbage(): void {
   const { gc } = globalThis as { gc?: (options: object) => void };
   gc?.({ type: "major", execution: "sync", flavor: "last-resort" });
 }
+
+/** Its result collects garbage if the process has grown by `bytes` since the last collection. */
+export function growthCollector(bytes: number): () => void {
+  let lowestBytes = Deno.memoryUsage().rss;
+  return () => {
+    const { rss } = Deno.memoryUsage();
+    lowestBytes = Math.min(lowestBytes, rss);
+    if (rss - lowestBytes < bytes) return;
+    collectGarbage();
+    lowestBytes = Deno.memoryUsage().rss;
+  };
+}

@@ -7,7 +7,7 @@ import {
   readPictureHeader,
 } from "../../../../shared/files/thumbnails/picture_header.ts";
 import { thumbnailWidth } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
-import { collectGarbage } from "../../../platform/work/idle_memory.ts";
+import { growthCollector } from "../../../platform/work/idle_memory.ts";
 import { decodeHeic, mayBeHeif } from "./heic_picture.ts";
 import { decodeJpeg } from "./jpeg_picture.ts";
 
@@ -25,8 +25,8 @@ export interface ThumbnailOrder {
 
 type Limits = Omit<ThumbnailOrder, "file">;
 
-/** The process's least resident memory since the last collection. */
-let lowestBytes = Deno.memoryUsage().rss;
+/** V8 would keep the memory of many decoders and bitmaps, which the budget does not allow. */
+const collectIfGrown = growthCollector(garbageBytesMax);
 
 const port = self as unknown as {
   onmessage: (event: MessageEvent<ThumbnailOrder>) => void;
@@ -36,15 +36,6 @@ port.onmessage = async ({ data }) => {
   port.postMessage(await thumbnailOf(data).catch(() => new Uint8Array(0)));
   collectIfGrown();
 };
-
-/** V8 would keep the memory of many decoders and bitmaps, which the budget does not allow. */
-function collectIfGrown(): void {
-  const { rss } = Deno.memoryUsage();
-  lowestBytes = Math.min(lowestBytes, rss);
-  if (rss - lowestBytes < garbageBytesMax) return;
-  collectGarbage();
-  lowestBytes = Deno.memoryUsage().rss;
-}
 
 async function thumbnailOf({ file, ...limits }: ThumbnailOrder): Promise<Uint8Array> {
   if (mayBeHeif(file)) {

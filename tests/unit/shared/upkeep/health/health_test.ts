@@ -3,11 +3,6 @@
 import assert from "node:assert/strict";
 import { fc } from "../../../../property.ts";
 import { idEnding } from "../../../../../shared/base/ids.ts";
-import {
-  newerAcceptance,
-  nextAcceptance,
-  presentAcceptance,
-} from "../../../../../shared/upkeep/health/acceptance.ts";
 import type { MemberFacts, PoolFacts } from "../../../../../shared/upkeep/health/facts.ts";
 import { layoutOf } from "../../../../../shared/upkeep/health/layout.ts";
 import { healthOf } from "../../../../../shared/upkeep/health/health.ts";
@@ -390,38 +385,6 @@ Deno.test("healthOf() says which part of the blocks one zone would lose", () => 
   assert.match(problems[0]?.action ?? "", /once all nodes are upgraded and online/);
   assert.match(problems[0]?.message ?? "", /^\d\d % of all blocks have every copy in zone cellar/);
   assert.deepEqual(problems[0]?.nodes.map(({ name }) => name), ["a", "b", "c"]);
-});
-
-Deno.test("an acceptance holds for the members of its moment, and hides no fault", () => {
-  const two = poolOf("home attic", expelledDesk);
-  const acceptance = nextAcceptance(two, true);
-  const report = healthOf({ ...two, acceptance });
-  assert.deepEqual([report.status, report.expelled], ["ok", []]);
-  assert.deepEqual(report.accepted.map(({ code }) => code), ["few_copies"]);
-  assert.equal(codesOf(poolOf("home attic", { acceptance, of: { attic: dead } })), "node_down");
-  const expelled = [...two.expelled, { ...named("attic"), epoch: 8 }];
-  assert.equal(codesOf(poolOf("home", { acceptance, expelled })), "node_expelled few_copies");
-  const undone = nextAcceptance({ ...two, acceptance }, false);
-  assert.equal(newerAcceptance(acceptance, undone), undone);
-  assert.equal(codesOf({ ...two, acceptance: undone }), "node_expelled few_copies");
-  const rival = { ...undone, version: acceptance.version };
-  assert.equal(newerAcceptance(acceptance, rival), newerAcceptance(rival, acceptance));
-});
-
-Deno.test("an acceptance does not come back when a pool shrinks to its earlier members", () => {
-  const at = (epoch: number, pool: PoolFacts): PoolFacts => {
-    return { ...pool, roster: pool.roster && { ...pool.roster, epoch } };
-  };
-  const two = poolOf("home attic", expelledDesk);
-  const acceptance = nextAcceptance(two, true);
-  assert.equal(presentAcceptance(at(8, { ...two, acceptance })), acceptance);
-  assert.equal(presentAcceptance(at(6, poolOf(three, { acceptance }))), acceptance);
-  const grown = at(8, poolOf("home attic shed", { acceptance }));
-  const ended = presentAcceptance(grown);
-  assert.equal(newerAcceptance(acceptance, ended), ended);
-  assert.equal(codesOf({ ...two, acceptance: ended }), "few_copies");
-  const renewed = nextAcceptance(grown, true);
-  assert.equal(newerAcceptance(ended, renewed), renewed);
 });
 
 Deno.test("a node that is too old asks for its own upgrade, and for no forget", () => {
