@@ -16,17 +16,9 @@ import { usableBytes } from "../transfer/local/space_budget.ts";
 import { BatchedDownloads } from "./batched_downloads.ts";
 import { recordPlan } from "./interrupted_steps.ts";
 import { DownloadSources } from "./local_content.ts";
+import { isInUse, isMeanwhile, lacksSpace } from "./step_failures.ts";
 import type { Pass } from "./sync_pass.ts";
-import {
-  carryOut,
-  hasSameFolders,
-  isInUse,
-  isMeanwhile,
-  lacksSpace,
-  type Round,
-  transferTurn,
-  turnOf,
-} from "./sync_steps.ts";
+import { carryOut, hasSameFolders, type Round, transferTurn, turnOf } from "./sync_steps.ts";
 import type { Survey } from "./sync_survey.ts";
 import { patternChanges } from "./sync_unsent.ts";
 import { flushBeforeUpload } from "./sync_durability.ts";

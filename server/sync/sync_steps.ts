@@ -3,7 +3,7 @@
 // next round. A local file is hashed just before it is replaced or deleted.
 
 import { basename, dirname, relative, sep } from "node:path";
-import { hasCode, isSkyringError, messageOf, undefinedIf } from "../../shared/base/errors.ts";
+import { undefinedIf } from "../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { renameKeys } from "../../shared/sync/folder_renames.ts";
@@ -18,7 +18,6 @@ import {
 import { commonOf } from "../../shared/sync/sync_plan.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import {
-  ChangedMeanwhile,
   changedMeanwhile,
   entryAt,
   infoAt,
@@ -79,23 +78,6 @@ export function turnOf({ deed, name, followers = 0 }: Step, { there }: Survey): 
   return deed !== "push" && kindOf(there.get(name) ?? {}) === "link"
     ? transferTurn + 1
     : transferTurn;
-}
-
-/** Whether a step failed because one side has changed since it was planned. */
-export function isMeanwhile(error: unknown): boolean {
-  return error instanceof ChangedMeanwhile ||
-    hasCode(error, "conflict", "exists", "precondition_failed", "not_found");
-}
-
-/** Whether the pool refused a step because another computer has locked the file. */
-export function isInUse(error: unknown): boolean {
-  return hasCode(error, "precondition_failed") && error.data["locked"] === true;
-}
-
-/** Whether the local disk is full. The system and the space budget use the same words. */
-export function lacksSpace(error: unknown): boolean {
-  return !(isSkyringError(error) && "status" in error.data) &&
-    /no space left/i.test(messageOf(error));
 }
 
 /** Notes a name that needs no step. */

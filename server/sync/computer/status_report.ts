@@ -16,7 +16,7 @@ import { failureOf } from "../../command/cli_failure.ts";
 import { failureLine } from "../../command/command.ts";
 import type { SyncProgress, SyncQuestion, SyncStatus } from "../sync_host.ts";
 import type { SyncOptions } from "../sync_context.ts";
-import { isInUse, lacksSpace } from "../sync_steps.ts";
+import { isInUse, lacksSpace } from "../step_failures.ts";
 import { lastingHostName } from "./lasting_name.ts";
 
 /** The part of a report that does not come from the sync engines. */

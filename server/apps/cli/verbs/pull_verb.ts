@@ -137,13 +137,8 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
   const pulled: Pulled[] = [];
   const claims: Claims = new Set();
   const label = () => `${pulled.length} of ${targets.length} files`;
-  const quiet = terminal.quiet || targets.length === 0;
-  const progress = startProgress({
-    label: label(),
-    total,
-    now: command.now,
-    terminal: { ...terminal, quiet },
-  });
+  const shown = { ...terminal, quiet: terminal.quiet || targets.length === 0 };
+  const progress = startProgress({ label: label(), total, now: command.now, terminal: shown });
   // Only a read by name can confirm the versions in a doubtful list.
   const isUsed = targets.length > 1 && doubted.size === 0;
   const small = new SmallFiles(command.client, { isUsed });
