@@ -150,6 +150,8 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   stopping.push(disk.awake.watch(scheduler));
   const unsaved = (error: unknown) => parts.log.warn("start_not_prepared", { error });
   stopping.push(() => engines.catalog.close().catch(unsaved));
+  // The first request, or a resumed job, may already ask which backups this node runs.
+  await parts.backups.plans.load();
   stopping.push(() => parts.thumbnails.stop(), () => http.stop());
   const port = await http.start();
   const isSecure = config.tlsCert !== undefined;
@@ -196,7 +198,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   stopping.push(parts.address.start(), startHttps(parts), () => parts.control.stop());
   parts.control.jobs.resume();
   stopping.push(() => parts.backups.stop());
-  await parts.backups.start();
+  parts.backups.wake();
   disk.check.start(() => consensus.wake());
   // The node may be ready before the first tick, and its name and addresses must be known by then.
   refresh(parts);

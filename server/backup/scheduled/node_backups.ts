@@ -65,11 +65,6 @@ export class NodeBackups {
     this.folders = { dataFolder, allowedFolder, lockFolder: this.plans.folder };
   }
 
-  async start(): Promise<void> {
-    await this.plans.load();
-    this.wake();
-  }
-
   async stop(): Promise<void> {
     this.#stopped.abort();
     clearTimeout(this.#timer);
