@@ -32,6 +32,11 @@ export class TableFilter {
     this.#readPage();
   }
 
+  /** Whether it has read all pages. */
+  get knowsAll(): boolean {
+    return this.#knowsAll;
+  }
+
   add(key: string): void {
     this.#filter.add(key);
   }

@@ -26,10 +26,10 @@ import {
   type TreeRange,
 } from "../../../shared/names/fingerprint_tree.ts";
 import { catalogPageEntriesMax } from "../../../shared/base/limits.ts";
-import { TableFilter } from "../../../shared/base/table_filter.ts";
 import { ByteCache } from "../../../shared/base/byte_cache.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
 import { type JournalMark, withinPage } from "../../../shared/names/catalog_message.ts";
+import { CatalogFilter } from "../../../shared/names/catalog_filter.ts";
 import type { CatalogView } from "../../../shared/names/reconcile.ts";
 import { recordKeyOf, registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import {
@@ -48,7 +48,6 @@ import {
   clearCatalog,
   dropEntry,
   endRebuilding,
-  filterKeysOf,
   keyPages,
   putContent,
   putEntry,
@@ -131,8 +130,7 @@ export class Catalog extends CatalogRows implements CatalogView {
    */
   readonly #cache = new ByteCache(cachedBytesMax);
   readonly #out = new ByteWriter();
-  /** The filter keys of all entries. */
-  readonly #known: TableFilter;
+  readonly #known: CatalogFilter;
   readonly #listeners = new Set<(changes: readonly CatalogChange[]) => void>();
   #expiredAt = 0;
   #keepsTombstones = (): boolean => false;
@@ -142,7 +140,7 @@ export class Catalog extends CatalogRows implements CatalogView {
     super(options.database, options.hasSums);
     this.#options = options;
     this.clock = options.clock ?? new HybridClock({ wall: options.now });
-    this.#known = new TableFilter(keyPages(options.database));
+    this.#known = new CatalogFilter(keyPages(options.database));
     this.index = new FileIndex(indexSourceOf(this, options.database), options.indexFile);
   }
 
@@ -202,7 +200,7 @@ export class Catalog extends CatalogRows implements CatalogView {
     return this.#queue.inTurn(async () => {
       await this.#saveAll();
       const key = recordKeyOf(register);
-      for (const known of key ? filterKeysOf([key]) : []) this.#known.add(known);
+      if (key !== undefined) this.#known.add(key);
       await this.#recount(statements);
       this.#cache.clear();
       if (key === undefined || !isOwnName(key.name)) return;
@@ -304,7 +302,7 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   /** Whether a prefix is a folder that is known, without a query, to have no names. */
   lacksFolder(prefix: string): boolean {
-    return prefix.endsWith("/") && !this.#known.mayHave(prefix);
+    return prefix.endsWith("/") && !this.#known.mayHaveFolder(prefix);
   }
 
   /** Caches the database pages that `read` needs for each item, off the main thread. */
@@ -527,7 +525,7 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   async #apply(changes: readonly CatalogChange[]): Promise<readonly CatalogChange[]> {
     if (changes.length === 0) return changes;
-    for (const key of filterKeysOf(changes.map(({ entry }) => entry.key))) this.#known.add(key);
+    for (const { entry } of changes) this.#known.add(entry.key);
     const rows = changes.flatMap(rowChangesOf);
     await this.#write(changes, rows);
     for (const { entry } of changes) this.#keep(registerKey(entry.key), entry);

@@ -8,7 +8,6 @@ import { decode } from "cborg";
 import { encodePlain } from "../../../shared/base/cbor.ts";
 import type { Lineage, Slot } from "../../../shared/base/ids.ts";
 import { slotCount } from "../../../shared/base/limits.ts";
-import { foldersOf } from "../../../shared/files/lineage.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
 import { CatalogSummary } from "../../../shared/names/catalog_summary.ts";
 import { entryIdBytes, pointsOfRange, treeFanout } from "../../../shared/names/fingerprint_tree.ts";
@@ -420,29 +419,17 @@ async function* keyRanges(database: Database, rows: string): AsyncGenerator<read
   }
 }
 
-/** The filter keys of all entries. Each page is read when it is asked for. */
-export function* keyPages(database: Database): Generator<readonly string[]> {
+/** The keys of all entries. Each page is read when it is asked for. */
+export function* keyPages(database: Database): Generator<readonly RecordKey[]> {
   const sql =
     "SELECT kind, name FROM catalog WHERE (kind, name) > (?, ?) ORDER BY kind, name LIMIT ?";
   let page = database.read<RecordKey>(sql, "", "", keysPerPage);
   for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
-    yield filterKeysOf(page);
+    yield page;
     if (page.length < keysPerPage) return;
     const params: SqlValue[] = [last.kind, last.name, keysPerPage];
     page = yield* readInBackground<RecordKey>(database, { sql, params });
   }
-}
-
-/**
- * What a catalog's Bloom filter holds for these records: their register keys, and the folders of
- * files. A folder has no kind in front, so it differs from the register key of its marker.
- */
-export function filterKeysOf(keys: readonly RecordKey[]): string[] {
-  const folders = new Set<string>();
-  for (const { kind, name } of keys) {
-    if (kind === "file") { for (const folder of foldersOf(name)) folders.add(folder); }
-  }
-  return [...keys.map(registerKey), ...folders];
 }
 
 /** Writes an entry over whatever its key holds. */
