@@ -43,6 +43,10 @@ export const encryptionCases: readonly ClientTest[] = [
       await files.put("sealed/700000", "replaced");
       same(await opened.bytes(), whole, "the version that was opened");
       same(await codeOf(files.get("sealed/1", { decrypt, start: 1 })), "range_unsatisfiable");
+      await files.put("sealed/empty", "");
+      same(await (await files.get("sealed/empty", { end: 10 })).text(), "");
+      same(await codeOf(files.get("sealed/empty", { start: 1 })), "range_unsatisfiable");
+      same(await codeOf(files.get("sealed/empty", { decrypt })), "cannot_decrypt");
       await files.put("sealed/not", "plain");
       same(await codeOf(files.get("sealed/not", { decrypt })), "cannot_decrypt");
       const wrong = { passphrase: "wrong" };

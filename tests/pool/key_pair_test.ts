@@ -68,6 +68,9 @@ simulatedTest(
       assert.match(refused.text, /does not decrypt in\/0; confirm with --force/);
       assert.equal(refused.code, 1);
 
+      await client.files.put("plain/0", "");
+      assert.equal(await cost("upload -r --encrypt --key-pair --skip-existing --as plain more"), 1);
+
       const slow = await run("upload -r --encrypt --as slow in");
       assert.match(slow.text, /adds about 14 s .* with --key-pair/);
       assert.equal(slow.derivations, 20);

@@ -2,7 +2,7 @@
 
 import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
 import { only } from "../../shared/base/bytes.ts";
-import { isSkyringError, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
+import { hasCode, isSkyringError, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { streamOf } from "../../shared/peer/byte_stream.ts";
 import { pathFor } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
@@ -79,28 +79,26 @@ export async function openFile(
   // A Range header cannot express an empty range.
   const usesRanges = old !== undefined || pace !== undefined || start === end;
   const hasEnd = end !== undefined && end !== Infinity;
-  if (!usesRanges && (start > 0 || hasEnd)) {
-    headers["range"] = `bytes=${start}-${hasEnd ? end - 1 : ""}`;
-  }
+  const range = (start > 0 || hasEnd) && { range: `bytes=${start}-${hasEnd ? end - 1 : ""}` };
   if (cid !== undefined) headers["if-range"] = `"${cid}"`;
   const params = { name };
   const path = pathOf(name, options);
-  const method = usesRanges ? "HEAD" : "GET";
-  const answer = await connection.ask(method, path, { ...call, headers });
+  const get = () => connection.ask("GET", path, { ...call, headers: { ...headers, ...range } });
+  // HTTP refuses every range of an empty file, even one from its start.
+  const isEmpty = (error: unknown) => start === 0 && hasCode(error, "range_unsatisfiable");
+  const first = usesRanges ? undefined : await undefinedIf(isEmpty, get());
+  const answer = first ?? await connection.ask("HEAD", path, { ...call, headers });
   const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
   // A proxy may drop the length of a HEAD response, or set it to 0. Any other length is verified
   // with the first block.
-  const offered = usesRanges && !Number(answer.headers.get("content-length"))
+  const offered = !first && !Number(answer.headers.get("content-length"))
     ? partIn(await verifiedSize(connection, found, call), {})
     : partOf(answer);
-  const part = usesRanges && (cid ?? found) === found
-    ? partIn(offered.size, { start, end })
-    : offered;
+  const part = !first && (cid ?? found) === found ? partIn(offered.size, { start, end }) : offered;
   const versionPath = (versionId ?? at) === undefined
     ? pathFor(fileApi.getFile, { params, query: { version: found } })
     : path;
   const download = { ...call, cid: found, part, onProgress, versionPath, pace };
-  const first = usesRanges ? undefined : answer;
   const bytes = old
     ? changedDownload(connection, { ...download, old })
     : (verify ? checkedDownload : downloadedBytes)(connection, first, download);
