@@ -65,6 +65,8 @@ export async function pullFile(context: TransferContext, options: PullOptions): 
   const { file, path, claims, decrypt } = options;
   let part: PartFile | undefined;
   try {
+    // Hundreds of files may have waited for one batch, and each would leave an empty part.
+    context.signal.throwIfAborted();
     if (kindOf(file) === "folder") {
       await Deno.mkdir(path, { recursive: true });
       setAttributes(path, file);
@@ -149,7 +151,6 @@ async function fillPart(
   const isSmall = pace !== undefined && !copy && file.size - from <= pace.rangeBytes;
   if (isSmall) await pace.admit(file.size - from);
   let [kept, counted] = [0, 0];
-  context.signal.throwIfAborted();
   const whole = fetched && decrypt ? await context.client.files.decrypt(fetched, decrypt) : fetched;
   const content = whole ? wholeOf(file, whole) : await context.client.files.get(file.name, {
     pace: isSmall ? undefined : pace,

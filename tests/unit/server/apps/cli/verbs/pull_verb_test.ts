@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { hashBlock } from "../../../../../../server/engine/blocks/block_hash.ts";
 import { cidOfDigest } from "../../../../../../shared/blocks/cid.ts";
 import { identity, recipient } from "../../../../../client/encryption_cases.ts";
+import { withDeno } from "../../../sync/synced_folders.ts";
 import { type Forge, withVerbs } from "../verb_bench.ts";
 
 /** Names and texts of all files below a folder. */
@@ -165,6 +166,19 @@ Deno.test("encrypted small files share requests in both directions", async () =>
     assert.ok(requests < 10, `${requests}`);
   }, () => void requests++);
 });
+
+Deno.test("an interrupted pull -r begins no further file of a batch that has arrived", () =>
+  withVerbs(async ({ folder, store, run, interrupt }) => {
+    for (let at = 0; at < 100; at++) await store(`dir/${at}`, `file ${at}`);
+    const real = Deno.openSync;
+    let parts = 0;
+    const openSync: typeof real = (path, options) => {
+      if (String(path).includes("-part-") && ++parts === 3) interrupt();
+      return real(path, options);
+    };
+    await withDeno({ openSync }, () => assert.rejects(run("pull", "-r", "dir", "back")));
+    assert.ok(Object.keys(await textsIn(join(folder, "back"))).length <= 3, `${parts} were begun`);
+  }));
 
 Deno.test("pull -r fetches small files by name behind a proxy that allows no batch", async () => {
   const forge: Forge = ({ url }) =>
