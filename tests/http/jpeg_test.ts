@@ -50,6 +50,15 @@ Deno.test("decodeJpeg() shows the first part of a truncated file", async () => {
   assert.equal(looksOfPixels(decode(jpeg.slice(0, 0.6 * jpeg.length))), "427x320 rg");
 });
 
+Deno.test("decodeJpeg() shows a progressive file without its last scan", () => {
+  const jpeg = mediaSample("progressive.jpg");
+  const last = jpeg.findLastIndex((byte, at) => byte === 0xff && jpeg[at + 1] === 0xda);
+  for (const length of [last, jpeg.length - 3]) {
+    assert.equal(looksOfPixels(decode(jpeg.slice(0, length))), "96x64 rgbw");
+    assert.equal(looksOfPixels(decode(jpeg.slice(0, length), { shortSide: 8 })), "12x8 rgbw");
+  }
+});
+
 Deno.test("decodeJpeg() stays within the limits of a machine with 512 MiB", async () => {
   const [baseline, progressive] = [await pictureOf(), mediaSample("progressive.jpg")];
   for (const jpeg of [baseline, progressive]) {

@@ -1,0 +1,40 @@
+// An archive reads small files ahead, which must change none of its bytes.
+
+import assert from "node:assert/strict";
+import { archiveOf } from "../../../../../../server/api/rest/files/archive.ts";
+import { zipOf } from "../../../../../../server/api/rest/files/zip.ts";
+import type { Cid } from "../../../../../../shared/base/ids.ts";
+import { KiB } from "../../../../../../shared/base/limits.ts";
+import { pieces, testBytes } from "../../../engine/blocks/test_pool.ts";
+
+Deno.test("archiveOf() reads each file once, in bounded groups, and keeps their order", async () => {
+  const sizes = [
+    ...Array.from({ length: 70 }, (_, at) => at % 9 === 0 ? 0 : at),
+    ...[600, 200, 200, 200, 1, 512, 1].map((size) => size * KiB),
+  ];
+  const files = sizes.map((size, at) => ({
+    name: `${at}`,
+    cid: `${at}` as Cid,
+    size,
+    changedAt: 0,
+  }));
+  const read = ({ size }: { size: number }) => pieces(testBytes(size), 100_000);
+  const groups: number[][] = [];
+  let opening: number[] | undefined;
+  const openCid = async (cid: Cid) => {
+    if (opening === undefined) groups.push(opening = []);
+    opening.push(sizes[Number(cid)]);
+    await Promise.resolve();
+    opening = undefined;
+    return { read: () => read(files[Number(cid)]) };
+  };
+  const response = archiveOf(files, {
+    pool: { openCid: openCid as never },
+    name: "a",
+    request: new Request("http://node/"),
+  });
+  const expected = await new Response(ReadableStream.from(zipOf(files, read))).bytes();
+  assert.deepEqual(await response.bytes(), expected);
+  assert.deepEqual(groups.flat(), sizes.filter((size) => size > 0));
+  assert.deepEqual(groups.map(({ length }) => length), [29, 28, 5, 1, 2, 2, 1, 1]);
+});
