@@ -189,7 +189,7 @@ async function placementWarning({ client }: Command): Promise<string | undefined
 
 const forgetFlags = {
   "--dry-run": "lists the files that would be lost, and changes nothing",
-  "--force": "continues even if files would be lost, or the pool has no quorum",
+  "--force": "continues even if files, versions or trash would be lost, or there is no quorum",
   ...yesFlags,
 };
 type ForgetFlags = FlagsOf<typeof forgetFlags>;
