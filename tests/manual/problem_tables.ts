@@ -17,7 +17,7 @@ const workerTasks: Readonly<Record<string, string>> = {
   "clock watch": "compares the nodes' clocks",
   "collector": "deletes unused blocks",
   "commands": "finishes interrupted changes to users, keys and shares",
-  "old checksums": "deletes the block checksums of 0.8.0",
+  "old checksums": "deletes block checksums in an obsolete format",
   "compactor": "reclaims the disk space of deleted blocks",
   "conversion": "converts files to a new storage policy",
   "copies": "counts copies",
