@@ -177,6 +177,7 @@ simulatedTest("a single node repairs names and promises, and names what it canno
     for (const isIndex of [false, true]) {
       await damage(pool, () => flipIn(node, isIndex ? "catalog_names" : "catalog", change));
       await assertServed(node);
+      await assertRepaired(pool);
     }
   }
   // The search for a register misses it. That must not look like a missing file.
