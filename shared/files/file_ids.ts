@@ -63,6 +63,9 @@ const draftSuffix = /^(\.te?mp([.-]?\d+)?|___jb_tmp___)$/i;
 const draftInfix = /\.tmp\.[0-9a-f]{8}(?=(\.[^./]*)?$)/;
 /** How scripts and libraries name a temporary file that keeps the document's extension. */
 const draftWord = /^tmp|(^|[^a-z])te?mp(?![a-z])/;
+/** Common documents. Among all known extensions, the random one of a draft would match too often. */
+const documentExtension =
+  /\.(pdf|(doc|xls|ppt)x?|od[tsp]|csv|txt|md|rtf|html?|jpe?g|png|gif|heic|webp|mp[34]|mov|zip)$/;
 /** An editor that deletes a document has already uploaded the draft, so the rename follows soon. */
 const deletedMsMax = 60_000;
 /** A drive creates the new file at once, and `sync` uploads it within a few seconds. */
@@ -195,14 +198,17 @@ function mayBeEditorDraft(draft: string, document: string): boolean {
 }
 
 /**
- * Whether a name belongs to another document of the same type, as `salaries.xlsx` does beside
- * `budget.xlsx`. A draft has another extension, starts like its document, or says that it is one.
+ * Whether a name belongs to another document, as `salaries.xlsx` does beside `budget.xlsx`. A draft
+ * has no document's extension, starts with its document's name, or says that it is one.
  */
 function isOtherDocument(base: string, document: string): boolean {
-  const [, stem, extension] = /([^/]+)(\.[^./]+)$/.exec(document.toLowerCase()) ?? [];
+  const [, stem = "", extension] = /([^/]+?)(\.[^./]+)?$/.exec(document.toLowerCase()) ?? [];
   const other = base.toLowerCase();
-  return stem !== undefined && extension !== undefined && other.endsWith(extension) &&
-    !other.startsWith(stem) && !draftWord.test(other);
+  const isDocument = extension !== undefined && other.endsWith(extension) ||
+    documentExtension.test(other);
+  // `accounts.txt` is no draft of `a.txt`.
+  const isNamedAfter = other.startsWith(stem) && !/^\p{L}/u.test(other.slice(stem.length));
+  return isDocument && !isNamedAfter && !draftWord.test(other);
 }
 
 function isTemporaryName(path: string): boolean {

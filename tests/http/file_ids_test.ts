@@ -66,7 +66,9 @@ Deno.test("a file that is renamed over another document takes over neither its I
   withOffice(async (office) => {
     const { bob } = office;
     const drafts = ["budget-v2.csv", "Budget.new.csv", "tmpx7a.csv", "out-temp.csv", "sedA1b2C3"];
-    for (const [index, source] of [...drafts, "salaries.csv", "template.csv"].entries()) {
+    drafts.push("budget.txt", "budget.csv.k3Jx", "x1y2z3ab.k4p", "upload.part");
+    const others = ["salaries.csv", "template.csv", "salaries.XLSX", "budgeting.csv"];
+    for (const [index, source] of [...drafts, ...others].entries()) {
       const [from, to] = [`bob/${index}/${source}`, `bob/${index}/budget.csv`];
       await put(bob, { [to]: "public", [from]: "private" });
       const expected = await idOf(bob, drafts.includes(source) ? to : from);

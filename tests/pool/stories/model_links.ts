@@ -78,9 +78,10 @@ export function followWrite(
  */
 export function keepsTargetId({ files }: Model, { from, to }: Pair): boolean {
   const [original, target] = [files.get(from)?.present?.copyOf, files.get(to)];
-  // `b.txt` is no draft of `a.txt`, but `a copy.txt` may be.
-  const [, stem, extension] = /^(.*[^/])(\.\w+)$/.exec(to) ?? [];
-  const isOtherDocument = stem !== undefined && from.endsWith(extension) && !from.startsWith(stem);
+  // Neither `b.txt` nor `ab.txt` is a draft of `a.txt`, but `a copy.txt` may be.
+  const [, stem, extension = ".txt"] = /^(.*?[^/])(\.\w+)?$/.exec(to) ?? [];
+  const isNamedAfter = from.startsWith(stem) && !/^\p{L}/u.test(from.slice(stem.length));
+  const isOtherDocument = (from.endsWith(extension) || from.endsWith(".txt")) && !isNamedAfter;
   return target?.present !== undefined &&
     (parentOf(from) === parentOf(to) && !isOtherDocument ||
       original !== undefined && original.fileId === target.fileId);
