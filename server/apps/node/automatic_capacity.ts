@@ -12,7 +12,7 @@ import {
 import { blocksFolder, freeBytes } from "../../platform/disk/disk_space.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Config } from "../launch/config.ts";
-import { machineZone } from "../launch/machine.ts";
+import { machineBootId, machineZone } from "../launch/machine.ts";
 import { startOf } from "../launch/start_command.ts";
 import { hasBeenInPool, readHomeFolders } from "./home_folders.ts";
 import type { SavedSettings } from "./saved_settings.ts";
@@ -70,7 +70,9 @@ export async function diskMarkOf(
 ): Promise<string | undefined> {
   const device = await deviceOf(blocksFolder(seat.lock.folder));
   if (device === undefined) return undefined;
-  return toHex(sha256Text(`${machineZone(config.advertise)} ${device}`)).slice(0, 8);
+  // Device numbers belong to one kernel. Containers share it, and clones share only a host name.
+  const machine = machineBootId() ?? machineZone(config.advertise);
+  return toHex(sha256Text(`${machine} ${device}`)).slice(0, 8);
 }
 
 async function countNodesOnDisk({ config, seat }: CapacityParts): Promise<number> {
