@@ -5,6 +5,7 @@ import {
   choosePoolSecret,
   retireSecrets,
 } from "../../../../../server/platform/disk/pool_secret.ts";
+import { tempFolder } from "../../../../temp_folder.ts";
 
 Deno.test("a new disk ignores a retired --secret, and a revoked disk learns nothing", async () => {
   const root = await Deno.makeTempDir();
@@ -22,4 +23,18 @@ Deno.test("a new disk ignores a retired --secret, and a revoked disk learns noth
   } finally {
     await Deno.remove(root, { recursive: true });
   }
+});
+
+Deno.test("a new disk inherits nothing from one that a second revocation excluded", async () => {
+  await using root = await tempFolder();
+  const disks = ["revoked", "survivor", "added"].map((name) => join(root.path, name));
+  const [revoked, survivor, added] = disks;
+  const [first, second, third] = ["first", "second", "third"].map((it) => `the-${it}-pool-secret`);
+  for (const disk of [revoked, survivor]) {
+    await Deno.mkdir(disk);
+    await retireSecrets(disk, { retired: [first], current: second });
+  }
+  await retireSecrets(survivor, { retired: [second], current: third });
+  inheritSecret(added, disks);
+  assert.equal(await choosePoolSecret(added, { secrets: [first] }), third);
 });
