@@ -101,7 +101,15 @@ export async function restoreBackup(
     hasCopied: false,
   };
   try {
-    if (folder === undefined && await predatesTombstones(ports, { backup, at: saved.at, now })) {
+    const predates = folder === undefined &&
+      await predatesTombstones(ports, { backup, at: saved.at, now });
+    if (predates === "maybe") {
+      counts.fail(
+        "users, keys, links and settings",
+        "a run this old could bring back ones that this pool has removed. If the pool lacks " +
+          "them, restore into a new pool",
+      );
+    } else if (predates) {
       ports.output.warn(
         "skipped users, keys, links and settings: this pool still has its own, and a run this " +
           "old could bring back removed ones",
@@ -127,19 +135,25 @@ export async function restoreBackup(
 }
 
 /**
- * Whether a run is of this pool, which may have forgotten what it has removed since then. A run
- * that names no pool, as an unencrypted one, is taken to be of any pool that may have existed then.
+ * Whether this pool may have removed a record of the run, and forgotten that. It may have the
+ * records of another pool too, if it was recovered from this backup. Only a backup that names
+ * another pool rules that out, and an unencrypted one names none.
  */
 async function predatesTombstones(
   { client }: BackupPorts,
   { backup, at, now }: { readonly backup: Backup; readonly at: number; readonly now: number },
-): Promise<boolean> {
+): Promise<boolean | "maybe"> {
   if (now - at < tombstoneAgeMs) return false;
   const { roster } = await callApi(client, nodeApi.getStatus);
   const { lineage, foundedAt = Infinity, formerLineages = [] } = roster;
-  const pool = (await unlessDamaged(backup.totalsOf(at)))?.pool;
-  if (pool === undefined) return foundedAt <= at || formerLineages.length > 0;
-  return [lineageBeginning(lineage), ...formerLineages].includes(lineageBeginning(pool));
+  const isOwnRun = async (time: number): Promise<boolean | undefined> => {
+    const pool = (await unlessDamaged(backup.totalsOf(time)))?.pool;
+    if (pool === undefined) return undefined;
+    return [lineageBeginning(lineage), ...formerLineages].includes(lineageBeginning(pool));
+  };
+  if (await isOwnRun(at)) return true;
+  const mayHaveForgotten = now - foundedAt >= tombstoneAgeMs || formerLineages.length > 0;
+  return mayHaveForgotten && await isOwnRun(backup.runs[0] ?? at) !== false && "maybe";
 }
 
 /** A recent run with over twice the files, as before a reinstall or a mass deletion. */

@@ -11,8 +11,14 @@ import { simulatedTest } from "../sim/world/simulate.ts";
 import { operate } from "./backup_fixture.ts";
 import { LocalPool } from "./local_pool.ts";
 
-/** Restores the whole pool, as if the run were this old. @returns its messages */
-async function restore(pool: LocalPool, { folder, ageMs, target = "vault" }): Promise<string> {
+/** A pool that may not have these records must not report a complete restore. */
+const withheld = /users, keys, links and settings: .* a new pool.*exit [1-9]/s;
+
+/** Restores the whole pool, as if the run were this old. @returns its messages and exit code */
+async function restore(
+  pool: LocalPool,
+  { folder, ageMs, target = "vault", until = undefined },
+): Promise<string> {
   const now = Date.now() + ageMs;
   const [lines, ignore] = [[], () => {}];
   const say = (line: string) => void lines.push(line);
@@ -21,13 +27,13 @@ async function restore(pool: LocalPool, { folder, ageMs, target = "vault" }): Pr
     ? { key: `${folder}/key`, store: () => storeAt({ name }, { signal }) }
     : undefined;
   using backup = await readBackup({ name, encrypted }, now);
-  await restoreBackup({
+  const code = await restoreBackup({
     client: new SkyringClient(pool.node(0).url, { token: testToken }),
     signal,
     output: { say, warn: say, remark: say },
     startProgress: () => ({ add: ignore, skip: ignore, label: ignore, end: ignore }),
-  }, { backup, folder: undefined, until: undefined, replaces: true, now });
-  return lines.join("\n");
+  }, { backup, folder: undefined, until, replaces: true, now });
+  return [...lines, `exit ${code}`].join("\n");
 }
 
 simulatedTest(
@@ -56,7 +62,7 @@ simulatedTest(
       for (const target of ["vault", "plain"]) {
         assert.match(
           await restore(pool, { folder, ageMs: tombstoneAgeMs, target }),
-          /skipped users/,
+          target === "vault" ? /skipped users.*exit 0/s : withheld,
         );
       }
     };
@@ -75,9 +81,16 @@ simulatedTest(
     await until("writes", async () => (await pool.node(0).json("/api/status")).writable);
     await assertSkipped();
 
+    const lostAt = Date.now();
     await using other = await LocalPool.start({ nodes: 1 });
     assert.match(await restore(other, { folder, ageMs: tombstoneAgeMs }), /added .*program/);
-    const plain = await restore(other, { folder, ageMs: tombstoneAgeMs, target: "plain" });
-    assert.doesNotMatch(plain, /skipped users/);
+    // The recovered pool continues the backup. While it is young, it has forgotten no removal.
+    await operate(other).run(`backup --force --key-file ${folder}/key ${folder}/vault`);
+    for (const target of ["vault", "plain"]) {
+      const restoreAt = (now: number) =>
+        restore(other, { folder, target, until: lostAt, ageMs: now - Date.now() });
+      assert.doesNotMatch(await restoreAt(lostAt + tombstoneAgeMs - 50), /users, keys/);
+      assert.match(await restoreAt(Date.now() + tombstoneAgeMs), withheld, target);
+    }
   },
 );
