@@ -104,7 +104,8 @@ async function sendOnce(
     });
   };
   try {
-    const json = isBatched ? await sendBatched() : await uploads.put({
+    // The files of a failed batch are sent again, one by one.
+    const json = isBatched && !sending.isUnconditional ? await sendBatched() : await uploads.put({
       ...sending,
       body: bodyOf(file),
       partBytes: undefined,
