@@ -56,6 +56,19 @@ export const poolSetting: Kind = {
   },
 };
 
+export const maintenanceTime: Kind = {
+  since: "0.11.0",
+  async store({ pool }) {
+    const value = "02:30 Europe/Berlin";
+    await ask(pool.node(0), "/api/settings/maintenance-time", withJson("PUT", { value }));
+    return value;
+  },
+  async check({ pool }, value) {
+    const read = async () => await (await ask(pool.node(1), "/api/settings")).text();
+    await until("the time with its zone", async () => (await read()).includes(value));
+  },
+};
+
 export const poolAddress: Kind = {
   since: "0.8.0",
   async store({ pool }) {
