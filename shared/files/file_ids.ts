@@ -63,7 +63,7 @@ const draftSuffix = /^(\.te?mp([.-]?\d+)?|___jb_tmp___)$/i;
 const draftInfix = /\.tmp\.[0-9a-f]{8}(?=(\.[^./]*)?$)/;
 /** How scripts and libraries name a temporary file that keeps the document's extension. */
 const draftWord = /^tmp|(^|[^a-z])te?mp(?![a-z])/;
-/** Common documents. Among all known extensions, the random one of a draft would match too often. */
+/** Common documents. With all known extensions, a draft's random one would match too often. */
 const documentExtension =
   /\.(pdf|(doc|xls|ppt)x?|od[tsp]|csv|txt|md|rtf|html?|jpe?g|png|gif|heic|webp|mp[34]|mov|zip)$/;
 /** An editor that deletes a document has already uploaded the draft, so the rename follows soon. */

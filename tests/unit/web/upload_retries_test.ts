@@ -17,8 +17,15 @@ Deno.test("the dashboard sends an unconditional replacement once, even among man
     const send = async (name: string, isUnconditional: boolean) => {
       const waiting = new AbortController();
       await sendFile({
-        ...{ name, isUnconditional, isBatched: true, file: new File(["new"], name), key: "" },
-        ...{ wholePath: `/api/files/${name}`, partsPath: "/api/parts", query: {}, headers: {} },
+        name,
+        isUnconditional,
+        isBatched: true,
+        file: new File(["new"], name),
+        key: "",
+        wholePath: `/api/files/${name}`,
+        partsPath: "/api/parts",
+        query: {},
+        headers: {},
         signal: waiting.signal,
         onSent: () => {},
         onWait: () => waiting.abort(),
