@@ -94,7 +94,7 @@ function printLosses({ terminal }: Command, reports: readonly BucketReport[]): v
     failed: [...report.failed].sort(),
     notes: [...report.notes].sort(),
   }));
-  for (const line of items.flatMap(({ notes }) => notes)) terminal.remark(`note: ${line}`);
+  for (const line of new Set(items.flatMap(({ notes }) => notes))) terminal.remark(`note: ${line}`);
   for (const line of items.flatMap(({ failed }) => failed)) terminal.warn(`not imported: ${line}`);
   terminal.give({ items });
 }

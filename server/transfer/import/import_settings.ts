@@ -15,6 +15,9 @@ import { type Setting, settings } from "./portable_settings.ts";
 import { statusOf } from "../s3/store_errors.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
 
+/** Garage sends no `Server` header, but its key IDs have a fixed form. */
+const garageKeyId = /^GK[0-9a-f]{24}$/;
+
 /** What the copy of the objects must know of a bucket. */
 export interface BucketFacts {
   readonly isMinio: boolean;
@@ -96,6 +99,26 @@ export async function importSettings(run: BucketImport & BucketFacts): Promise<v
     await attempt(run, { name: `${setting.query} of ${bucket}`, work });
   }
   if (run.isMinio) await attempt(run, { name: `quota of ${bucket}`, work: () => checkQuota(run) });
+  // Garage shows quotas only through its admin API, which needs another address and a token.
+  if (!run.isMinio && garageKeyId.test(run.source.keyId)) {
+    const how = `garage bucket info ${shellWord(bucket)}`;
+    run.report.notes.add(`quota of ${bucket} was not checked: to see it, run \`${how}\``);
+  }
+  await attempt(run, { name: `unfinished uploads of ${bucket}`, work: () => checkUploads(run) });
+}
+
+/** Most unfinished uploads were abandoned long ago, so they do not fail the import. */
+async function checkUploads(run: BucketImport & BucketFacts): Promise<void> {
+  const { source, bucket, isMinio, report: { notes } } = run;
+  // MinIO lists the uploads of all its buckets.
+  const name = `unfinished uploads ${isMinio ? "on the server" : `of ${bucket}`}`;
+  const asked = source.text({ bucket, query: { "uploads": "", "max-uploads": "1" } });
+  const list = await ifThere(needing("s3:ListBucketMultipartUploads", asked)).catch((error) => {
+    if (!hasCode(error, "forbidden")) throw error;
+    notes.add(`${name} were not checked: ${error.message}`);
+  });
+  const [upload] = childrenOf(parseXml(list ?? ""), "Upload");
+  if (upload) notes.add(`${name} are not imported, such as ${textOf(upload, "Key")}`);
 }
 
 async function readSetting(

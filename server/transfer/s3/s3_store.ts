@@ -97,6 +97,11 @@ export class S3Store {
     return this.#poolMark;
   }
 
+  /** The ID of the access key that signs the requests. */
+  get keyId(): string {
+    return this.#login.id;
+  }
+
   /** The text of a successful answer. */
   text(ask: S3Ask): Promise<string> {
     return this.#retry(async () => await this.#textOf(await this.#open(ask)));

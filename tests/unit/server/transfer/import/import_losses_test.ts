@@ -301,3 +301,14 @@ Deno.test("import does not store an object that was replaced after it was listed
     assert.match(await failureOf(bench, ...line), /changed during the import/);
     assert.equal((await pool.stat("box/db")).size, "v1".length);
   }));
+
+Deno.test("import notes unfinished uploads, and that it cannot read Garage's quotas", () =>
+  withMove(async ({ bench, answers, line }) => {
+    assert.doesNotMatch((await bench.run(...line)).complaints, /uploads|quota/);
+    answers["box?uploads"] = el("L", el("Upload", text("Key", "big.iso")));
+    answers["attic?uploads"] = 403;
+    const { complaints } = await bench.run(...line.with(2, `GK${"0a".repeat(12)}`));
+    assert.match(complaints, /unfinished uploads of box are not imported, such as big\.iso/);
+    assert.match(complaints, /uploads of attic were not checked.*ListBucketMultipartUploads/);
+    assert.match(complaints, /quota of box was not checked.*garage bucket info box/);
+  }));
