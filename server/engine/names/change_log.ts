@@ -165,21 +165,22 @@ export class ChangeLog {
   }
 
   /**
-   * Reads the live files among `names` directly from the database, because the catalog's cache can
-   * lag behind the change log.
+   * Reads the records of `names` directly from the database, because the catalog's cache can lag
+   * behind the change log.
    */
   async readFiles(
     names: readonly string[],
     catalog: Pick<CatalogRows, "reporting">,
-  ): Promise<ListedName[]> {
+  ): Promise<(ListedName & { readonly isDeleted: boolean })[]> {
     // An idle client's polls must not start a reader thread.
     if (names.length === 0) return [];
     const sql = `SELECT catalog.* FROM json_each(?) AS asked
                    CROSS JOIN catalog ON kind = 'file' AND name = asked.value`;
     const rows = await this.#database.readAsync<StoredEntry>(sql, JSON.stringify(names));
     catalog.reporting(() => rows.forEach(assertIntact));
-    return rows.filter(({ deleted }) => deleted === 0)
-      .map(({ name, stamp_ms, body }) => ({ name, changedAt: stamp_ms, body }));
+    return rows.map(({ name, stamp_ms, body, deleted }) => (
+      { name, changedAt: stamp_ms, body, isDeleted: deleted !== 0 }
+    ));
   }
 
   #bounds(): { readonly first: number; readonly last: number } {

@@ -17,6 +17,7 @@ import {
 } from "../../../../shared/names/own_names.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { allowedBelow, type Caller, may } from "../../../../shared/access/people/rights.ts";
+import { earliestBelow } from "../../../../shared/access/people/past_rights.ts";
 import type { CursorKeys } from "../../cluster/membership/cursor_keys.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { ReadPeerChanges } from "./change_channel.ts";
@@ -290,8 +291,15 @@ function visiblePart(
   { items, renames, more, stale, isRenaming }: SourcePage,
   view: View,
 ): Omit<ChangePage, "cursor" | "time"> {
+  const { caller, caller: { permissions } } = view;
+  const listable = items.filter(({ name }) => may(caller, "list", name));
+  // A permission hides names that were deleted before it was given. Omitting such a name would not
+  // do, since the client may have the file from an earlier permission, or from a node that lagged.
+  const isHidden = ({ name, deletedAt }: SourcePage["items"][number]): boolean =>
+    deletedAt !== undefined && deletedAt < earliestBelow(permissions, name);
+  if (listable.some(isHidden)) throw cursorExpired("scope");
   return {
-    items: items.filter(({ name }) => may(view.caller, "list", name)),
+    items: listable.map(({ name, file }) => ({ name, file })),
     renames: visibleRenames(renames, view),
     more,
     stale,

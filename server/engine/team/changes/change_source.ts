@@ -4,6 +4,8 @@
 import * as v from "valibot";
 import { changesAnswer } from "../../../../shared/api/change_answers.ts";
 import { count, text, texts } from "../../../../shared/api/fields.ts";
+import { decodeEntry } from "../../../../shared/files/file_entry.ts";
+import { lastStateTime } from "../../../../shared/files/timeline_changes.ts";
 import { knownOf } from "../../files/file_info.ts";
 import { isImpliedRecord } from "../../files/folder_marks.ts";
 import { renamesBetween } from "../../jobs/folders/rename_records.ts";
@@ -27,7 +29,11 @@ export const sourceRequest = v.object({
 
 /** A page of changes, or null if the log no longer covers the position. */
 export const sourcePage = v.nullable(v.object({
-  items: changesAnswer.entries.items,
+  items: v.array(v.object({
+    ...changesAnswer.entries.items.item.entries,
+    /** Since when a deleted name has had no file. A node of 0.10.0 omits it. */
+    deletedAt: v.optional(v.number()),
+  })),
   renames: v.array(v.object({
     from: text,
     to: text,
@@ -128,6 +134,10 @@ async function readCurrentStates(
   const rows = new Map((await changeLog.readFiles(names, catalog)).map((row) => [row.name, row]));
   return names.map((name) => {
     const row = rows.get(name);
+    if (row?.isDeleted) {
+      const entry = decodeEntry({ body: row.body, deleted: true, stamp: [row.changedAt, 0] });
+      return { name, file: null, deletedAt: lastStateTime(entry) };
+    }
     const file = row && listedFile(catalog, row);
     if (!row || !file || isImpliedRecord(row)) return { name, file: null };
     return { name, file: knownOf(name, { file, value: { stamp: [row.changedAt, 0] } }) };
