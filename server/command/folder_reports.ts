@@ -5,7 +5,12 @@ import type { FormerAccess } from "../../shared/api/people_answers.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { counted } from "../../shared/base/words.ts";
 import { formatSize } from "../../shared/base/units.ts";
-import { attachedWithin, attachmentLine } from "../../shared/jobs/folders/attachment.ts";
+import {
+  attachedWithin,
+  attachmentLine,
+  isAccessKey,
+  isRight,
+} from "../../shared/jobs/folders/attachment.ts";
 import type { FolderAttachment, FolderInfo } from "../../web/client/folders.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
@@ -92,6 +97,12 @@ export async function lastingAttachments(
     item.kind !== "file-link" && (exceptOf === undefined || item.user !== exceptOf);
   const lines = attachedWithin(info?.attached ?? [], info?.name ?? folder).filter(lasting);
   return [...lines.map(attachmentLine), ...info?.hasHidden ? [hiddenText] : []];
+}
+
+/** The permissions and access keys that reach a user's home folder or a part of it. */
+export async function accessToHome({ client }: Command, user: string): Promise<FolderAttachment[]> {
+  const info = await ifKnown(client.folders.info(`${user}/`));
+  return (info?.attached ?? []).filter((item) => isRight(item) || isAccessKey(item));
 }
 
 /** The paused access in a folder; none if the name is that of a file. */

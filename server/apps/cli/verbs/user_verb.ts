@@ -14,11 +14,13 @@ import {
   secondFactorText,
   usedText,
 } from "../../../../shared/words/people_words.ts";
+import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
 import { quotaNotice } from "../../../../shared/words/bucket_losses.ts";
 import { callApi, listApi, requestFor, type ResultOf } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, sharedLinkIn, type Verb } from "../../../command/command.ts";
 import {
+  accessToHome,
   formerAccessOf,
   lastingAttachments,
   withFormerAccessFlag,
@@ -107,6 +109,9 @@ async function add(command: Command<UserFlags>, [name = ""]: readonly string[]):
     if (error?.data?.folder === undefined) throw withFormerAccessFlag(error);
     throw new CliFailure(exitCodes.failed, `${error.message} with --take-folder`);
   });
+  for (const item of await accessToHome(command, name)) {
+    if (item.folder === "") terminal.remark(`also applies to ${name}/: ${attachmentLine(item)}`);
+  }
   const created = `created ${name}, with the folder ${name}/`;
   if (password !== undefined) return terminal.report(created, user);
   const invited = await undefinedIf(

@@ -54,6 +54,16 @@ Deno.test("the verbs take a user from the invitation to the removal", () =>
     assert.match(await say("audit"), /admin token +user\.remove +anna +folder kept/);
   }));
 
+Deno.test("user add names the permissions and keys that cover the new home folder", () =>
+  withPool(async (say, { run }) => {
+    assert.doesNotMatch((await run("user", "add", "ben")).complaints, /also applies/);
+    await say("user grant ben read /");
+    for (const line of ["access", "access an*", "access logs-*"]) await say(line);
+    const lines = (await run("user", "add", "anna")).complaints.match(/also applies to anna.*?\)/g);
+    assert.equal(lines?.length, 3, String(lines));
+    assert.match(String(lines), /user ben may read \(all folders\)/);
+  }));
+
 Deno.test("share creates each kind of link, and links lists and ends them", () =>
   withPool(async (say, { folder }) => {
     await Deno.writeTextFile(`${folder}/word`, "sesame\n");
