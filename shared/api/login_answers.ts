@@ -39,7 +39,10 @@ export const recoveryCodesAnswer = answer("RecoveryCodes", v.object({ recoveryCo
 export const passwordResetShape = v.strictObject({
   revokeSessions: v.pipe(
     v.optional(v.boolean()),
-    v.description("Revokes the user's sessions and the current password"),
+    v.description(
+      "Revokes the user's sessions and the current password. With `revokeKeys`, it also revokes " +
+        "their links and unlinks their single sign-on account",
+    ),
   ),
   revokeKeys: revokeKeysField,
 });

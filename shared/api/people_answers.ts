@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { keyGrantShape, type KeyLimits } from "../access/people/key_grants.ts";
 import { accessLevels, actions, callerKinds, type Maker, roles } from "../access/people/rights.ts";
 import { newQuota } from "../files/buckets/quota_values.ts";
-import { answer, bytes, link, listOf, type Shaped, text, texts, time } from "./fields.ts";
+import { answer, bytes, count, link, listOf, type Shaped, text, texts, time } from "./fields.ts";
 import { revokeKeysField } from "./login_answers.ts";
 import { cappedTime } from "./inputs.ts";
 import { isUnreadable } from "./record_answers.ts";
@@ -135,7 +135,16 @@ export const userRemovalShape = v.object({
 export type UserRemoval = Shaped<typeof userRemovalShape>;
 
 /** An address at which a user chooses a password, once. */
-export const invitationAnswer = answer("Invitation", v.object({ ...link, expires: time }));
+export const invitationAnswer = answer(
+  "Invitation",
+  v.object({
+    ...link,
+    expires: time,
+    revokedLinks: v.optional(
+      v.pipe(count, v.description("After a reset with both options: how many links it revoked")),
+    ),
+  }),
+);
 
 const follows = v.optional(v.pipe(
   v.array(v.pipe(v.string(), v.minLength(1), v.maxLength(512))),

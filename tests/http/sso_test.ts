@@ -102,6 +102,47 @@ Deno.test("a user is linked by an admin, or by their own login, and by nobody el
     assert.equal((await bob.ask("GET /api/me")).status, 401);
   }));
 
+Deno.test("the reset of a stolen password revokes links and single sign-on, and names shares", () =>
+  withSso(async ({ app, logIn, order, admin, bob, link, stranger, endpoint }) => {
+    await order("PATCH /api/users/anna", { password });
+    for (const name of ["anna/trip/a", "bob/a"]) await order(`PUT /api/files/${name}`, "a");
+    const { headers } = await stranger("POST /login", { body: { name: "anna", password } });
+    const cookie = headers.getSetCookie()[0].split(";")[0];
+    const browser = asking(endpoint, { cookie, "sec-fetch-site": "same-origin" });
+    const urls = [];
+    for (const [maker, name] of [[browser, "anna/"], [admin, "anna/"], [bob, "bob/"]]) {
+      urls.push((await link(maker, { kind: "folder", names: [name] })).url);
+    }
+    await order("PATCH /api/users/carl", { grants: [{ folder: "anna/trip", access: "read" }] });
+    await logIn({ person: dora }, browser("GET /ui/account/sso"));
+    const state = async () => [
+      (await logIn({ person: dora })).me.name,
+      ...await Array.fromAsync(urls, async (url) => (await stranger(`GET ${url}?x`)).status < 400),
+    ];
+    await withVerbs(async ({ run }) => {
+      await run("user", "invite", "anna", "--revoke-sessions");
+      assert.deepEqual(await state(), ["anna", true, true, true]);
+      const reset = await run("user", "invite", "anna", "--revoke-sessions", "--revoke-keys");
+      assert.match(
+        reset.complaints,
+        /revoked 1 link of anna.*unlinked .*still shared: user carl/,
+      );
+    }, (request) => app.fetch(request));
+    assert.deepEqual(await state(), ["dora-b", false, true, true]);
+  }));
+
+Deno.test("the reset of a stolen password does not readmit a user whom the provider refuses", () =>
+  withSso(async ({ logIn, order }) => {
+    await logIn({ person: dora });
+    await logIn({ person: { ...dora, groups: [] } });
+    await order("POST /api/users/dora-b/password-reset", {
+      revokeSessions: true,
+      revokeKeys: true,
+    });
+    const { sso, suspendedAt } = await order("GET /api/users/dora-b");
+    assert.deepEqual([sso, typeof suspendedAt], [undefined, "number"]);
+  }));
+
 Deno.test("each wrong answer of a provider gets a clear page, and no login", () =>
   withSso(async ({ logIn, leave, comeBack, order, expireRequest }) => {
     const assertRefused = ({ status, text, me }, words) => {

@@ -144,7 +144,9 @@ export const loginSteps: Step[] = [{
       apply(model) {
         Object.assign(model.users.get(name) ?? {}, { hasPassword: false });
         revoke(model, name, "login");
-        if (revokeKeys) revoke(model, name, "key");
+        if (!revokeKeys) return;
+        revoke(model, name, "key");
+        revoke(model, name, "link");
       },
     };
   },

@@ -149,7 +149,7 @@ export function AccountSheets(
         id="reset"
         form={reset.props}
         title={`Reset the password of ${name}?`}
-        says={`You get a link at which ${name} chooses a new one. If someone else may know the old password, select both options.`}
+        says={`You get a link at which ${name} chooses a new one. If someone else may know the old password, select both options. That also revokes their links and unlinks their single sign-on account.`}
         deed="Create link"
       >
         <div class="form">

@@ -16,7 +16,7 @@ import {
 } from "../../../../web/pages/access/people_forms.ts";
 import { personHref } from "../../../../web/pages/access/rights.tsx";
 import { changeGroup, listGroups } from "../../../engine/access/people/groups.ts";
-import { inviteUser } from "../../../engine/access/people/invitations.ts";
+import { resetPassword } from "../../../engine/team/shares/password_reset.ts";
 import { changeUser, findUser } from "../../../engine/access/people/users.ts";
 import { addUser } from "../../../engine/jobs/folders/reused_names.ts";
 import { removeUser } from "../../../engine/team/shares/user_removal.ts";
@@ -113,6 +113,6 @@ async function invite(
   services: Services,
   { name, request, ...reset }: PasswordReset & { readonly name: string; readonly request: Request },
 ): Promise<Invitation> {
-  const { path, expires } = await inviteUser(services, name, reset);
+  const { path, expires } = await resetPassword(services, name, reset);
   return { ...linkAddress(path, request, services), expires };
 }

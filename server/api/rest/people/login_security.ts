@@ -2,7 +2,7 @@
 
 import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
-import { inviteUser } from "../../../engine/access/people/invitations.ts";
+import { resetPassword } from "../../../engine/team/shares/password_reset.ts";
 import { changeLoginPolicy, viewLoginPolicy } from "../../../engine/access/people/login_policy.ts";
 import {
   beginSetup,
@@ -31,9 +31,9 @@ export function routeLoginSecurity(app: App, services: Services): void {
   // A password reset has its own route instead of being an option of the invitation route. Older
   // nodes would silently ignore such an option, and leave the user's sessions and keys valid.
   serve(app, userApi.resetPassword, async ({ params, body: reset, request }) => {
-    const { path, expires } = await inviteUser(services, params.name, reset);
+    const { path, ...result } = await resetPassword(services, params.name, reset);
     const link = linkFields(path, request, services.config);
-    return jsonResponse({ ...link, expires }, { status: 201 });
+    return jsonResponse({ ...link, ...result }, { status: 201 });
   });
 }
 

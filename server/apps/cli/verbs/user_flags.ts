@@ -14,7 +14,8 @@ export const userFlags = {
   "--password-file FILE": "add, set: reads the password from a file",
   "--second-factor RULE": "set: required or optional; policy: optional, admins or all",
   "--idle DURATION|none": "policy: logs out sessions after this long without activity",
-  "--revoke-sessions": "invite: revokes the user's sessions and old password immediately",
+  "--revoke-sessions":
+    "invite: revokes sessions and the old password; with --revoke-keys, also links and single sign-on",
   "--revoke-keys": "invite, set, password: revokes all of the user's keys",
   "--all": "logout: logs out all users",
   "--take-folder": "add: uses the folder NAME as the home folder even if it contains files",

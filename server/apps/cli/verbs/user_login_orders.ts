@@ -4,6 +4,8 @@ import { renderUnicodeCompact } from "uqr";
 import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { attachmentLine, isRight } from "../../../../shared/jobs/folders/attachment.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import {
   idleMinutesRange,
@@ -13,6 +15,7 @@ import { loginPolicyText } from "../../../../shared/words/people_words.ts";
 import { callApi, requestFor, type ResultOf } from "../../../../web/client/api_call.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import { type Command, sharedLinkIn } from "../../../command/command.ts";
+import { accessToHome } from "../../../command/folder_reports.ts";
 import { newPassword } from "../base/new_password.ts";
 import { askHidden } from "../../../command/secrets.ts";
 import type { Orders } from "./orders.ts";
@@ -33,7 +36,9 @@ export const loginOrders: Orders<UserFlags> = {
 async function invite(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const [revokeSessions, revokeKeys] = [flags.has("revoke-sessions"), flags.has("revoke-keys")];
-  const { hasPassword } = await callApi(client, userApi.getUser, { params: { name } });
+  const { hasPassword, sso } = await callApi(client, userApi.getUser, { params: { name } });
+  // Read this first, since the reset may revoke the caller's own key.
+  const attached = revokeSessions && revokeKeys ? await accessToHome(command, name) : [];
   const json = { revokeSessions, revokeKeys };
   const answer = revokeSessions || revokeKeys
     ? await callApi(client, userApi.resetPassword, { params: { name }, json })
@@ -48,6 +53,13 @@ async function invite(command: Command<UserFlags>, [name = ""]: readonly string[
       "the old password works until the link is used; if someone else knows it, run the command " +
         "again with --revoke-sessions --revoke-keys",
     );
+  }
+  // A node of 0.10.0 revokes neither links nor single sign-on.
+  if (answer.revokedLinks === undefined) return;
+  terminal.remark(`revoked ${counted(answer.revokedLinks, "link")} of ${name}`);
+  if (sso) terminal.remark(`unlinked the single sign-on account of ${name}`);
+  for (const item of attached.filter(({ folder }) => folder !== "").filter(isRight)) {
+    terminal.remark(`still shared: ${attachmentLine(item)}`);
   }
 }
 

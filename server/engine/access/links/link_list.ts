@@ -26,6 +26,7 @@ import {
 import { dropUnfinished } from "./link_uploads.ts";
 import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { type OwnRecord, sortedById } from "../../files/own/record_index.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { readLinkList } from "./open_link.ts";
 import { type LinkState, withStates } from "./link_states.ts";
 
@@ -42,6 +43,9 @@ export interface ListedLink extends Omit<LinkRecord, "password">, LinkState {
 export interface LinkOwner {
   readonly caller: Caller;
 }
+
+/** Concurrent revocations share their messages and their writes to disk. */
+const linksAtOnce = 16;
 
 /** The link of a record. */
 export async function listedLink(
@@ -210,6 +214,22 @@ export async function tryToUpdateRetention(
  */
 export async function finishLinkRevocation(ports: RecordPorts, id: string): Promise<void> {
   await markRevoked(ports, { id, record: await requireRecord(ports, id) });
+}
+
+/**
+ * Revokes all links that a user has created, even paused ones. Their unfinished uploads expire.
+ * @returns how many there were @throws {SkyringError} no_quorum
+ */
+export async function revokeLinksOf(ports: RecordPorts, userId: string): Promise<number> {
+  const index = await ports.own.index(linkRecords, { fresh: true, tolerate: true });
+  const links = [...index.at(linkKeys.revoker + userId)]
+    .filter(({ id, value }) => expiryOf(id, value) > ports.now());
+  await forEachConcurrent(
+    links,
+    linksAtOnce,
+    ({ id, value: record }) => markRevoked(ports, { id, record }),
+  );
+  return links.length;
 }
 
 type RecordPorts = Pick<LinkPorts, "own" | "now">;

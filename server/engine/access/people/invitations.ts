@@ -14,27 +14,35 @@ import {
   editUserAndKeys,
   type PeoplePorts,
   requireUser,
+  withoutSsoLink,
 } from "./user_changes.ts";
 import { newPassword } from "./new_password.ts";
 import { isOpenInvitation } from "./users.ts";
 import type { PasswordReset } from "../../../../shared/api/login_answers.ts";
-import { isLockedOut, type NamedUser } from "./directory.ts";
+import { isLockedOut, isRefused, type NamedUser } from "./directory.ts";
 import { changeOwnLogin, type Confirmation, confirmIdentity } from "./second_factor.ts";
 
 const invitationMs = 7 * 24 * 3_600_000;
 
+interface Reset extends PasswordReset {
+  /** Revokes the links that a user has created. @returns how many there were */
+  readonly revokeLinks: (userId: string) => Promise<number>;
+}
+
 /**
  * Creates an invitation, replacing the last one. Without `revokeSessions`, the current password
- * works until the invitation is used.
+ * works until the invitation is used. Both options together mean that the password was stolen. The
+ * user's links and single sign-on account may then be the thief's, so they are revoked too.
  * @returns its path, and when it expires in ms @throws {SkyringError} not_found, forbidden
  */
 export async function inviteUser(
   ports: PeoplePorts,
   name: string,
-  { revokeSessions, revokeKeys }: PasswordReset = {},
-): Promise<{ readonly path: string; readonly expires: number }> {
+  { revokeSessions, revokeKeys, revokeLinks }: Reset | Partial<Record<keyof Reset, never>> = {},
+): Promise<{ readonly path: string; readonly expires: number; readonly revokedLinks?: number }> {
   assertAdmin(ports.caller);
-  if ((await ports.accounts.directory()).sso?.passwords === false) {
+  const directory = await ports.accounts.directory();
+  if (directory.sso?.passwords === false) {
     const text =
       `Cannot invite ${name}: passwords are disabled. Link them to the single sign-on provider ` +
       "instead";
@@ -49,15 +57,27 @@ export async function inviteUser(
   const creator = isOwnKeyRevoked ? { ...ports.caller, keyId: undefined } : ports.caller;
   const inviter = { hash: invitation.hash, maker: makerOf(creator, ports.now()) };
   const revoked = revokeSessions && { password: undefined, sessionKey: randomId() };
-  const edit = (user: StoredUser) => ({ ...user, ...revoked, invitation, inviter });
-  const detail = [revokeSessions && "password and sessions revoked", revokeKeys && "keys revoked"]
-    .filter(Boolean).join(", ");
-  await withAudit(
-    ports,
-    { action: "user.invite", subject: name, detail },
-    () => editUserAndKeys(ports.own, { name, edit, revokeKeys }),
+  const isStolen = revokeSessions && revokeKeys;
+  const unlinked = (user: StoredUser): StoredUser => ({
+    ...withoutSsoLink(user, { directory, now: ports.now() }),
+    // Unlinking must not readmit a user whom the provider refuses.
+    ...isRefused(user, directory) && { suspendedAt: user.suspendedAt ?? ports.now() },
+  });
+  const edit = (user: StoredUser) => (
+    { ...isStolen ? unlinked(user) : user, ...revoked, invitation, inviter }
   );
-  return { path: `/invitation/${code}`, expires: invitation.expiresAt };
+  const detail = [
+    revokeSessions && "password and sessions revoked",
+    revokeKeys && "keys revoked",
+    isStolen && "links and single sign-on revoked",
+  ].filter(Boolean).join(", ");
+  const deed = { action: "user.invite", subject: name, detail };
+  const result = await withAudit(ports, deed, async () => {
+    // The links come last, since the thief can create more until their sessions are revoked.
+    const { id } = await editUserAndKeys(ports.own, { name, edit, revokeKeys });
+    return isStolen ? { revokedLinks: await revokeLinks(id) } : {};
+  });
+  return { path: `/invitation/${code}`, expires: invitation.expiresAt, ...result };
 }
 
 /** The name of the user whom a code invites; undefined if it is wrong, used or expired. */

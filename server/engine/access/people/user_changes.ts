@@ -16,7 +16,9 @@ import type { OwnRecords } from "../../files/own/own_records.ts";
 import { keyUseRecords, type StoredUser, userRecords, withKeysRevoked } from "./account_records.ts";
 import type { Accounts } from "./accounts.ts";
 import type { Buckets } from "../../files/buckets/bucket_rules.ts";
-import type { NamedUser } from "./directory.ts";
+import type { Directory, NamedUser } from "./directory.ts";
+import { keysPauseAt } from "../../../../shared/access/people/sso.ts";
+import { randomId } from "../auth/credentials.ts";
 import { privatePastFeature } from "../../../../shared/base/version.ts";
 
 /** A node's accounts, and who asks. */
@@ -117,6 +119,22 @@ export async function editUserAndKeys(
   const stored = await editUser(own, { name, edit: (user) => withKeysRevoked(edit(user)) });
   await Promise.allSettled(keys.map(({ id }) => own.remove(keyUseRecords, id)));
   return stored;
+}
+
+/** The user without their single sign-on account, and without the groups that the provider gave. */
+export function withoutSsoLink(
+  user: StoredUser,
+  { directory, now }: { readonly directory: Directory; readonly now: number },
+): StoredUser {
+  const keysPaused = now >= (keysPauseAt(user, directory.sso) ?? Infinity) || undefined;
+  // Whoever was linked before must not stay logged in.
+  const ended = user.sso && { sessionKey: randomId(), groups: ownGroups(user) };
+  return { ...user, sso: undefined, keysPaused, refusedAt: undefined, ...ended };
+}
+
+/** The groups to which an admin has added a user. The provider does not take these away. */
+export function ownGroups({ groups, sso }: StoredUser): string[] {
+  return groups.filter((id) => !sso?.groups.includes(id));
 }
 
 /**

@@ -7,7 +7,13 @@ import { type StoredUser, userRecords } from "../../access/people/account_record
 import { audit } from "../../access/people/audit.ts";
 import { withAudit } from "../../access/people/pending_commands.ts";
 import type { Directory, KnownUser } from "../../access/people/directory.ts";
-import { editUser, type PeoplePorts, requireUser } from "../../access/people/user_changes.ts";
+import {
+  editUser,
+  ownGroups,
+  type PeoplePorts,
+  requireUser,
+  withoutSsoLink,
+} from "../../access/people/user_changes.ts";
 import { roleChange } from "../../access/people/users.ts";
 import {
   keysPauseAt,
@@ -104,11 +110,6 @@ async function applyLogin(
   return stored;
 }
 
-/** The groups to which an admin has added a user. The provider does not take these away. */
-function ownGroups({ groups, sso }: StoredUser): string[] {
-  return groups.filter((id) => !sso?.groups.includes(id));
-}
-
 /** The error for a person who is in no allowed group. Its data is for the node's log. */
 export function notAdmitted(person: Person, { groups, hasClaim }: Verdict): SkyringError {
   const why = hasClaim
@@ -190,10 +191,7 @@ export async function linkUser(
           return { ...user, sso: { ...user.sso, maker: user.sso.maker && maker } };
         }
         const sso = person ? { issuer, subject, seenAt: now, groups: [], maker } : undefined;
-        const keysPaused = now >= (keysPauseAt(user, directory.sso) ?? Infinity) || undefined;
-        // Whoever was linked before must not stay logged in.
-        const ended = user.sso && { sessionKey: randomId(), groups: ownGroups(user) };
-        return { ...user, sso, keysPaused, refusedAt: undefined, ...ended };
+        return { ...withoutSsoLink(user, { directory, now }), sso };
       },
     }));
 }
