@@ -17,7 +17,7 @@ import type { DiskMap } from "./disk_map.ts";
 
 /** The longest target of a link that systems take. */
 const linkBytesMax = 4_095;
-/** A small file is read first, and then written under its name, which takes half as long. */
+/** A small file is read first, and then written with synchronous calls, which are faster. */
 const smallBytesMax = 64 * 1024;
 /** The resolution of modification times on a FAT file system. */
 const fatTickMs = 2_000;
@@ -44,25 +44,25 @@ export async function writeItem(
   { item, pieces, leftovers }: ItemContent & { readonly leftovers?: DiskMap },
 ): Promise<string> {
   const kind = item.path.endsWith("/") && item.size === 0 ? "folder" : kindOf(item);
-  if (kind === "file" && item.size <= smallBytesMax && !leftovers?.size) {
-    const bytes = Buffer.concat(await Array.fromAsync(pieces));
-    return placeItem(folder, { item, put: (path) => writeSmall(path, { item, bytes }) });
-  }
   const part = join(folder, partFileName);
+  let isMoved = false;
   const put: Put = (path) => {
     const present = ifExists(() => Deno.lstatSync(path));
     const isReplaced = present && !mayBeEdited(present, item) && leftovers?.delete(path);
-    if (present === undefined || isReplaced) Deno.renameSync(part, path);
-    else if (!present.isDirectory || kind !== "folder") throw new Deno.errors.AlreadyExists(path);
+    if (present === undefined || isReplaced) {
+      Deno.renameSync(part, path);
+      isMoved = true;
+    } else if (!present.isDirectory || kind !== "folder") throw new Deno.errors.AlreadyExists(path);
   };
   try {
     // Its owner must still be able to put the files into a folder.
     if (kind === "folder") await Deno.mkdir(part, { mode: (item.mode ?? 0o777) & 0o777 | 0o700 });
-    else await writeFile(part, { item, pieces });
+    else if (item.size > smallBytesMax) await writeFile(part, { item, pieces });
+    else writeSmall(part, { item, bytes: Buffer.concat(await Array.fromAsync(pieces)) });
     if (kind === "link" && item.size <= linkBytesMax) await turnIntoLink(part);
     return placeItem(folder, { item, put });
   } finally {
-    await removeIfThere(part);
+    if (!isMoved) await removeIfThere(part);
   }
 }
 
@@ -88,13 +88,8 @@ function writeSmall(
   { item, bytes }: { readonly item: RescuedItem; readonly bytes: Uint8Array },
 ): void {
   using file = createFile(path, item);
-  try {
-    for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
-    setDate(file, item);
-  } catch (error) {
-    Deno.removeSync(path);
-    throw error;
-  }
+  for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
+  setDate(file, item);
 }
 
 function createFile(path: string, item: RescuedItem): Deno.FsFile {

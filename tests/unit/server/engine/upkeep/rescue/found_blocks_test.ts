@@ -104,3 +104,23 @@ Deno.test("writeItem() replaces nothing, and writes neither outside nor through 
     assert.equal(await Deno.readTextFile(`${folder}/a`), "first");
     assert.deepEqual([...Deno.readDirSync(parent)].map(({ name }) => name), ["out"]);
   }));
+
+Deno.test("writeItem() gives a small file its name only after its content is written", () =>
+  inFolder(async (folder) => {
+    const bytes = new TextEncoder().encode("text");
+    const item = { kind: "file", path: "a", size: bytes.length, read: () => [bytes] } as const;
+    const { prototype } = Deno.FsFile;
+    const { writeSync } = prototype;
+    const namesDuringWrites: string[] = [];
+    prototype.writeSync = function (data) {
+      namesDuringWrites.push(...Deno.readDirSync(folder).map(({ name }) => name));
+      return writeSync.call(this, data);
+    };
+    try {
+      await writeItem(folder, { item, pieces: ReadableStream.from([bytes]) });
+    } finally {
+      prototype.writeSync = writeSync;
+    }
+    assert.deepEqual(namesDuringWrites, [".skyring-part"]);
+    assert.equal(await Deno.readTextFile(`${folder}/a`), "text");
+  }));
