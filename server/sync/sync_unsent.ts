@@ -96,7 +96,8 @@ export function holdUnsent(survey: Survey): Pick<Survey, "held" | "remarks"> {
     new Set(names.flatMap((name) => topOf(name, listed) ?? []));
   const formerly = [...survey.common].flatMap(([name, { wasIgnored }]) => wasIgnored ? [name] : []);
   const released = topsOf(formerly).difference(topsOf([...unknown, ...survey.held.keys()]));
-  remarks.push(...shortenLists({ ...survey, released }));
+  const inPool = topsOf([...survey.there.keys()]);
+  remarks.push(...shortenLists({ ...survey, released, inPool }));
   const others = [...survey.held].filter(([name]) => topOf(name, withheld) === undefined);
   return { held: new Map([...others, ...withheld]), remarks };
 }

@@ -1,5 +1,6 @@
 // Fills and shortens the lists of unsent_list.ts, for `sync` and `download`. A name enters a list
-// before the patterns may change. It leaves when it is gone, or when a pattern matches it again.
+// before the patterns may change. It leaves when a pattern matches it again. It stays if its file
+// is deleted, because a build or an editor may write that file again.
 
 import { basename, dirname, join, resolve } from "node:path";
 import { bare, foldersAbove, isFolder, topOf } from "../../../shared/sync/sides.ts";
@@ -110,16 +111,17 @@ function listOnce(
 
 /**
  * Drops the names that need no line any more. `held` names are out of sight, and keep theirs.
- * `released` names lose theirs.
+ * `released` names lose theirs. So do those `inPool` once the local file is gone.
  * @returns warnings about lists that cannot be written
  */
 export function shortenLists(
-  { unsent, left, rules, held = new Map(), released }: {
+  { unsent, left, rules, held = new Map(), released, inPool }: {
     readonly unsent: readonly UnsentList[];
     readonly left: readonly LeftOut[];
     readonly rules: IgnoreRules;
     readonly held?: ReadonlyMap<string, unknown>;
     readonly released?: ReadonlySet<string>;
+    readonly inPool?: ReadonlySet<string>;
   },
 ): string[] {
   if (unsent.length === 0) return [];
@@ -129,13 +131,15 @@ export function shortenLists(
     ).map(({ inner }) => inner),
   );
   const unseen = new Set([...held.keys(), ...left.map(({ inner }) => inner)]);
+  const mayReturn = (name: string) =>
+    !inPool?.has(name) && !rules.lists(name) && !rules.lists(`${name}/`);
   return unsent.flatMap(({ folder, above, names }) => {
     const isThere = (name: string) =>
       [name, name.normalize("NFD")].some((form) => infoAt(join(folder, form)) !== undefined);
     try {
       const needed = names.filter((name) =>
         !released?.has(above + name) && !topOf(above + name, ignored) &&
-        (topOf(above + name, unseen) || isThere(name))
+        (topOf(above + name, unseen) || mayReturn(above + name) || isThere(name))
       );
       if (needed.length < names.length || needed.length === 0) writeUnsent(folder, needed);
       return [];

@@ -270,8 +270,11 @@ function collectFolder(
   const { entries, left, unsent } = readTree(path, rules);
   for (const line of rules.warnings.splice(0)) command.terminal.warn(line);
   const withheld = new Set(unsent.flatMap(({ above, names }) => names.map((each) => above + each)));
+  const present = new Set(
+    [...entries, ...left].flatMap(({ inner }) => topOf(inner, withheld) ?? []),
+  );
   for (const list of unsent) {
-    const names = list.names.map((each) => list.above + each);
+    const names = list.names.map((each) => list.above + each).filter((each) => present.has(each));
     if (names.length > 0) command.terminal.warn(`not sent: ${someOf(names)}: ${whyUnsent(list)}`);
   }
   const isWanted = ({ inner }: { readonly inner: string }) => topOf(inner, withheld) === undefined;

@@ -97,6 +97,33 @@ Deno.test("unsent files stay so when their folder moves here, until their line i
     assert.deepEqual(Object.keys(textsOf(join(one, "old"))), [".env"]);
   }));
 
+Deno.test("unsent files stay so when they are deleted and written again", () =>
+  withSecrets(inApp, async (bench) => {
+    const { one, two, run } = bench;
+    const clean = async () => {
+      change(two, "app/.env", undefined);
+      Deno.removeSync(join(two, "app/modules"), { recursive: true });
+      await syncBoth(bench);
+    };
+    change(one, "app/.skyringignore", "");
+    await syncBoth(bench);
+    await clean();
+    assert.doesNotMatch((await run("upload", "-r", "two")).complaints, /not sent/);
+    for (const [name, text] of Object.entries(secrets)) change(two, name, text);
+    await syncBoth(bench);
+    assertKept(bench);
+
+    // The pool's file and a restored pattern each make a line unnecessary.
+    await clean();
+    change(one, "app/.env", "public");
+    await syncBoth(bench);
+    change(two, "app/.env", "edited");
+    change(two, "app/.skyringignore", "modules/\n");
+    await syncBoth(bench);
+    assert.equal(textsOf(one)["app/.env"], "edited");
+    assert.equal(textsOf(two)["app/.skyring-unsent"], undefined);
+  }));
+
 Deno.test("sync keeps no list while patterns match, and sends what this computer takes back", () =>
   withSecrets(inApp, async (bench) => {
     change(bench.one, "app/.skyringignore", `${patterns}*.log\n`);
