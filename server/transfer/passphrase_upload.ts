@@ -14,14 +14,18 @@ const derivationMs = 700;
 const unmentionedMsMax = 10_000;
 
 /**
- * Suggests a key pair for a long upload, or unlocks the one that the last upload used.
+ * Suggests a key pair for a long upload. Checks the passphrase of a folder or a key pair against
+ * the last upload, which also unlocks that upload's key pair.
  * @throws {CliFailure} if the passphrase differs from that upload's, and nobody consents
  */
 export async function preparePassphrase(
   command: Command<PushFlags>,
-  { encrypt, plan: { tasks, newest } }: { readonly encrypt: EncryptFor; readonly plan: PushPlan },
+  { encrypt, plan: { tasks, same, kept, newest } }: {
+    readonly encrypt: EncryptFor;
+    readonly plan: PushPlan;
+  },
 ): Promise<void> {
-  const { client, terminal } = command;
+  const { client, terminal, args: { flags } } = command;
   if (!("passphrase" in encrypt) || tasks.length === 0) return;
   const expectedMs = tasks.length * derivationMs;
   if (!encrypt.keyPair && expectedMs > unmentionedMsMax) {
@@ -30,8 +34,9 @@ export async function preparePassphrase(
         "download of these files; with --key-pair, it adds a second",
     );
   }
-  if (!encrypt.keyPair || newest === undefined) return;
-  // Each further key pair in a folder would add a derivation to its download.
+  const isOneFile = tasks.length + same + kept.length === 1;
+  // A key pair is always unlocked: each further one in a folder would slow down its download.
+  if (newest === undefined || !encrypt.keyPair && (isOneFile || flags.has("force"))) return;
   try {
     const { passphrase } = encrypt;
     await (await client.files.get(newest.name, { decrypt: { passphrase } })).body.cancel();
@@ -41,7 +46,7 @@ export async function preparePassphrase(
     // A mistyped passphrase would make the new files unreadable.
     const fault = `this passphrase does not decrypt ${printable(newest.name)}`;
     await requireConsent(command, {
-      text: `Encrypt with a new key pair, although ${fault}?`,
+      text: `Encrypt with a second passphrase, although ${fault}?`,
       flag: "force",
       refusal: `Cannot upload: ${fault}`,
     });

@@ -34,6 +34,8 @@ export interface PushPlan {
   readonly same: number;
   /** Files that stay as they are in the pool, although the local ones differ. */
   readonly kept: readonly string[];
+  /** The pool's files that the tasks overwrite, each with the local file's size. */
+  readonly replaced: readonly { readonly file: KnownFile; readonly size: number }[];
   /** Of the files that the pool has under these names, the one that was stored last. */
   readonly newest: KnownFile | undefined;
 }
@@ -93,6 +95,10 @@ export async function planPush(
     tasks: sources.flatMap((source) => tasks.get(source) ?? []),
     same,
     kept: replaces ? [] : others.map(({ name }) => name),
+    replaced: sources.flatMap((source) => {
+      const [task, file] = [tasks.get(source), known.get(source.name)];
+      return task && file ? [{ file, size: task.size }] : [];
+    }),
     newest: found.filter((file) => kindOf(file) === "file").reduce<KnownFile | undefined>(
       (newest, file) => newest && newest.modifiedAt > file.modifiedAt ? newest : file,
       undefined,

@@ -75,6 +75,14 @@ simulatedTest(
       assert.match(slow.text, /adds about 14 s .* with --key-pair/);
       assert.equal(slow.derivations, 20);
       assert.equal(await cost("download -r --decrypt slow slow"), 20);
+
+      write(20, 21);
+      await cost("upload -r --encrypt --as slow in");
+      await client.files.put("other/0", "0", { encrypt: { passphrase: other.passphrase } });
+      const second = await run("upload -r --encrypt --skip-existing --as other more");
+      assert.match(second.text, /does not decrypt other\/0; confirm with --force/);
+      await assert.rejects(client.files.info("other/new"), { code: "not_found" });
+      assert.equal(await cost("upload -r --encrypt --force --as other more"), 2);
       assert.match((await run("upload -r --key-pair in")).text, /requires --encrypt/);
     } finally {
       Deno.env.delete("SKYRING_PASSPHRASE");

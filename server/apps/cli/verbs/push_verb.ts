@@ -33,6 +33,7 @@ import { addIgnoreFile, readTree, rejectIfMisnamed } from "../../../transfer/loc
 import { whyUnsent } from "../../../transfer/local/unsent_list.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
 import { preparePassphrase } from "../../../transfer/passphrase_upload.ts";
+import { warnOfPlaintext } from "../../../transfer/plaintext_versions.ts";
 import { pushLatest, type PushOptions, statLocal } from "../../../transfer/push_file.ts";
 import { planPush, type PushPlan, type Source, type Task } from "../../../transfer/push_plan.ts";
 import { someOf } from "../../../command/question.ts";
@@ -62,7 +63,10 @@ async function push(command: Command<PushFlags>): Promise<void> {
   const encrypt = encryptionOf(command);
   const plan = await planPush(command, { sources, isGuess });
   const { tasks } = plan;
-  if (encrypt !== undefined) await preparePassphrase(command, { encrypt, plan });
+  if (encrypt !== undefined) {
+    await preparePassphrase(command, { encrypt, plan });
+    await warnOfPlaintext(command, plan);
+  }
   const total = sources.some(({ local }) => local === undefined)
     ? undefined
     : tasks.reduce((sum, { source }) => sum + sizeOf(source), 0);

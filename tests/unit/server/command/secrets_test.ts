@@ -49,6 +49,21 @@ Deno.test("push --encrypt stores nothing for a file without keys, and obeys new 
   });
 });
 
+Deno.test("upload --encrypt warns if it leaves an unencrypted earlier version", () =>
+  withVerbs(async ({ folder, run }) => {
+    const encrypt = async (...words: string[]) =>
+      (await run("upload", "-r", "--force", "--encrypt", "--to", recipient, ...words)).complaints;
+    for (let at = 0; at < 20; at++) change(folder, `dir/${at}`, `file ${at}`);
+    assert.doesNotMatch(await encrypt("dir"), /unencrypted/);
+    assert.doesNotMatch(await encrypt("dir"), /unencrypted/);
+    await run("upload", "--force", "--as", "dir/9", "dir/9");
+    assert.match(await encrypt("dir"), /unencrypted files, such as dir\/9, .* earlier versions/);
+    change(folder, "edited", "a longer first draft ".repeat(100));
+    await run("upload", "edited");
+    change(folder, "edited", "short");
+    assert.match(await encrypt("edited"), /unencrypted files, such as edited/);
+  }));
+
 Deno.test("the client library refuses to encrypt for an empty list of keys", async () => {
   await assert.rejects(
     encryptedBody(bodyOf("text"), { to: { recipients: [] } }),
