@@ -50,7 +50,14 @@ async function uploadAndSeed(page: Page, pool: NodePool): Promise<void> {
   await until("the uploads", async () => {
     return (await node.json("/api/files")).items.length === photos.length;
   });
-  await page.goto(node.url);
+  await seen(page, "the result", "#uploads", /all stored\s+Close/);
+  await page.evaluate("scrollTo(0, 1e6)");
+  const [foot, panel] = await Promise.all(
+    [".foot", "#uploads"].map((part) => page.locator(part).boundingBox()),
+  );
+  assert.ok(foot.y + foot.height <= panel.y, "the whole page can be scrolled above the panel");
+  await follow(page.getByRole("link", { name: "Overview" }));
+  assert.ok(await page.locator("#uploads").isHidden(), "the result stays behind");
   await page.getByRole("button", { name: "Seed from this tab" }).click();
   await seen(page, "the tab's copies", ".lanes", /\s(\d+) held[^]*This tab\s+\1 extra/);
 }

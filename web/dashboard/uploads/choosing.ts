@@ -4,6 +4,7 @@ import { plainNameHeader } from "../../../shared/api/upload_batch.ts";
 import { encodeName } from "../../../shared/base/name.ts";
 import { modeOf } from "../../../shared/files/file_attributes.ts";
 import { make } from "../page/elements.ts";
+import { on } from "../page/events.ts";
 import { panel } from "./lines.ts";
 import { add, dismissFinished, start } from "./queue.ts";
 import { sendFile } from "./send.ts";
@@ -59,6 +60,17 @@ export function startUploads(): void {
   });
   addEventListener("beforeunload", (event) => {
     if (panel().hasAttribute("data-open")) event.preventDefault();
+  });
+  dismissOnNextPage();
+}
+
+/** A complete result is not carried to another page, where it would only cover controls. */
+function dismissOnNextPage(): void {
+  const address = () => location.pathname + location.search;
+  let shown = address();
+  on("page", () => {
+    if (address() !== shown && omissions.length === 0) dismissFinished();
+    shown = address();
   });
 }
 
