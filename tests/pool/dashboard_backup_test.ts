@@ -201,6 +201,11 @@ async function restore(scene: Scene): Promise<void> {
   assert.deepEqual([await read("docs/a"), await read("docs/b")], ["first a", "second b"]);
   await post("backup/restore", { id, at, name: "docs/b", replaces: "on" });
   await see(/restore of docs\/b succeeded/);
+  // Unlike the command, the form needs no option for a file that is still in the trash.
+  await scene.send("DELETE /api/files/docs/a");
+  await post("backup/restore", { id, at, name: "docs/a" });
+  await see(/restore of docs\/a succeeded.*Restored 1 file/);
+  assert.equal(await read("docs/a"), "first a");
   assert.equal(await read("docs/b"), "first b");
 }
 

@@ -41,15 +41,21 @@ interface ListedBackup extends BackupReport {
   readonly error?: string;
 }
 
+/** The states of an existing backup that this pool has connected, but not yet run. */
+type Recovery = "found" | "restoring" | "restored" | "restoreFailed";
+
 /** The worst first. */
-const titles: Readonly<Record<BackupCondition | "laterStep" | "orphaned" | "found", string>> = {
+const titles: Readonly<Record<BackupCondition | Recovery | "laterStep" | "orphaned", string>> = {
   orphaned: "A backup has no node to run it.",
   failed: "A backup has failed.",
   overdue: "A backup is overdue.",
   laterStep: "A backup completed, but a later step failed.",
+  restoreFailed: "A restore reported errors.",
+  restoring: "A restore is running.",
   running: "A backup is running.",
   waiting: "A backup is waiting for its first run.",
   found: "An existing backup is connected, and can be restored.",
+  restored: "The restore succeeded.",
   ok: "The last backup succeeded.",
 };
 const marks: Readonly<Record<ReportedRun["state"] | "interrupted", readonly [Sign, Tone]>> = {
@@ -95,8 +101,10 @@ export function BackupPart({ view: { items, now, notifies } }: { readonly view: 
     if (lastFault(report, now)?.state === "done") return "laterStep";
     const condition = conditionOf(report, now);
     if (condition !== "waiting") return condition;
-    const { task, found } = report.plan ?? {};
-    return task && task.kind !== "restore" ? "running" : found ? "found" : condition;
+    const { task, result, found } = report.plan ?? {};
+    if (task) return task.kind === "restore" ? "restoring" : "running";
+    if (result?.task.kind === "restore") return result.isOk ? "restored" : "restoreFailed";
+    return found ? "found" : condition;
   });
   const [, title] = Object.entries(titles).find(([one]) => conditions.includes(one)) ?? [];
   return (

@@ -45,7 +45,7 @@ export function SetupPage({ view, frame }: PageProps<SetupView>) {
   return (
     <Page view={frame} title="Set up a backup" page="backup" look="narrow">
       <Head
-        above={<Crumbs href="/ui/backup" group="Backup" here="Step 1 of 2" />}
+        above={<Crumbs href="/ui/backup" group="Backup" here="Target" />}
         title={`Back up to ${targetKinds[kind]}.`}
         says="One node encrypts the backup and runs its schedule. The key and the credentials stay on that node."
       />
@@ -179,7 +179,7 @@ export function RecoveryKeyPage(
   return (
     <Page view={frame} title="Save the recovery key" page="backup" look="narrow">
       <Head
-        above={<Crumbs href="/ui/backup" group="Backup" here="Step 2 of 2" />}
+        above={<Crumbs href="/ui/backup" group="Backup" here="Recovery key" />}
         title="The target works. Now save the recovery key."
         says="If the pool is lost, only this key can open the backup. It is never shown again."
       />
