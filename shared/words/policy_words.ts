@@ -105,7 +105,8 @@ export function storedWords({ stored }: Pick<PolicyPlan, "stored">): string {
   return `To convert: ${isComplete ? "" : "at least "}${counted(files, "file")} (${
     formatSize(bytes)
   }). ` +
-    `On the disks: ${formatSize(diskBefore)} now, ${formatSize(diskAfter)} afterwards.`;
+    `On the disks: ${formatSize(diskBefore)} now, ${formatSize(diskAfter)} afterwards` +
+    `${files > 1 ? ", or less if the files share blocks" : ""}.`;
 }
 
 /** What a pool of copies would gain by a code. */

@@ -13,6 +13,15 @@ import { faults, seen } from "./journey.ts";
 const screen = { width: 1_366, height: 800 };
 const origin = `http://127.0.0.1:${fixturePort}`;
 
+/** Whether the header shows only a part of the link's words. */
+const cutsTabLink = `{
+  const words = document.createRange();
+  words.selectNodeContents(document.querySelector("#seeding span"));
+  const [text, link] = [words, document.querySelector("#seeding")]
+    .map((each) => each.getBoundingClientRect());
+  text.top < link.bottom && text.right > link.right + 1;
+}`;
+
 /** Lets a model answer the page's requests. @returns a function that replaces the model */
 async function serve(page: Page): Promise<(model: PoolModel) => void> {
   let fixture: ReturnType<typeof modelPool>;
@@ -50,6 +59,11 @@ Deno.test({
         await page.setViewportSize({ width: 390, height: 800 });
         assert.ok(Number(await page.evaluate(overflow)) <= 0);
         assert.deepEqual(await faults(page), []);
+        assert.match(await page.locator("h1 .nowrap").last().innerText(), /^\d+ (s|min)$/);
+        for (let width = 320; width < 480; width += 10) {
+          await page.setViewportSize({ width, height: 800 });
+          assert.equal(await page.evaluate(cutsTabLink), false, `at ${width} px`);
+        }
       })
     ),
 });

@@ -119,7 +119,8 @@ Deno.test("a bucket's form asks before a loss or anonymous access", () =>
     const raised = { quota: "600B", expireDays: "10", trashDays: "", public: "none" };
     assert.equal((await save(office, raised)).status, 200);
     // A limit above the pool's retention deletes nothing sooner, and is not the time that applies.
-    assert.match((await save(office, { trashDays: "40" })).text, /trash 30 days \(the pool/);
+    const { text } = await save(office, { trashDays: "40" });
+    assert.match(text, /trash <span class="nowrap">30 days<\/span> \(the pool/);
   }));
 
 Deno.test("forms ask before a limit deletes data", () =>

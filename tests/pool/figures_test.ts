@@ -17,7 +17,8 @@ const [files, fileBytes] = [60, 50_000];
 const allBlocks = files + 1;
 
 const htmlOf = async (node: LocalNode, path: string) => await (await node.fetch(path)).text();
-const plain = (html = "") => html.replace(/<[^>]+>/g, " ").replace(/\s+/g, " ").trim();
+const plain = (html = "") =>
+  html.replace(/<[^>]+>/g, " ").replace(/\s+/g, " ").replaceAll(" .", ".").trim();
 const textOf = async (node: LocalNode, path: string) => plain(await htmlOf(node, path));
 const adminAt = ({ url }: LocalNode) => asking(url, { authorization: `Bearer ${testToken}` });
 const wordOf = async (node: LocalNode) =>
@@ -77,6 +78,16 @@ async function alone(pool: LocalPool): Promise<void> {
 
   await node.json("/api/buckets/team", withJson("PUT", { quota: 1_000_000 }));
   await node.json("/api/files/team/sub/a", { method: "PUT", body: "0".padEnd(fileBytes, ".") });
+  // That file has the same content as docs/0.
+  const onDisks = find(await textOf(node, "/ui/policies/plan?folder=&form=1"), /disks: (.*?) now/);
+  assert.equal(onDisks, formatSize(files * fileBytes));
+  await until("the same figure under Space", async () => {
+    return onDisks === find(await textOf(node, "/ui/space"), /Total \S+ MB (\S+ \w+)/);
+  });
+  assert.match(
+    await textOf(node, "/ui/policies"),
+    /Nodes that may fail Zone that may fail .*3 copies \(only 1 for now\) [\d.]+ MB none /,
+  );
   for (const path of ["files?prefix=team/", "part/files?prefix=team/", "space?folder=team/sub/"]) {
     assert.match(await textOf(node, `/ui/${path}`), /950 kB of the 1\.00 MB quota is free/);
   }
@@ -172,6 +183,12 @@ async function kill(pool: LocalPool): Promise<void> {
   const { held } = await storeOf(victim);
   victim.kill();
   await reach(pool, "Waiting");
+  await until("the recount", async () => {
+    const overview = await textOf(first, "/ui/part/overview");
+    assert.doesNotMatch(overview, /3 copies of every block/);
+    if (/ with 2 copies/.test(overview)) return true;
+    assert.match(overview, /with 3 copies (at the last count|counted .*? ago)/);
+  }, { everyMs: 250 });
   await assertRepair(pool, victim.name, held);
   const start = await textOf(first, `/ui/node/start?node=${id}`);
   assert.ok(find(start, /(deno task node .*)/).includes(`--data=${victim.folder} `));

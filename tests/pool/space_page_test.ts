@@ -91,7 +91,7 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
 /** The capacity and the retention are the same as on the pages that set them. */
 async function agreesWithSettings(admin: Ask): Promise<void> {
   const { room } = (await admin("GET /api/health")).json;
-  const holds = /3 copies<\/a><\/td><td class="num">(.*?)</.exec(
+  const holds = /3 copies<\/a> \(only 2 for now\)<\/td><td class="num">(.*?)</.exec(
     (await admin("GET /ui/policies")).text,
   );
   assert.equal(holds?.[1], formatSize(room.used + room.free));

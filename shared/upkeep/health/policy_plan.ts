@@ -33,6 +33,7 @@ export interface StoredFiles {
   /** Each version counts as a file. */
   readonly files: number;
   readonly bytes: number;
+  /** Identical files count once. Blocks that different files share count for each of them. */
   readonly diskBefore: number;
   readonly diskAfter: number;
   /** Those that would bear fewer losses than now. */

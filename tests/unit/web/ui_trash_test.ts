@@ -26,7 +26,7 @@ Deno.test("a deleted file comes back by one form, and never over a name taken si
   assert.equal((await post(fixture, "/ui/forms/file/rename", renamed)).status, 200);
   assert.match(
     await (await fixture.ask("/ui/trash")).text(),
-    /1 deleted file can be restored, 5 B/,
+    /1 deleted file can be restored, <span class="nowrap">5 B</,
   );
   await put(fixture, "a/plan.txt", "second");
   const fields = { pick: "a/plan.txt" };

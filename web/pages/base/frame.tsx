@@ -11,6 +11,7 @@ import { type PageName, type Place, placesOf, type Visitor } from "./menu.ts";
 import { PoolState, type PoolStateView, TitleAndIcon } from "./pool_state.tsx";
 import { MissingScriptsNotice } from "./script_build.tsx";
 import { Glyph } from "./picture.tsx";
+import { unbroken } from "./unbroken.tsx";
 import { capital, plainDownloadAdvice } from "./words.ts";
 import { themeForm } from "./theme_form.ts";
 
@@ -376,8 +377,8 @@ export function Head({ above, title, says, children }: {
     <div class="head">
       <div>
         {above}
-        <h1>{title}</h1>
-        {says !== undefined && <p>{says}</p>}
+        <h1>{unbroken(title)}</h1>
+        {says !== undefined && <p>{unbroken(says)}</p>}
       </div>
       {children}
     </div>

@@ -55,7 +55,9 @@ function createReader({ services, views }: Ui): (request: Request) => Promise<Wa
       from: (holders[index] ?? []).filter((id) => id !== node.id)
         .map((id) => members.get(id)?.name ?? "an unknown node"),
     }));
-    return { node, rows };
+    // The list and the node's last report are from different moments.
+    const wanted = Math.max(node.blocks.wanted, all.length);
+    return { node: { ...node, blocks: { ...node.blocks, wanted } }, rows };
   };
   return async (request) => {
     const pool = views.pool();
@@ -75,7 +77,9 @@ function createReader({ services, views }: Ui): (request: Request) => Promise<Wa
     const hasOffline = only === undefined && pool.nodes.some(({ state }) => state !== "alive");
     const offline = hasOffline ? await sampled("", services.offlineBlocks) : [];
     const withKind = offline.map((block) => ({ ...block, kind: kindOf(block.cid) }));
-    return { pool, lists, offline: withKind, only: only?.id ?? null };
+    const listed = new Map(lists.map(({ node }) => [node.id, node]));
+    const fetching = busy.map((node) => listed.get(node.id) ?? node);
+    return { pool, fetching, lists, offline: withKind, only: only?.id ?? null };
   };
 }
 

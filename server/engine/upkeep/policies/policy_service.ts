@@ -29,6 +29,7 @@ import {
   policyFor,
   type PolicyTable,
 } from "../../../../shared/upkeep/policies/policy.ts";
+import type { Conversion } from "../../../../shared/upkeep/policies/conversion.ts";
 import type { JobParams, Jobs } from "../admin/jobs.ts";
 import type { OrderOptions } from "../admin/node_actions.ts";
 import { conversionKind } from "./conversion_job.ts";
@@ -90,6 +91,8 @@ export interface Policies {
 
 /** A plan counts files for so long. The job counts them all. */
 const countMsMax = 10_000;
+/** A plan remembers this many contents, to count each only once. That takes about 15 MB. */
+const contentsMax = 100_000;
 /** A node that has written a policy starts its job within this time. */
 const claimMsMax = 30_000;
 /** After a job has failed, another one tries the files that it left. */
@@ -199,6 +202,7 @@ async function storedBelow(
 ): Promise<StoredFiles & { readonly hasFiles: boolean }> {
   const { converter, clock } = ports;
   const sum = { files: 0, bytes: 0, diskBefore: 0, diskAfter: 0, weakened: 0, isComplete: true };
+  const [addedBefore, addedAfter] = [createDiskCounter(members), createDiskCounter(members)];
   let hasFiles = false;
   const until = clock.now() + countMsMax;
   const holding = policyFor(table, folder);
@@ -212,17 +216,31 @@ async function storedBelow(
         if (!isRefusal(error)) throw error;
         sum.isComplete = false;
       });
-      for (const { size, from, to } of pending ?? []) {
+      for (const { cid, size, from, to } of pending ?? []) {
         sum.files++;
         sum.bytes += size;
-        sum.diskBefore += bytesOnDisks({ ...from, bytes: size }, members);
-        sum.diskAfter += bytesOnDisks({ ...to, bytes: size }, members);
+        sum.diskBefore += addedBefore({ cid, size }, from);
+        sum.diskAfter += addedAfter({ cid, size }, to);
         if (to.replicas < from.replicas) sum.weakened++;
       }
       if (clock.now() > until) return { ...sum, hasFiles, isComplete: false };
     }
   }
   return { ...sum, hasFiles };
+}
+
+/** Returns a function for the disk space that a file adds. Identical files share their blocks. */
+function createDiskCounter(
+  members: number,
+): (content: Pick<Conversion, "cid" | "size">, form: Form) => number {
+  const counted = new Map<string, number>();
+  return ({ cid, size }, form) => {
+    const key = `${cid} ${form.need}`;
+    const known = counted.get(key) ?? 0;
+    const bytes = Math.max(known, bytesOnDisks({ ...form, bytes: size }, members));
+    if (known > 0 || counted.size < contentsMax) counted.set(key, bytes);
+    return bytes - known;
+  };
 }
 
 function placeOf(folder: string): string {

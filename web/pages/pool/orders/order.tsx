@@ -16,7 +16,7 @@ import { ResizeEffect } from "./resize_effect.tsx";
 import { Deed, orderForm, type OrderKind } from "./order_forms.tsx";
 import { LastNodeNotice } from "./last_node.tsx";
 import { SizeChoice } from "./size_choice.tsx";
-import { agreeing, capital, counted, listed, percent } from "../../base/words.ts";
+import { agreeing, capital, counted, listed, percent, whole } from "../../base/words.ts";
 import {
   endedBackupsWarning,
   forgottenAccessWarning,
@@ -339,9 +339,9 @@ export function Plan({ view, plan }: { readonly view: PlanView; readonly plan: M
 
 /** The plan has only the size of all blocks. Surplus copies elsewhere may be trimmed meanwhile. */
 export function describeRecreation({ below, held, heldBytes }: MovePlan): string {
-  const [copies, size] = [counted(below, "copy"), formatSize(heldBytes)];
+  const [copies, size] = [counted(held, "copy"), formatSize(heldBytes)];
   if (below === held) return `${copies}, ${size}`;
-  const amount = below === 0 ? "none" : `about ${copies}, at most ${size}`;
+  const amount = `${whole(below)} to ${copies}, at most ${size}`;
   return `${amount}; ${counted(held - below, "block", "has")} enough copies elsewhere for now`;
 }
 

@@ -4,6 +4,7 @@
 import { isRestart, type Outage } from "../../../../shared/upkeep/health/outage.ts";
 import { Glyph } from "../../base/picture.tsx";
 import type { PoolView } from "../../base/pool_view.ts";
+import { unbroken } from "../../base/unbroken.tsx";
 import { UploadButton } from "../../files/drop.tsx";
 import { Advice } from "../status/advice.tsx";
 import type { Headline } from "../status/health.ts";
@@ -34,9 +35,9 @@ export function PoolHeadline({ view, headline }: HeadlineProps) {
         {word}
       </p>
       <h1>
-        {sentence.split(/(\w+-\d+|\d+ (?:s|min|h)\b)/).map((part, index) =>
-          // Names such as node-3, and times, stay on one line.
-          index % 2 === 0 ? part : <span class="nowrap">{part}</span>
+        {sentence.split(/(\w+-\d+)/).map((part, index) =>
+          // Names such as node-3 stay on one line.
+          index % 2 === 0 ? unbroken(part) : <span class="nowrap">{part}</span>
         )}
       </h1>
       <div class="health-why">

@@ -7,7 +7,7 @@ import type { Flow } from "../../../charts/ring_layers.ts";
 import { IncidentList } from "../status/incident_list.tsx";
 import { Drop } from "../../files/drop.tsx";
 import { Frame, type FrameView, Live } from "../../base/frame.tsx";
-import { tabsOf, takesChanges } from "../status/health.ts";
+import { isCountCurrent, tabsOf, takesChanges } from "../status/health.ts";
 import { Lanes, type LanesView } from "./lanes.tsx";
 import { centreOf, LastHour, PastRing } from "./last_hour.tsx";
 import { nodeHref } from "../status/node_sign.ts";
@@ -143,12 +143,14 @@ function RingPicture(
   );
 }
 
-function centreNow({ outage, health }: PoolView, shape: RingSummary): string[] {
+function centreNow(view: PoolView, shape: RingSummary): string[] {
+  const { outage, health } = view;
   // Blocks of which no owner answers are not counted.
   if (shape.uncovered > 0) return ["unknown", "some blocks have no", "owner online"];
   const progress = outage?.stage === "repairing" ? outage.progress : undefined;
   if (progress === undefined) {
-    return centreOf(shape.copies, { isCoded: health.room.need !== undefined });
+    const copies = isCountCurrent(view) ? shape.copies : null;
+    return centreOf(copies, { isCoded: health.room.need !== undefined });
   }
   return [`${Math.floor(100 * (progress.total - progress.left) / progress.total)} %`, "repaired"];
 }

@@ -9,7 +9,7 @@ import { pips } from "../../../charts/pips.ts";
 import { Picture } from "../../base/picture.tsx";
 import type { CopiesView, PoolView } from "../../base/pool_view.ts";
 import { counted, sinceText, sizeOf, whole } from "../../base/words.ts";
-import { freshMs, takesChanges } from "../status/health.ts";
+import { freshMs, isCountCurrent, takesChanges } from "../status/health.ts";
 import { CodeHint } from "../settings/policies.tsx";
 
 /** What the pool would gain by an erasure code. */
@@ -26,11 +26,15 @@ export function SpaceTotals({ view }: { readonly view: PoolView }) {
   return (
     <p>
       {files !== null && `${counted(files, "file")} · `}
-      {sizeOf(used, capacity)} used ·{" "}
+      <span class="nowrap">{sizeOf(used, capacity)}</span> used ·{" "}
       <a class="nowrap" id="space-link" href="/ui/space">
         {takesChanges(status) ? `${formatSize(room.free)} free` : "read-only"}
       </a>
-      {takesChanges(status) && `, with ${form}`}
+      {takesChanges(status) && (
+        <>
+          , with <span class="nowrap">{form}</span>
+        </>
+      )}
     </p>
   );
 }
@@ -71,6 +75,9 @@ function Copies({ view, copies }: { readonly view: PoolView; readonly copies: Co
   const rows = ([3, 2, 1, 0] as const).filter((row) => copies.blocks[row] > 0);
   const isCoded = view.health.room.need !== undefined;
   const ageMs = view.now - copies.at;
+  const when = ageMs >= freshMs
+    ? `counted ${sinceText(ageMs)} ago`
+    : !isCountCurrent(view) && "at the last count";
   const wordsOf = (row: number): string => {
     if (!isCoded) return row === 0 ? "no copy" : counted(row, "copy");
     return row === 0 ? "too few shards" : counted(row - 1, "spare shard");
@@ -84,7 +91,7 @@ function Copies({ view, copies }: { readonly view: PoolView; readonly copies: Co
           {wordsOf(row)}
         </span>
       ))}
-      {ageMs >= freshMs && rows.length > 0 && <span>counted {sinceText(ageMs)} ago</span>}
+      {when && rows.length > 0 && <span>{when}</span>}
       {copies.short > 0 && <a id="wanted-link" href="/ui/wanted">By file</a>}
     </p>
   );

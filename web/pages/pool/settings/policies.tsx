@@ -123,12 +123,18 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
       >
         <Table
           label="Forms"
-          columns={["Stored as", ["Holds", "num"], "Nodes", "Zone"]}
+          columns={[
+            "Stored as",
+            ["Holds", "num"],
+            ["Nodes that may fail", "wraps"],
+            ["Zone that may fail", "wraps"],
+          ]}
         >
           {choices.map((one) => (
             <tr>
-              <td class="nowrap">
-                <a href={planHref(folder, one)}>{formWords(one)}</a>
+              <td>
+                <a class="nowrap" href={planHref(folder, one)}>{formWords(one)}</a>
+                {one.need === 1 && one.cost < one.replicas && ` (only ${one.cost} for now)`}
               </td>
               <td class="num">{formatSize(one.room)}</td>
               <td>{failWords(one)}</td>

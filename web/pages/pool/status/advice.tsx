@@ -1,6 +1,7 @@
 // Sentences that name commands, on a page.
 
 import type { Wording } from "../../../../shared/upkeep/health/remedy.ts";
+import { unbroken } from "../../base/unbroken.tsx";
 import { asInstalled } from "../../base/words.ts";
 
 /** A shell command between backticks. Its single-quoted arguments may contain backticks. */
@@ -28,5 +29,5 @@ export function Advice({ text, hasButtons = false }: AdviceProps) {
 
 function withCode(text: string) {
   return text.split(codeSpan)
-    .map((part, index) => index % 2 === 0 ? part : <code>{asInstalled(part)}</code>);
+    .map((part, index) => index % 2 === 0 ? unbroken(part) : <code>{asInstalled(part)}</code>);
 }

@@ -175,14 +175,18 @@ function hasProblem({ health }: HeadlineView, codes: readonly ProblemCode[]): bo
   return health.problems.some(({ code }) => codes.includes(code));
 }
 
+/** Whether the count of copies is complete, and includes no node that has fallen silent. */
+export function isCountCurrent(view: HeadlineView): boolean {
+  // The count includes the copies of a silent node until that node is declared dead.
+  return view.health.blocksShort !== null && view.outage?.lastCount?.isCurrent !== false &&
+    view.nodes.every((node) => answers(node, view) || isGone(node.state));
+}
+
 /** Says whether files can be read and written. During a recount, it gives the last verdict. */
 function describeAvailability(view: HeadlineView): string {
   const { nodes, status, health: { problems, blocksShort } } = view;
   const online = nodes.filter((node) => answers(node, view));
-  // The count includes the copies of a silent node until that node is declared dead.
   const lastCount = view.outage?.lastCount;
-  const isCounted = blocksShort !== null && lastCount?.isCurrent !== false &&
-    nodes.every((node) => online.includes(node) || isGone(node.state));
   const isBlocked = !takesChanges(status) ||
     problems.some(({ code, severity }) => severity === "critical" && code !== "blocks_unavailable");
   const isReadOnly = hasProblem(view, ["no_quorum", "pool_full"]);
@@ -190,7 +194,7 @@ function describeAvailability(view: HeadlineView): string {
   if (hasProblem(view, ["blocks_unavailable"])) {
     return `Some files ${blocksShort === null ? "may be" : "are"} unreadable. ${writes}`;
   }
-  if (!isCounted || hasProblem(view, mayBlockReads)) {
+  if (!isCountCurrent(view) || hasProblem(view, mayBlockReads)) {
     if (isBlocked) return `${writes} Some files may be unreadable.`;
     return lastCount?.isReadable && !hasProblem(view, mayBlockReads)
       ? `All files were readable at the last count, ${sinceText(view.now - lastCount.at)} ago.`

@@ -16,6 +16,8 @@ import { wordingOf } from "../../../../shared/upkeep/health/problem.ts";
 
 export interface WantedPageView {
   readonly pool: PoolView;
+  /** The online nodes that want blocks. Every count on the page comes from these. */
+  readonly fetching: readonly NodeSnapshot[];
   /** Those of the nodes that want most. */
   readonly lists: readonly WantedList[];
   /** A sample of the blocks that lack copies because their owners are offline. */
@@ -87,11 +89,8 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
       </div>
     );
   }
-  // The lists are newer than the last reports.
-  const rowCount = view.lists.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
-  const wanted = Math.max(wantedOf(nodes), rowCount);
+  const wanted = wantedOf(view.fetching);
   if (wanted === 0) return <NothingWanted view={view} />;
-  const held = nodes.reduce((sum, { blocks }) => sum + blocks.held, 0);
   const left = traffic.copiesPerSecond > 0
     ? `At ${counted(Math.max(1, Math.round(traffic.copiesPerSecond)), "copy")} per second, the ` +
       `repair finishes in about ${sinceText(wanted / traffic.copiesPerSecond * 1_000)}.`
@@ -102,11 +101,10 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
   return (
     <>
       <Head
-        title={`${whole(wanted)} of ${counted(held + wanted, "copy")} still ` +
-          `${agreeing(wanted, "has")} to be made.`}
+        title={`${counted(wanted, "copy")} still ${agreeing(wanted, "has")} to be made.`}
         says={moving + left}
       />
-      <NodeBars pool={view.pool} />
+      <NodeBars nodes={view.fetching} />
       <Files view={view} />
       {view.lists.map((list) => <List {...list} view={view} />)}
       {view.only !== null && <a class="btn" href="/ui/wanted">The lists of all nodes</a>}
@@ -153,7 +151,7 @@ function NothingWanted({ view }: { readonly view: WantedPageView }) {
 }
 
 /** The sampled blocks by file, with the nodes that should store them. */
-function Files({ view: { pool, lists, offline } }: { readonly view: WantedPageView }) {
+function Files({ view: { pool, fetching, lists, offline } }: { readonly view: WantedPageView }) {
   const copies = [
     ...lists.flatMap(({ node, rows }) =>
       (rows ?? []).map((row) => ({ ...row, node, waitsFor: waitWords(node, row) }))
@@ -175,7 +173,7 @@ function Files({ view: { pool, lists, offline } }: { readonly view: WantedPageVi
     return leaves === 0 ? "its list of blocks" : `${amount} and their list`;
   };
   const isSample = blocksIn(copies) < (pool.health.blocksShort ?? Infinity) ||
-    copies.length < wantedOf(pool.nodes);
+    copies.length < wantedOf(fetching);
   return (
     <Section
       id="files"
@@ -244,8 +242,8 @@ function List({ node, rows, view }: WantedList & { readonly view: WantedPageView
 }
 
 /** What each node has, and what it still wants. */
-function NodeBars({ pool }: { readonly pool: PoolView }) {
-  const busy = pool.nodes.filter(({ state, blocks }) => state === "alive" && blocks.wanted > 0)
+function NodeBars({ nodes }: { readonly nodes: readonly NodeSnapshot[] }) {
+  const busy = nodes.filter(({ blocks }) => blocks.wanted > 0)
     .toSorted((one, other) => other.blocks.wanted - one.blocks.wanted);
   return (
     <div class="holders">

@@ -34,6 +34,22 @@ Deno.test("the page of wanted blocks says why each is wanted and who will give i
   assert.match(lost, /no online node has it; retrying in 6 s/);
 });
 
+Deno.test("the page of wanted blocks has one count, even if a list and a report differ", async () => {
+  const nodes = [{ ...node, blocks: { held: 30, wanted: 5, surplus: 0 } }];
+  for (const [length, count] of [[12, 12], [3, 5]]) {
+    const { ask } = createFixture({}, {
+      nodes: () => nodes,
+      wanted: () => ({ items: Array(length).fill({ ...block, lost: false }), next: null }),
+      holders: (cids) => Promise.resolve(cids.map(() => [])),
+    });
+    const page = await (await ask("/ui/wanted")).text();
+    assert.match(
+      page,
+      new RegExp(`>${count} copies still have to be made.*>${count} wanted<`, "s"),
+    );
+  }
+});
+
 Deno.test("the page of wanted blocks has the list of every node, or says who sent none", async () => {
   const nodes = ["12D3KooWA", "n2", "n3"].map((id) => ({ ...node, id, name: id }));
   const look = (id: string) =>

@@ -66,7 +66,8 @@ Deno.test("a policy converts stored files, the trash too, and back, and clients 
     });
     clock.time += 5_000;
     const { plan } = await order("in", "4+2");
-    assert.deepEqual([plan.stored.files, plan.stored.diskAfter], [3, 4.5 * MiB]);
+    // in/a and in/gone have the same content, which is stored once.
+    assert.deepEqual([plan.stored.files, plan.stored.diskAfter], [3, 3 * MiB]);
     assert.equal((await run()).at(-1)?.note, "Converted 3 files");
     assert.equal(await formsOf(test, "in/a in/small out"), "4+2 3 3");
     assert.equal((await pool.versions("in/a")).items[0]?.need, 4);
