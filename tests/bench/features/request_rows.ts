@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { basename, join } from "node:path";
+import { counted } from "../../../shared/base/words.ts";
 import { freePort } from "../../e2e/free_port.ts";
 import { inLanes } from "../transfers.ts";
 import { assertContent, assertCopies } from "./inputs.ts";
@@ -188,7 +189,7 @@ export const photos: Group = {
       const output = ["--size", `x${height}`, "-o", scene.path("theirs-%s.jpg")];
       yield {
         name: kind,
-        title: `${kind}s of ${names.length} photos`,
+        title: `${kind}s of ${counted(names.length, "photo")}`,
         peer: "libvips",
         isRead: true,
         sides: sidesOn([pool], [])(
