@@ -60,6 +60,7 @@ export const encryptionCases: readonly ClientTest[] = [
       const decrypt = { identities: [identity] };
       await files.put("cut/all", madeBytes(200_000), { encrypt: { recipients: [recipient] } });
       const sealed = await (await files.get("cut/all")).bytes();
+      same(await files.decrypt(sealed, decrypt), madeBytes(200_000));
       const changed = sealed.slice();
       changed[sealed.length - 9] = (changed[sealed.length - 9] ?? 0) ^ 1;
       // Without its last chunk, the file ends with a whole one.
@@ -68,6 +69,7 @@ export const encryptionCases: readonly ClientTest[] = [
         await files.put("cut/bad", bad);
         const read = files.get("cut/bad", { decrypt }).then((content) => content.bytes());
         same(await codeOf(read), "cannot_decrypt", `${bad.length} bytes`);
+        same(await codeOf(files.decrypt(bad, decrypt)), "cannot_decrypt", "fetched whole");
       }
     },
   },
