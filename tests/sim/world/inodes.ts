@@ -97,7 +97,8 @@ function keyOf({ dev, ino, birthtime }: Deno.FileInfo): string {
   return `${dev} ${ino} ${birthtime?.getTime()}`;
 }
 
-function lockFolder(path: string): Deno.FsFile {
+/** Creates a folder if necessary, and waits until no other run has it. */
+export function lockFolder(path: string): Deno.FsFile {
   for (;;) {
     real.mkdirSync(path, { recursive: true, mode: 0o700 });
     const lock = real.openSync(path);

@@ -36,7 +36,7 @@ export async function simulate<Result>(
     world.onTrace = (line) => file.writeSync(new TextEncoder().encode(`${line}\n`));
   }
   isolateModuleState(overrides);
-  isolateHomeFolder(overrides, world);
+  isolateHomeFolder(overrides, world, seed);
   simulateRandomness(overrides);
   simulateThreads(overrides);
   simulateFileSystem(overrides, world);
