@@ -136,7 +136,9 @@ async function readCurrentStates(
     const row = rows.get(name);
     if (row?.isDeleted) {
       const entry = decodeEntry({ body: row.body, deleted: true, stamp: [row.changedAt, 0] });
-      return { name, file: null, deletedAt: lastStateTime(entry) };
+      // A timeline does not record the removal of a folder's mark or a drive's placeholder.
+      const deletedAt = entry.gone?.size === 0 ? row.changedAt : lastStateTime(entry);
+      return { name, file: null, deletedAt };
     }
     const file = row && listedFile(catalog, row);
     if (!row || !file || isImpliedRecord(row)) return { name, file: null };
