@@ -29,6 +29,7 @@ const exemptions: Exemptions = {
     /\/(policies\/set|nodes\/(plan-)?resize)$/,
   "it is a button beside another form":
     /\/(reset|reset-setting|\w+-notify|cancel-job|revoke-key|logins\/end(-all)?)$/,
+  "uploadWriters() covers it": /\/sets\/create$/,
   "dav_writers.ts covers it": /^\/dav\//,
   "it does the same as /ui/forms/file/share": /\/files\/share \(days\)$/,
   "it is a button of a selection, or follows one":
@@ -104,16 +105,17 @@ export function formWriters(app: App, pages: Iterable<readonly [Read, string]>):
   };
 }
 
-/** The forms that upload a file: on the Files page, and on the page of an upload link. */
+/** The forms that upload a file: on the Files page, on the page of an upload link, and for a set. */
 export function uploadWriters({ grant }: Variables): Writer[] {
-  const targets = { "/ui/forms/files/upload": "", "/s/": `${grant}/` };
-  const fields = { _page: "/ui/files", _once: "upload", folder: "anna/docs/" };
-  return Object.entries(targets).map(([path, rest]) =>
-    templateWriter(`POST ${path} (file)`, "member", {
-      method: "POST",
-      target: path + rest,
-      ...uploadForm(path === "/s/" ? {} : fields),
-    })
+  const inFolder = { _page: "/ui/files", _once: "upload", folder: "anna/docs/" };
+  const newSet = { _page: "/ui/sets", _once: "set", id: "{id=fresh}", count: "{count=2}" };
+  const forms = [
+    ["/ui/forms/files/upload", "", "member", uploadForm(inFolder)],
+    ["/s/", `${grant}/`, "member", uploadForm()],
+    ["/ui/forms/sets/create", "", "admin", uploadForm(newSet, "member")],
+  ] as const;
+  return forms.map(([path, rest, role, form]) =>
+    templateWriter(`POST ${path} (file)`, role, { method: "POST", target: path + rest, ...form })
   );
 }
 

@@ -79,8 +79,7 @@ function checkCsv(text: string): void {
 
 function checkHtml(text: string): void {
   assert.ok(!/^<!doctype/i.test(text) || /<\/html>\s*$/.test(text), "the page is incomplete");
-  const [found] = /.{0,60}(\bNaN\b|Invalid Date).{0,20}/.exec(
-    /NaN|Invalid Date/.test(text) ? text : "",
-  ) ?? [];
+  const shown = /NaN|Invalid Date/.test(text) ? text.replace(/<script\b.*?<\/script>/gs, "") : "";
+  const [found] = /.{0,60}(\bNaN\b|Invalid Date).{0,20}/.exec(shown) ?? [];
   assert.ok(found === undefined, `the page shows ${found}`);
 }

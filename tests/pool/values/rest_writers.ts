@@ -33,7 +33,7 @@ const exemptions: Exemptions = {
 };
 
 /** Parameters that steer a request, and are not stored. */
-const unstored = /^\?(limit|cursor|wait|from|formerly|like|id)$/;
+const unstored = /^\?(limit|cursor|wait|from|formerly|like|id|job)$/;
 
 const bucketPolicy = '{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*",' +
   '"Action":"s3:GetObject","Resource":"arn:aws:s3:::kept/docs/"}]}';
@@ -47,6 +47,7 @@ const usual: Examples = {
   ":index": "1",
   "?mtime": "1000",
   "?mode": "100644",
+  "?type": "text/plain",
   "?chunk-size": "262144",
   "?until": "$tomorrow",
   at: "$now",

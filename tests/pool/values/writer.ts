@@ -81,13 +81,16 @@ export function templateWriter(name: string, role: Role, template: Template): Wr
 }
 
 /** The headers and body of a form that uploads one file, after these text fields. */
-export function uploadForm(fields: Readonly<Record<string, string>> = {}): Partial<Template> {
+export function uploadForm(
+  fields: Readonly<Record<string, string>> = {},
+  fileField = "file",
+): Partial<Template> {
   const part = (name: string, rest: string) =>
     `--part\r\nContent-Disposition: form-data; name="${name}"${rest}\r\n`;
   const parts = Object.entries(fields).map(([name, value]) => part(name, `\r\n\r\n${value}`));
   return {
     headers: { "content-type": "multipart/form-data; boundary=part" },
-    body: `${parts.join("")}${part("file", '; filename="{file=b.txt}"\r\n\r\nx')}--part--\r\n`,
+    body: `${parts.join("")}${part(fileField, '; filename="{file=b.txt}"\r\n\r\nx')}--part--\r\n`,
   };
 }
 
