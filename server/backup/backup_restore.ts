@@ -136,8 +136,7 @@ export async function restoreBackup(
 
 /**
  * Whether this pool may have removed a record of the run, and forgotten that. It may have the
- * records of another pool too, if it was recovered from this backup. Only a backup that names
- * another pool rules that out, and an unencrypted one names none.
+ * records of another pool too, because it may have been recovered from this backup.
  */
 async function predatesTombstones(
   { client }: BackupPorts,
@@ -146,14 +145,11 @@ async function predatesTombstones(
   if (now - at < tombstoneAgeMs) return false;
   const { roster } = await callApi(client, nodeApi.getStatus);
   const { lineage, foundedAt = Infinity, formerLineages = [] } = roster;
-  const isOwnRun = async (time: number): Promise<boolean | undefined> => {
-    const pool = (await unlessDamaged(backup.totalsOf(time)))?.pool;
-    if (pool === undefined) return undefined;
-    return [lineageBeginning(lineage), ...formerLineages].includes(lineageBeginning(pool));
-  };
-  if (await isOwnRun(at)) return true;
+  const pool = (await unlessDamaged(backup.totalsOf(at)))?.pool;
+  const own = [lineageBeginning(lineage), ...formerLineages];
+  if (pool !== undefined && own.includes(lineageBeginning(pool))) return true;
   const mayHaveForgotten = now - foundedAt >= tombstoneAgeMs || formerLineages.length > 0;
-  return mayHaveForgotten && await isOwnRun(backup.runs[0] ?? at) !== false && "maybe";
+  return mayHaveForgotten && "maybe";
 }
 
 /** A recent run with over twice the files, as before a reinstall or a mass deletion. */

@@ -83,7 +83,9 @@ simulatedTest(
 
     const lostAt = Date.now();
     await using other = await LocalPool.start({ nodes: 1 });
-    assert.match(await restore(other, { folder, ageMs: tombstoneAgeMs }), /added .*program/);
+    const ageMs = lostAt + tombstoneAgeMs - 50 - Date.now();
+    assert.match(await restore(other, { folder, ageMs }), /added .*program/);
+    assert.match(await restore(other, { folder, ageMs: tombstoneAgeMs }), withheld);
     // The recovered pool continues the backup. While it is young, it has forgotten no removal.
     await operate(other).run(`backup --force --key-file ${folder}/key ${folder}/vault`);
     for (const target of ["vault", "plain"]) {
