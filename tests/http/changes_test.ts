@@ -216,21 +216,23 @@ Deno.test("the feed does not name a deleted file when it is moved or purged", ()
     assert.doesNotMatch(page, /layoffs/);
   }));
 
-Deno.test("a cursor expires instead of naming a file that was deleted before the permission", () =>
-  withOffice(async ({ bob, order }) => {
-    const grant = (access: string) =>
-      order("PATCH /api/users/bob", { grants: [{ folder: "team", access }] });
-    const { cursor } = (await bob("GET /api/changes")).json;
-    await grant("none");
-    await order("PUT /api/files/team/layoffs", "c");
-    await order("DELETE /api/files/team/layoffs");
-    await grant("write");
-    // The purge changes the record after the permission was given.
-    await order("DELETE /api/trash?prefix=team/");
-    const { status, text } = await bob(`GET /api/changes?cursor=${cursor}`);
-    assert.doesNotMatch(text, /layoffs/);
-    assert.equal(status, 410);
-    const read = await follow(bob);
-    await order("DELETE /api/files/team/offers/a.txt");
-    assert.deepEqual((await read()).items, [{ name: "team/offers/a.txt", file: null }]);
-  }));
+for (const [what, content] of [["a file", "c"], ["an empty file", ""]]) {
+  Deno.test(`a cursor expires instead of naming ${what} deleted before the permission`, () =>
+    withOffice(async ({ bob, order }) => {
+      const grant = (access: string) =>
+        order("PATCH /api/users/bob", { grants: [{ folder: "team", access }] });
+      const { cursor } = (await bob("GET /api/changes")).json;
+      await grant("none");
+      await order("PUT /api/files/team/layoffs", content);
+      await order("DELETE /api/files/team/layoffs");
+      await grant("write");
+      // The purge changes the record after the permission was given.
+      await order("DELETE /api/trash?prefix=team/");
+      const { status, text } = await bob(`GET /api/changes?cursor=${cursor}`);
+      assert.doesNotMatch(text, /layoffs/);
+      assert.equal(status, 410);
+      const read = await follow(bob);
+      await order("DELETE /api/files/team/offers/a.txt");
+      assert.deepEqual((await read()).items, [{ name: "team/offers/a.txt", file: null }]);
+    }));
+}

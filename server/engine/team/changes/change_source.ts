@@ -5,6 +5,7 @@ import * as v from "valibot";
 import { changesAnswer } from "../../../../shared/api/change_answers.ts";
 import { count, text, texts } from "../../../../shared/api/fields.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
+import { isPlaceholder } from "../../../../shared/files/file_labels.ts";
 import { lastStateTime } from "../../../../shared/files/timeline_changes.ts";
 import { knownOf } from "../../files/file_info.ts";
 import { isImpliedRecord } from "../../files/folder_marks.ts";
@@ -137,7 +138,8 @@ async function readCurrentStates(
     if (row?.isDeleted) {
       const entry = decodeEntry({ body: row.body, deleted: true, stamp: [row.changedAt, 0] });
       // A timeline does not record the removal of a folder's mark or a drive's placeholder.
-      const deletedAt = entry.gone?.size === 0 ? row.changedAt : lastStateTime(entry);
+      const isUndated = name.endsWith("/") || isPlaceholder(entry.gone);
+      const deletedAt = isUndated ? row.changedAt : lastStateTime(entry);
       return { name, file: null, deletedAt };
     }
     const file = row && listedFile(catalog, row);
