@@ -105,7 +105,7 @@ export function formWriters(app: App, pages: Iterable<readonly [Read, string]>):
   };
 }
 
-/** The forms that upload a file: on the Files page, on the page of an upload link, and for a set. */
+/** The forms that upload a file: on the Files page, through an upload link, and for a set. */
 export function uploadWriters({ grant }: Variables): Writer[] {
   const inFolder = { _page: "/ui/files", _once: "upload", folder: "anna/docs/" };
   const newSet = { _page: "/ui/sets", _once: "set", id: "{id=fresh}", count: "{count=2}" };
