@@ -1,4 +1,4 @@
-// Deleting a public folder in a pool in which one node still runs the last release.
+// Deleting a public folder and revoking links while one node still runs the last release.
 
 import assert from "node:assert/strict";
 import { NodePool } from "../e2e/node_pool.ts";
@@ -35,6 +35,11 @@ Deno.test({
       await remove(upgraded, "anna/trip");
       await put(old, "/api/files/anna/trip/private", "private");
       assert.equal(await outcomeOf(`${old.url}${url}private`), 403);
+
+      const cli = currentCli({ url: old.url, folder: pool.folder });
+      await cli("user", "add", "ben");
+      const reset = cli("user", "invite", "ben", "--revoke-sessions", "--revoke-keys");
+      await assert.rejects(reset, /Cannot revoke the links .* on an upgraded node/);
 
       await upgrade(old);
       await remove(old, "site");
