@@ -15,14 +15,15 @@ import process from "node:process";
 import { createVerifiedFetch } from "npm:@helia/verified-fetch@8.0.4";
 // Its routing client cancels an answer that it still reads, and nobody catches that error.
 addEventListener("unhandledrejection", (event) => event.preventDefault());
-const [gateway, ...requests] = process.argv.slice(2);
+const [results, gateway, ...requests] = process.argv.slice(2);
 const local = { allowLocal: true, allowInsecure: true };
 const fetch = await createVerifiedFetch({ gateways: [gateway], routers: [gateway], ...local });
 for (const request of requests) {
   const { url, headers } = JSON.parse(request);
   const answer = await fetch(url, { headers, ...local });
   const body = Buffer.from(await answer.arrayBuffer()).toString("base64");
-  console.log(JSON.stringify({ status: answer.status, body }));
+  const line = JSON.stringify({ status: answer.status, body });
+  Deno.writeTextFileSync(results, line + "\\n", { append: true });
 }
 process.exit();
 `;
@@ -33,26 +34,27 @@ interface Request {
 }
 
 async function run(gateway: string, requests: readonly Request[]) {
-  const file = await Deno.makeTempFile({ suffix: ".mjs" });
+  const folder = await Deno.makeTempDir();
+  // The results have a file of their own, because the program's dependencies may also print.
+  const [file, results] = [`${folder}/program.mjs`, `${folder}/results`];
   await Deno.writeTextFile(file, program);
   try {
     const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
       args: [
-        ...["run", "--quiet", "--no-config", "--no-lock", "-A", file, gateway],
+        ...["run", "--quiet", "--no-config", "--no-lock", "-A", file, results, gateway],
         ...requests.map((request) => JSON.stringify(request)),
       ],
       stdin: "null",
       stdout: "piped",
       stderr: "piped",
     }).output();
-    const text = new TextDecoder().decode(stdout);
-    assert.ok(success, text + new TextDecoder().decode(stderr));
-    return text.trim().split("\n").map((line) => {
+    assert.ok(success, new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr));
+    return (await Deno.readTextFile(results)).trim().split("\n").map((line) => {
       const { status, body }: { status: number; body: string } = JSON.parse(line);
       return { status, bytes: Uint8Array.fromBase64(body) };
     });
   } finally {
-    await Deno.remove(file);
+    await Deno.remove(folder, { recursive: true });
   }
 }
 
