@@ -137,7 +137,8 @@ async function readCurrentStates(
     const row = rows.get(name);
     if (row?.isDeleted) {
       const entry = decodeEntry({ body: row.body, deleted: true, stamp: [row.changedAt, 0] });
-      // A timeline does not record the removal of a folder's mark or a drive's placeholder.
+      // A name's history omits the deletion of a folder, or of the empty file that begins a drive's
+      // upload. The record's last change is then the closest time.
       const isUndated = name.endsWith("/") || isPlaceholder(entry.gone);
       const deletedAt = isUndated ? row.changedAt : lastStateTime(entry);
       return { name, file: null, deletedAt };
