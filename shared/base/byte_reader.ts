@@ -9,6 +9,10 @@ import { toString } from "uint8arrays/to-string";
  */
 const lastTexts: string[] = new Array(256).fill("");
 const lastTextBytesMax = 64;
+/** For longer texts, the platform's decoder is faster than a loop. */
+const loopedBytesMax = 96;
+/** A reusable list of character codes for each length of a text. */
+const codeLists: number[][] = [];
 
 /** Reads values in the order in which they were written. Methods throw RangeError on bad bytes. */
 export class ByteReader {
@@ -86,6 +90,17 @@ export function textOf(bytes: Uint8Array, start: number, end: number): string {
   const last = lastTexts[place] ?? "";
   if (last.length === length && isText(bytes, start, last)) return last;
   return lastTexts[place] = toString(bytes.subarray(start, end), "utf8");
+}
+
+/** The text in a range of bytes; undefined unless it is short and ASCII. @throws never */
+export function asciiOf(bytes: Uint8Array, start: number, end: number): string | undefined {
+  const length = end - start;
+  if (length > loopedBytesMax || end > bytes.length) return undefined;
+  const codes = codeLists[length] ??= Array.from({ length }, () => 0);
+  for (let at = 0; at < length; at++) {
+    if ((codes[at] = bytes[start + at] as number) > 0x7f) return undefined;
+  }
+  return String.fromCharCode.apply(null, codes);
 }
 
 /** Whether this text begins at `start`. It is false for all texts beyond ASCII. */

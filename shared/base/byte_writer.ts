@@ -47,7 +47,14 @@ export class ByteWriter {
 
   bytes(value: Uint8Array): void {
     this.whole(value.length);
-    this.#append(value);
+    this.append(value);
+  }
+
+  /** Bytes without their length. */
+  append(value: Uint8Array): void {
+    this.#reserve(value.length);
+    this.#bytes.set(value, this.#length);
+    this.#length += value.length;
   }
 
   /** A text in UTF-8, after its length. `writeLength` may give that another form. */
@@ -64,7 +71,7 @@ export class ByteWriter {
         const encoded = fromString(value, "utf8");
         this.#length = start;
         writeLength(this, encoded.length);
-        return this.#append(encoded);
+        return this.append(encoded);
       }
       bytes[first + at] = code;
     }
@@ -80,12 +87,6 @@ export class ByteWriter {
   reset(): this {
     this.#length = 0;
     return this;
-  }
-
-  #append(value: Uint8Array): void {
-    this.#reserve(value.length);
-    this.#bytes.set(value, this.#length);
-    this.#length += value.length;
   }
 
   #reserve(bytes: number): void {

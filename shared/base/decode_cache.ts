@@ -27,10 +27,13 @@ export class DecodeCache<Decoded> {
   }
 }
 
-/** FNV-1a, cut to the 30 bits that V8 stores without an allocation. */
+/**
+ * FNV-1a of the length and every third byte, cut to the 30 bits that V8 stores without an
+ * allocation. Records contain hashes and random IDs, and a collision only costs a decoding.
+ */
 function hashOf(bytes: Uint8Array): number {
-  let hash = 0x811c9dc5 | 0;
-  for (let at = 0; at < bytes.length; at++) {
+  let hash = 0x811c9dc5 ^ bytes.length;
+  for (let at = 0; at < bytes.length; at += 3) {
     hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193);
   }
   return hash >>> 2;

@@ -6,9 +6,10 @@
 //   expiring         replaced and deleted contents; in a tombstone they are the trash
 //   timeline         which of these the name had at each time
 
-import { encode } from "cborg";
 import { decodeCbor, isWhole } from "../base/cbor.ts";
+import { encodePlain } from "../base/plain_cbor.ts";
 import { fileVersionsMax } from "../base/limits.ts";
+import type { Mutable } from "../base/mutable.ts";
 import { DecodeCache } from "../base/decode_cache.ts";
 import { hasVersions, type Written } from "../cluster/consensus/value.ts";
 import {
@@ -66,6 +67,8 @@ type Fields = Readonly<Record<string, unknown>>;
  * versions, which they expect at a fixed offset. So further fields go into a nested map.
  */
 const fieldsMax = 23;
+/** Most records fit this length. */
+const usualBytes = 512;
 const overflowOrder = ["rr", "co", "sa", "f", "d", "y", "x", "z", "q", "lu"];
 
 /**
@@ -89,16 +92,17 @@ export function decodeEntry(
 ): FileEntry {
   if (value === undefined) return noEntry;
   const { file, objectVersions, expiring, timeline, mark, receipt } = recentBodies.get(value.body);
-  return {
+  const entry: Mutable<FileEntry> = {
     current: value.deleted ? undefined : file,
     gone: value.deleted ? file : undefined,
     objectVersions,
     expiring,
-    ...timeline && { timeline },
-    ...mark && { mark },
-    ...receipt && { receipt },
     changedAt: value.stamp?.[0] ?? 0,
   };
+  if (timeline) entry.timeline = timeline;
+  if (mark) entry.mark = mark;
+  if (receipt) entry.receipt = receipt;
+  return entry;
 }
 
 function decodeBody(body: Uint8Array): DecodedBody {
@@ -163,21 +167,21 @@ function withOverflow(fields: Fields): Fields {
 export function encodeEntry(entry: FileEntry): Encoded {
   const { current, gone, objectVersions, expiring, timeline, mark, receipt } = entry;
   const file = current ?? gone;
-  const fields = {
-    // Canonical CBOR puts this field first, where hasVersions() finds it without decoding.
-    ...(hasObjectVersions(entry) && { "!": true }),
-    ...(mark && { "#": wireOfMark(mark) }),
-    ...(receipt && { rr: wireOfReceipt(receipt) }),
-    ...(file && wireOfFile(file)),
-    ...(expiring.length > 0 && { o: expiring.map(wireOfExpiring) }),
-    ...(expiring.some(({ fate }) => fate) &&
-      { q: expiring.map(({ fate = "?" }) => fate[0]).join("") }),
-    ...(expiring.some(({ linkedUntil }) => linkedUntil) &&
-      { lu: expiring.map(({ linkedUntil = 0 }) => linkedUntil) }),
-    ...(timeline && wireOfTimeline(timeline)),
-    ...(objectVersions.length > 0 && { v: objectVersions.map(wireOfItem) }),
-  };
-  return { deleted: current === undefined, body: encode(withOverflow(fields)) };
+  const fields: Record<string, unknown> = { ...file && wireOfFile(file) };
+  // Canonical CBOR puts this field first, where hasVersions() finds it without decoding.
+  if (hasObjectVersions(entry)) fields["!"] = true;
+  if (mark) fields["#"] = wireOfMark(mark);
+  if (receipt) fields.rr = wireOfReceipt(receipt);
+  if (expiring.length > 0) fields.o = expiring.map(wireOfExpiring);
+  if (expiring.some(({ fate }) => fate)) {
+    fields.q = expiring.map(({ fate = "?" }) => fate[0]).join("");
+  }
+  if (expiring.some(({ linkedUntil }) => linkedUntil)) {
+    fields.lu = expiring.map(({ linkedUntil = 0 }) => linkedUntil);
+  }
+  if (timeline) Object.assign(fields, wireOfTimeline(timeline));
+  if (objectVersions.length > 0) fields.v = objectVersions.map(wireOfItem);
+  return { deleted: current === undefined, body: encodePlain(withOverflow(fields), usualBytes) };
 }
 
 /** Whether an entry has anything that stays until a delete by id: versions, an id or a lock. */

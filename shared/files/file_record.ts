@@ -177,31 +177,32 @@ export function contentAuthorOf(file: Pick<FileRecord, "by" | "author">): string
 
 /** The fields of one version as they are stored. */
 export function wireOfFile(file: FileRecord): WireFile {
-  return {
+  const wire: Mutable<WireFile> = {
     c: file.cid,
     s: file.size,
     b: file.blocks,
     k: file.chunkBytes,
     r: file.replicas,
     w: file.writer,
-    ...(file.need === undefined ? {} : { n: file.need }),
-    ...(file.sha256 === undefined ? {} : { d: file.sha256 }),
-    ...(file.mtime === undefined ? {} : { t: file.mtime }),
-    ...(file.mode === undefined ? {} : { m: file.mode }),
-    ...(file.etag === undefined ? {} : { e: file.etag }),
-    ...(file.headers === undefined ? {} : { h: file.headers }),
-    ...(file.writtenAt === undefined ? {} : { a: file.writtenAt }),
-    ...(file.versionId === undefined ? {} : { i: file.versionId }),
-    ...(file.fileId === undefined ? {} : { j: file.fileId }),
-    ...(file.retention && { l: [file.retention.mode, file.retention.until] }),
-    ...(file.legalHold === undefined ? {} : { g: file.legalHold }),
-    ...(file.by === undefined ? {} : { u: file.by }),
-    ...(file.author === undefined ? {} : { f: file.author }),
-    ...(file.choice && { x: [file.choice.despite, file.choice.need] }),
-    ...(file.isRenamed && { y: true }),
-    ...(file.storedAt === undefined ? {} : { sa: file.storedAt }),
-    ...(file.copyOf && { co: [file.copyOf.name, file.copyOf.fileId, file.copyOf.targetId] }),
   };
+  if (file.need !== undefined) wire.n = file.need;
+  if (file.sha256 !== undefined) wire.d = file.sha256;
+  if (file.mtime !== undefined) wire.t = file.mtime;
+  if (file.mode !== undefined) wire.m = file.mode;
+  if (file.etag !== undefined) wire.e = file.etag;
+  if (file.headers !== undefined) wire.h = file.headers;
+  if (file.writtenAt !== undefined) wire.a = file.writtenAt;
+  if (file.versionId !== undefined) wire.i = file.versionId;
+  if (file.fileId !== undefined) wire.j = file.fileId;
+  if (file.retention) wire.l = [file.retention.mode, file.retention.until];
+  if (file.legalHold !== undefined) wire.g = file.legalHold;
+  if (file.by !== undefined) wire.u = file.by;
+  if (file.author !== undefined) wire.f = file.author;
+  if (file.choice) wire.x = [file.choice.despite, file.choice.need];
+  if (file.isRenamed) wire.y = true;
+  if (file.storedAt !== undefined) wire.sa = file.storedAt;
+  if (file.copyOf) wire.co = [file.copyOf.name, file.copyOf.fileId, file.copyOf.targetId];
+  return wire;
 }
 
 /** The version in stored fields; undefined when they are none. */

@@ -8,6 +8,7 @@
 import { isText, isWhole } from "../base/cbor.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { fileVersionsMax } from "../base/limits.ts";
+import type { Mutable } from "../base/mutable.ts";
 import { modeMax } from "./file_attributes.ts";
 import { timeMax } from "../base/times.ts";
 
@@ -107,21 +108,18 @@ export function timelineOfWire(wire: unknown, oldest?: unknown): readonly NameSt
     if (!isWhole(from, 0) || typeof content !== "string") return undefined;
     const set = isWhole(flags, 0) ? flags : 0;
     const isCopy = (set & copyFlag) !== 0;
-    states.push({
-      from,
-      content,
-      ...isWhole(mtime, -timeMax, timeMax) && { mtime },
-      ...isWhole(mode, 0, modeMax) && { mode },
-      ...isText(by, 256) && { by },
-      ...typeof other === "string" &&
-        (isCopy && content === noFile ? { keptAt: other } : { other }),
-      ...isCopy && content !== noFile && { isCopy },
-      ...(set & routineFlag) !== 0 && { isRoutine: true },
-      ...(set & saveFlag) !== 0 && { mayBeSave: true },
-      ...isText(keyId, 64) && { keyId },
-      ...isText(fileId, 64) && { fileId },
-      ...isText(operation, 64) && { operation },
-    });
+    const state: Mutable<NameState> = { from, content };
+    if (isWhole(mtime, -timeMax, timeMax)) state.mtime = mtime;
+    if (isWhole(mode, 0, modeMax)) state.mode = mode;
+    if (isText(by, 256)) state.by = by;
+    if (typeof other === "string") state[isCopy && content === noFile ? "keptAt" : "other"] = other;
+    if (isCopy && content !== noFile) state.isCopy = true;
+    if ((set & routineFlag) !== 0) state.isRoutine = true;
+    if ((set & saveFlag) !== 0) state.mayBeSave = true;
+    if (isText(keyId, 64)) state.keyId = keyId;
+    if (isText(fileId, 64)) state.fileId = fileId;
+    if (isText(operation, 64)) state.operation = operation;
+    states.push(state);
   }
   return states;
 }

@@ -1,7 +1,7 @@
 // One entry of the catalog: a key with its decided value. The catalog only copies decided values,
 // so it needs no votes. Of two entries under one key, the later version wins (CONSENSUS.md).
 
-import { encodePlain } from "../base/cbor.ts";
+import { encodePlain } from "../base/plain_cbor.ts";
 import { sha256 } from "../base/hash.ts";
 import { compareBallots } from "../cluster/consensus/ballot.ts";
 import type { RecordKey, Value } from "../cluster/consensus/value.ts";

@@ -1,9 +1,9 @@
 // The record of a key: its content type and size, which lists show. A small content lies in the
 // register beside it. A larger one is a file of blocks, and the record names its root.
 
-import { encode } from "cborg";
 import { utf8Of } from "../base/bytes.ts";
 import { decodeCbor, isText, isWhole } from "../base/cbor.ts";
+import { encodePlain } from "../base/plain_cbor.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { keyBytesMax, replicasMax, valueBytesMax } from "../base/limits.ts";
 import { controlCharacter } from "../base/visible.ts";
@@ -48,7 +48,7 @@ export function keyFault(text: string): string | undefined {
 
 /** A key's record as the body of a value. @throws never */
 export function encodeKeyRecord({ type, size, blocks }: KeyRecord): Uint8Array {
-  return encode({
+  return encodePlain({
     t: type,
     s: size,
     ...(blocks === undefined ? {} : { c: blocks.root, r: blocks.replicas }),

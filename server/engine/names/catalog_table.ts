@@ -4,8 +4,7 @@
 // and ranges use the index over (point, id). Rows are stored in key order, in which a new node
 // copies them. A read that meets a damaged row throws (catalog_damage.ts).
 
-import { decode } from "cborg";
-import { encodePlain } from "../../../shared/base/cbor.ts";
+import { decodePlain, encodePlain } from "../../../shared/base/plain_cbor.ts";
 import type { Lineage, Slot } from "../../../shared/base/ids.ts";
 import { slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
@@ -592,13 +591,13 @@ function entryOf(row: Row): CatalogEntry {
     key: { kind: row.kind, name: row.name },
     value: {
       get version() {
-        return version ??= decode(row.version) as Ballot;
+        return version ??= decodePlain(row.version) as Ballot;
       },
       n: row.n,
       stamp: [row.stamp_ms, row.stamp_counter],
       deleted: row.deleted === 1,
       get recent() {
-        return recent ??= decode(row.recent) as Ballot[];
+        return recent ??= decodePlain(row.recent) as Ballot[];
       },
       body: row.body,
       ...(content === null ? {} : { content }),

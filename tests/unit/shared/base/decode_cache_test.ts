@@ -17,7 +17,7 @@ Deno.test("DecodeCache decodes equal bytes once, until others displace them", ()
 
 Deno.test("DecodeCache tells apart bytes with the same hash", () => {
   const { decoded, get } = textCache(100);
-  const colliding = ["declinate", "macallums", "declinate"];
+  const colliding = ["cart", "colt", "cart"];
   assert.deepEqual(colliding.map(get), colliding);
   assert.deepEqual(decoded, colliding);
 });

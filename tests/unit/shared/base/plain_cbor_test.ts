@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { encode } from "cborg";
+import { decode, encode } from "cborg";
 import { fc } from "../../../property.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
-import { encodePlain, type PlainItem } from "../../../../shared/base/cbor.ts";
+import { decodePlain, encodePlain } from "../../../../shared/base/plain_cbor.ts";
 import { sha256, toHex } from "../../../../shared/base/hash.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
 import { markOf } from "../../../../shared/names/catalog_entry.ts";
@@ -15,12 +15,46 @@ const whole = fc.oneof(fc.maxSafeNat(), fc.nat(300), edge, edge.map((number) => 
 const text = fc.oneof(fc.string({ maxLength: 600, size: "max" }), fc.string({ unit: "binary" }));
 const digestOf = (bytes: Uint8Array | string) => createHash("sha256").update(bytes).digest();
 
+const { item } = fc.letrec((tie) => ({
+  item: fc.oneof(
+    { maxDepth: 3 },
+    fc.oneof(whole, fc.maxSafeInteger(), fc.double(), fc.bigUint64Array({ maxLength: 1 })),
+    fc.oneof(text, fc.string({ unit: fc.constantFrom("a", "\ud800", "\ufeff") })),
+    fc.constantFrom(true, false, null, undefined, -0, 2n ** 60n, new Uint8Array([1, 2])),
+    fc.array(tie("item"), { maxLength: 26, size: "max" }),
+    fc.dictionary(
+      fc.oneof(fc.string({ maxLength: 3 }), fc.constantFrom("__proto__", "é", "10", "9")),
+      tie("item"),
+      { maxKeys: 26, size: "max" },
+    ),
+  ),
+}));
+
 Deno.test("encodePlain() gives the bytes of the CBOR library", () => {
-  const { item } = fc.letrec<{ item: PlainItem }>((tie) => ({
-    item: fc.oneof({ maxDepth: 2 }, whole, text, fc.array(tie("item"), { maxLength: 30 })),
-  }));
-  const same = (one: PlainItem) => assert.equal(toHex(encodePlain(one)), toHex(encode(one)));
-  fc.assert(fc.property(item, same), { numRuns: 500 });
+  const same = (one: unknown) => assert.equal(toHex(encodePlain(one)), toHex(encode(one)));
+  fc.assert(fc.property(item, same), { numRuns: 200 });
+});
+
+Deno.test("decodePlain() reads and refuses what the CBOR library does", () => {
+  const outcome = (read: () => unknown) => {
+    try {
+      return { value: read() };
+    } catch {
+      return "refused";
+    }
+  };
+  const seen = new Set();
+  const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
+  const end = fc.constantFrom(undefined, undefined, -1, 1);
+  const same = fc.property(item, damage, end, (one, changes, end) => {
+    const bytes = Uint8Array.from(encode(one)).subarray(0, end);
+    for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
+    const expected = outcome(() => decode(bytes));
+    assert.deepEqual(outcome(() => decodePlain(bytes)), expected);
+    seen.add(expected === "refused");
+  });
+  fc.assert(same, { numRuns: 400 });
+  assert.equal(seen.size, 2);
 });
 
 Deno.test("utf8Of() gives the bytes of the platform", () => {
