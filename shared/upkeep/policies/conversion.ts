@@ -7,7 +7,13 @@
 import { equals } from "uint8arrays/equals";
 import type { Cid } from "../../base/ids.ts";
 import type { Value } from "../../cluster/consensus/value.ts";
-import { decodeEntry, encodeEntry, type FileEntry, noEntry } from "../../files/file_entry.ts";
+import {
+  decodeEntry,
+  encodeEntry,
+  type FileEntry,
+  markIn,
+  noEntry,
+} from "../../files/file_entry.ts";
 import type { FileContent, VersionLock } from "../../files/file_record.ts";
 import type { HistoryItem, OpenPage } from "../../files/kept_list.ts";
 import { retainedFrom } from "../../files/linked_versions.ts";
@@ -128,6 +134,8 @@ export function converted(
 /** Whether a change was a conversion's. That keeps the record's time, and is no news to anybody. */
 export function isConversion(before: Value | undefined, after: Value): boolean {
   if (before?.stamp[0] !== after.stamp[0] || before.deleted !== after.deleted) return false;
+  // The write that marks the source of a rename changes nothing else that is compared.
+  if (after.n === before.n + 1 && markIn(after.body) !== undefined) return true;
   return equals(withoutForms(before.body), withoutForms(after.body));
 }
 
