@@ -21,6 +21,7 @@ import { contentHeaders, typeOfFile } from "../../../shared/files/media_types.ts
 import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { callerOf, contentLength, refuseServiceWorker } from "../http/requests.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
+import { piecesResponse } from "../http/responses.ts";
 import { datesOf, sendFile } from "../rest/files/file_pull.ts";
 import { mtimeHeader, uploadDate } from "./client_dates.ts";
 import { DavError } from "./dav_answers.ts";
@@ -94,7 +95,7 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
     etag: etagOf(info.cid),
     ...(mtime !== undefined && { [mtimeHeader]: "accepted" }),
   };
-  return new Response(null, { status: created ? 201 : 204, headers });
+  return piecesResponse(null, { status: created ? 201 : 204, headers });
 }
 
 /** Some clients label every request body as XML, even a document. Its name then gives its type. */
