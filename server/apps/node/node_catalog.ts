@@ -258,6 +258,7 @@ function makeRecords(
     sleptMs,
     assertClock: options.assertClock,
     awaitedFor: (key) => netmap.awaitedFor(key).map(netmap.nameOf),
+    isAlone: () => isOnlyMember(netmap.roster(), self),
     // A full disk stops a node's votes, but nobody else can change the files of a pool of one.
     isCatalogCurrent: () =>
       consensus.stuck() && isOnlyMember(netmap.roster(), self) && recovery.isComplete &&

@@ -56,6 +56,8 @@ export interface RecordsOptions {
   readonly sleptMs: () => number;
   /** Names of a key's dead or stopped deciders, if they are most of them; else none. */
   readonly awaitedFor?: (key: RecordKey) => readonly string[];
+  /** Whether this node is its pool's only member. By default, it is not. */
+  readonly isAlone?: () => boolean;
   /** Whether the catalog has every acknowledged change, although this node cannot vote. */
   readonly isCatalogCurrent?: () => boolean;
   /** Throws clock_off while this node's clock differs from the others'. */
@@ -158,6 +160,8 @@ export class Records {
       const requests = outcome.value?.requests ?? [];
       return { value: live(outcome.value), last: outcome.value, stale: false, requests };
     }
+    // An acknowledged change of a key may still be waiting for its catalog commit.
+    if (key.kind === "key") await this.#options.catalog.settled();
     const copy = decidedCopy(this.#options.catalog.getAny(key)?.value, outcome);
     if (copy === undefined) {
       throw outcome.kind === "busy" ? refusal(key, "busy") : undecidable(key, awaited);
@@ -229,12 +233,13 @@ export class Records {
     const outcome = await this.#options.operate(key, change, { deadlineMs });
     switch (outcome.kind) {
       case "ok": {
-        const { value, sole } = outcome;
+        const { value } = outcome;
         if (value === undefined) throw refusal(key, "outcome_unknown");
+        const sole = this.#options.isAlone?.() ? undefined : outcome.sole;
         const kept = sole === undefined ? undefined : this.#options.second({ key, value }, sole);
         const noted = this.#noted(key, value, era);
-        // Only lists show keys, and they wait for the catalog (fresh_page.ts). If a sole
-        // decider dies, no other node has voted and could tell the key to a list.
+        // Only lists show keys, and they wait for the catalog (fresh_page.ts). If the sole
+        // voter dies, no remaining member has voted and could add the key to a list.
         if (key.kind === "key" && sole !== undefined) void this.#options.catalog.settled();
         if (key.kind !== "key" || sole !== undefined) await Promise.all([noted, kept]);
         return { ok: true, value, before, version: outcome.version };

@@ -173,13 +173,14 @@ Deno.test("change() waits for a second catalog when one node alone has decided",
   }
 });
 
-Deno.test("change() of a key waits for the catalog only when one node alone has decided", () =>
+Deno.test("change() of a key waits for the catalog only if one of several members has decided", () =>
   inFolder(async (folder) => {
     const migrations = [clockMigrations, catalogMigrations];
     const database = await openDatabase({ path: `${folder}/skyring.db`, migrations });
     const catalog = await Catalog.open({ database, tombstoneAgeMs: 1_000, now: Date.now });
     const { value } = entry("a", 1);
     const outcome = { kind: "ok", value, version: value.version } as const;
+    let isAlone = false;
     const records = new Records({
       sync: { announce: () => undefined } as unknown as CatalogSync,
       database,
@@ -187,8 +188,9 @@ Deno.test("change() of a key waits for the catalog only when one node alone has 
       clock: new HybridClock({ wall: Date.now }),
       sleptMs: () => 0,
       second: () => Promise.resolve(),
+      isAlone: () => isAlone,
       operate: ({ name }) =>
-        Promise.resolve(name === "alone" ? { ...outcome, sole: asNodeId("n") } : outcome),
+        Promise.resolve(name === "among three" ? outcome : { ...outcome, sole: asNodeId("n") }),
     });
     const listed = () => catalog.namesOnly("key", { prefix: "", after: undefined, limit: 9 });
     try {
@@ -196,6 +198,11 @@ Deno.test("change() of a key waits for the catalog only when one node alone has 
       assert.deepEqual(listed(), []);
       await records.change({ kind: "key", name: "alone" }, () => value);
       assert.deepEqual(listed(), ["alone", "among three"]);
+      isAlone = true;
+      await records.change({ kind: "key", name: "only member" }, () => value);
+      assert.equal(listed().length, 2);
+      await catalog.settled();
+      assert.equal(listed().length, 3);
     } finally {
       await database.stop();
     }
