@@ -7,7 +7,7 @@
 // Links follow the ID, so an editor's save must keep it, and no other file may inherit it. These
 // sequences count as a save of `doc`:
 //
-//   replace    write a draft beside `doc`, and rename it over `doc`
+//   replace    write a draft beside `doc`, and rename it over `doc` within minutes
 //   back up    rename `doc` to a backup name, and write or rename a draft to `doc`
 //   delete     write `doc.tmp`, delete `doc`, and rename `doc.tmp` to `doc`
 //   rewrite    delete `doc` through a drive or `sync`, and write it again within seconds
@@ -32,6 +32,8 @@ export type Provenance =
     readonly from: string;
     readonly fileId: string;
     readonly movesWithFolder?: boolean | undefined;
+    /** When the file was written to its old name, in ms since the epoch. */
+    readonly writtenAt?: number | undefined;
   };
 
 /** The move of a file to `name`, which its links must follow. */
@@ -62,7 +64,7 @@ const draftSuffix = /^(\.te?mp([.-]?\d+)?|___jb_tmp___)$/i;
 /** What Keepass2Android inserts before a document's extension for its draft. */
 const draftInfix = /\.tmp\.[0-9a-f]{8}(?=(\.[^./]*)?$)/;
 /** How scripts and libraries name a temporary file that keeps the document's extension. */
-const draftWord = /^tmp|(^|[^a-z])te?mp(?![a-z])/;
+const draftWord = /^tmp|(^|[^a-z])te?mp(?![a-z])|\.new\./;
 /** Common documents. With all known extensions, a draft's random one would match too often. */
 const documentExtension =
   /\.(pdf|(doc|xls|ppt)x?|od[tsp]|csv|txt|md|rtf|html?|jpe?g|png|gif|heic|webp|mp[34]|mov|zip)$/;
@@ -150,12 +152,15 @@ function savedDocument(
   before: FileEntry,
   change: IdChange & { readonly cid: Cid },
 ): FileRecord | undefined {
-  const [{ current, gone }, { name, provenance }] = [before, change];
+  const [{ current, gone }, { name, provenance, now }] = [before, change];
   if (provenance.kind === "restored") return undefined;
   const draft = provenance.kind === "renamed" ? provenance : undefined;
   if (draft && (draft.movesWithFolder || !mayBeEditorDraft(draft.from, name))) return undefined;
   if (current !== undefined) {
-    return draft && !isImplied(current) && !isPlaceholder(current) ? current : undefined;
+    // Many drafts have random names, so only their age distinguishes them from other files.
+    const isSave = draft &&
+      (now - (draft.writtenAt ?? 0) <= saveMsMax || isBackupOf(name, draft.from));
+    return isSave && !isImplied(current) && !isPlaceholder(current) ? current : undefined;
   }
   return gone?.fileId && wasRemovedForSave(before, { ...change, draft: draft?.from })
     ? gone
@@ -198,17 +203,22 @@ function mayBeEditorDraft(draft: string, document: string): boolean {
 }
 
 /**
- * Whether a name belongs to another document, as `salaries.xlsx` does beside `budget.xlsx`. A draft
- * has no document's extension, starts with its document's name, or says that it is one.
+ * Whether a name belongs to another document, as `budget-private.csv` does beside `budget.csv`. A
+ * draft has no document's extension, or says that it is temporary.
  */
 function isOtherDocument(base: string, document: string): boolean {
   const [, stem = "", extension] = /([^/]+?)(\.[^./]+)?$/.exec(document.toLowerCase()) ?? [];
   const other = base.toLowerCase();
   const isDocument = extension !== undefined && other.endsWith(extension) ||
     documentExtension.test(other);
-  // `accounts.txt` is no draft of `a.txt`.
-  const isNamedAfter = other.startsWith(stem) && !/^\p{L}/u.test(other.slice(stem.length));
-  return isDocument && !isNamedAfter && !draftWord.test(other);
+  // A word that the document's own name has, as in `temp-june.csv`, does not mark a draft.
+  const isMarked = draftWord.test(stem) ? other.includes(".tmp") : draftWord.test(other);
+  return isDocument && !isMarked;
+}
+
+/** An editor whose save has failed renames the backup over the incomplete document. */
+function isBackupOf(document: string, name: string): boolean {
+  return name.startsWith(document) && isEditorBackup(document, name);
 }
 
 function isTemporaryName(path: string): boolean {

@@ -1,6 +1,8 @@
 // Which operations keep a file's ID. The rename stories cover folders, merges and clock skew.
 
 import assert from "node:assert/strict";
+import { createPool } from "../../server/engine/files/pool_service.ts";
+import { createPoolPorts } from "../unit/server/engine/files/real_pool.ts";
 import { withOffice } from "./office.ts";
 import { moment, move, put, restore } from "./past_steps.ts";
 
@@ -65,9 +67,11 @@ Deno.test("an editor's save by rename keeps the document's ID", () =>
 Deno.test("a file that is renamed over another document takes over neither its ID nor its links", () =>
   withOffice(async (office) => {
     const { bob } = office;
-    const drafts = ["budget-v2.csv", "Budget.new.csv", "tmpx7a.csv", "out-temp.csv", "sedA1b2C3"];
-    drafts.push("budget.txt", "budget.csv.k3Jx", "x1y2z3ab.k4p", "upload.part");
+    const drafts = ["Budget.new.csv", "tmpx7a.csv", "out-temp.csv", "sedA1b2C3"];
+    drafts.push("budget.csv.k3Jx", "x1y2z3ab.k4p", "upload.part", "budget.csv.1a2b3c4d.partial");
+    drafts.push("lu4711abc.tmp", "A1B2C3D4", "budget.csv.sb-1f-Ab/budget.csv", ".budget.csv.Xy12");
     const others = ["salaries.csv", "template.csv", "salaries.XLSX", "budgeting.csv"];
+    others.push("budget-private.csv", "budget-v2.csv", "budget.private.csv", "budget.txt");
     for (const [index, source] of [...drafts, ...others].entries()) {
       const [from, to] = [`bob/${index}/${source}`, `bob/${index}/budget.csv`];
       await put(bob, { [to]: "public", [from]: "private" });
@@ -106,3 +110,17 @@ Deno.test("repeating the first request of a rename keeps the ID, even if it rena
       }
     }
   }));
+
+Deno.test("a file that was written long ago is no draft, unless it is the document's backup", async () => {
+  let laterMs = 0;
+  const pool = createPool(createPoolPorts(() => Date.now() + laterMs));
+  const write = async (name: string) =>
+    (await pool.push(ReadableStream.from([new TextEncoder().encode(name)]), { name })).info.id;
+  for (const source of ["salaries", "salaries.json", "salaries.csv.bak", ".env", "budget.csv~"]) {
+    const [from, name] = [`at${laterMs}/${source}`, `at${laterMs}/budget.csv`];
+    const [own, inherited] = [await write(from), await write(name)];
+    laterMs += 601_000;
+    const { info } = await pool.rename({ name: from }, { name });
+    assert.equal(info.id ?? assert.fail(), source.endsWith("~") ? inherited : own, source);
+  }
+});

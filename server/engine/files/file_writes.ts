@@ -352,7 +352,8 @@ async function renamed(
   // If a client repeats a rename, the copy that it left must not displace the file's ID.
   const isRepeated = copyOf && copyOf.targetId === decodeEntry(rename.target).current?.fileId;
   const fileId = isRepeated ? copyOf.targetId : fileIdOf(from, file, changedAt);
-  const provenance = { kind: "renamed", from, fileId, movesWithFolder } as const;
+  const writtenAt = file.writtenAt ?? changedAt;
+  const provenance = { kind: "renamed", from, fileId, movesWithFolder, writtenAt } as const;
   const addsCopy = keepsCopy && !isRepeated && hasTwin(ports, entry);
   const isFree = !addsCopy && topFolderOf(from) === topFolderOf(name) &&
     await ports.buckets.quotas.countsRenames(name);

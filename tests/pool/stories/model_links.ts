@@ -78,10 +78,8 @@ export function followWrite(
  */
 export function keepsTargetId({ files }: Model, { from, to }: Pair): boolean {
   const [original, target] = [files.get(from)?.present?.copyOf, files.get(to)];
-  // Neither `b.txt` nor `ab.txt` is a draft of `a.txt`, but `a copy.txt` may be.
-  const [, stem, extension = ".txt"] = /^(.*?[^/])(\.\w+)?$/.exec(to) ?? [];
-  const isNamedAfter = from.startsWith(stem) && !/^\p{L}/u.test(from.slice(stem.length));
-  const isOtherDocument = (from.endsWith(extension) || from.endsWith(".txt")) && !isNamedAfter;
+  // A file with a document's extension is no draft, even if it is called `a copy.txt`.
+  const isOtherDocument = from.endsWith(".txt");
   return target?.present !== undefined &&
     (parentOf(from) === parentOf(to) && !isOtherDocument ||
       original !== undefined && original.fileId === target.fileId);
