@@ -23,11 +23,9 @@ export interface RecoveryPlan {
   readonly periods: readonly Period[];
   /** Files that the author replaced, renamed or deleted in the hour before `at`. */
   readonly earlier: readonly string[];
+  /** One plan for each folder. The files outside any folder have the folder `topLevel`. */
   readonly folders: readonly UndoPlan[];
-  /**
-   * What the recovery cannot restore: changed folders that the caller cannot write to, and changed
-   * files that are outside any folder.
-   */
+  /** The changed folders and files that the caller cannot write to, and so cannot restore. */
   readonly unreachable: readonly string[];
   /** Files that look encrypted but would not be restored, each with the time of its change. */
   readonly damaged: readonly { readonly name: string; readonly at: number }[];

@@ -120,6 +120,14 @@ export function topFolderOf(name: string): string | undefined {
   return end > 0 ? name.slice(0, end) : undefined;
 }
 
+/** Stands for the files outside any folder, where a folder is expected. No name begins with it. */
+export const topLevel = "/";
+
+/** Whether a name is in a folder or its subfolders, or for `topLevel`, in no folder. */
+export function isWithin(name: string, folder: string): boolean {
+  return folder === topLevel ? !name.includes("/") : name.startsWith(folder);
+}
+
 /** The part of a name after its last slash. @throws never */
 export function lastSegment(name: string): string {
   return name.slice(name.lastIndexOf("/") + 1);

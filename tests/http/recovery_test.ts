@@ -15,7 +15,7 @@ import {
 } from "../unit/shared/jobs/undo/damaged_files.ts";
 import { submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
-import { moment, put, share, textOf } from "./past_steps.ts";
+import { moment, move, put, share, textOf } from "./past_steps.ts";
 import { type Ask, asking, withTeam } from "./team.ts";
 import { repetitions } from "../repetitions.ts";
 
@@ -187,6 +187,41 @@ Deno.test("a session's changes are undone without an alarm, and a late start is 
       "with her key",
       "rewritten",
     ]);
+  }));
+
+Deno.test("a recovery restores the files outside any folder, and only the selected places", () =>
+  withOffice(async (office) => {
+    const { admin, order, add } = office;
+    const boss = await add("boss", { role: "admin" });
+    await put(admin, { edited: "1", deleted: "2", renamed: "3", moved: "4", colleague: "5" });
+    const { id } = await order("GET /api/files/renamed?view=info");
+    const [before, at] = [await contents(office), await moment()];
+    await put(boss, { edited: "x", note: "pay", "team/offers/a.txt": "x" });
+    await boss("DELETE /api/files/deleted");
+    await move(boss, "renamed", "renamed.locked");
+    await put(boss, { "renamed.locked": "x" });
+    await move(boss, "moved", "team/moved");
+    await put(admin, { colleague: "6" });
+    const { colleague, ...attacked } = await contents(office);
+    const page = (await admin(`GET /ui/undo?by=boss&at=${at}`)).text;
+    assert.match(page, /Files outside any folder/);
+    const rest = await press(
+      admin,
+      page.replace(/<input[^>]*value="team\/"[^>]*>/, ""),
+      "/ui/forms/undo/recover",
+    );
+    const inTeam = Object.entries(attacked).filter(([name]) => name.startsWith("team/"));
+    assert.deepEqual(await contents(office), {
+      ...before,
+      ...Object.fromEntries(inTeam),
+      colleague,
+    });
+    assert.equal((await order("GET /api/files/renamed?view=info")).id, id);
+    assert.match(await press(admin, rest, "/ui/forms/undo/recover"), clean);
+    assert.deepEqual(await contents(office), { ...before, colleague });
+    // A member cannot ask for that place, and an empty variable in a script must not select it.
+    assert.equal((await submit(office.bob, page, "/ui/forms/undo/recover")).status, 403);
+    assert.equal((await admin("POST /api/undo", { body: { folder: "/", at } })).status, 422);
   }));
 
 Deno.test("files that sync holds back raise one alarm, for the member and the admins", () =>

@@ -2,6 +2,7 @@
 // the name and of the names that its file had later. Nothing is guessed: where no record tells the
 // content, or none keeps it, the answer is "unknown".
 
+import { isWithin } from "../../base/name.ts";
 import { type FileEntry, historyOf } from "../../files/file_entry.ts";
 import { labelsOfContent } from "../../files/file_labels.ts";
 import { contentAuthorOf, type ExpiringVersion, type FileRecord } from "../../files/file_record.ts";
@@ -302,7 +303,7 @@ function presentName(named: Named, look: Look): string | undefined {
   for (let count = 0; count < renamesMax && entry !== undefined; count++) {
     const [present] = timelineOf(entry);
     if (present === undefined) break;
-    if (hasFile(present)) return name.startsWith(look.folder) ? name : undefined;
+    if (hasFile(present)) return isWithin(name, look.folder) ? name : undefined;
     if (present.other === undefined) break;
     [name, entry] = [present.other, look.entryOf(present.other)];
   }
@@ -322,7 +323,7 @@ function originOf(named: Named, look: Look): Named | undefined {
     if (arrival === undefined || name === undefined || before === undefined) return undefined;
     const origin = { name, entry: before };
     if (stateAt(origin, look).kind === "file") {
-      return name.startsWith(look.folder) ? origin : undefined;
+      return isWithin(name, look.folder) ? origin : undefined;
     }
     // The old name ends after the new one begins, perhaps within the same millisecond.
     const left = timelineOf(before).find((one) => isDeparture(one) && one.from >= arrival.from);

@@ -4,6 +4,7 @@
 import type { Child } from "hono/jsx";
 import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
+import { topLevel } from "../../../shared/base/name.ts";
 import { listed } from "../../../shared/base/words.ts";
 import { authorName, sessionIdOf } from "../../../shared/jobs/undo/authors.ts";
 import { type Hold, isAlarm, isUrgent, verdictWords } from "../../../shared/jobs/undo/hold.ts";
@@ -210,8 +211,8 @@ function Restore({ view, frame, step }: StepProps) {
             <>
               <label class="check block-s">
                 <input type="checkbox" {...form.box("in", one.folder)} />
-                <b>{one.folder}</b>
-                <a href={pastHref(one.folder, plan.at)}>as it was</a>
+                <b>{one.folder === topLevel ? "Files outside any folder" : one.folder}</b>
+                <a href={pastHref(one.folder === topLevel ? "" : one.folder, plan.at)}>as it was</a>
               </label>
               <PlanGroups plan={one} />
               <AuthorGroups plan={one} devices={view.devices} isKeptOnly />

@@ -3,6 +3,7 @@
 // what the caller must not see. shared/jobs/undo/past_state.ts decides what each name held.
 
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
+import { isWithin, topLevel } from "../../../../shared/base/name.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
@@ -234,9 +235,20 @@ export class PastFolder {
   /** The names alone, in pages that are never empty. */
   pages(prefix: string, { isChanged, ...range }: NameRange): AsyncGenerator<string[]> {
     const since = isChanged ? this.changedSince : -Infinity;
+    if (prefix === topLevel) return scanTopLevel(this.#ports, { ...range, since });
     const scans = this.#following.formerNames.below(prefix)
       .map((place) => scanUnderCurrentNames(this.#ports, { ...place, ...range, since }));
     return mergedPages(scans);
+  }
+}
+
+async function* scanTopLevel(
+  ports: ChangedScanPorts,
+  range: NameRange & Pick<ChangeQuery, "since">,
+): AsyncGenerator<string[]> {
+  for await (const page of scanChanged(ports, { ...range, prefix: "" })) {
+    const names = page.map(({ key }) => key.name).filter((name) => isWithin(name, topLevel));
+    if (names.length > 0) yield names;
   }
 }
 

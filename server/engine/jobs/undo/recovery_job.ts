@@ -3,6 +3,7 @@
 // restore finds nothing left to restore.
 
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { topLevel } from "../../../../shared/base/name.ts";
 import { tokenHolder } from "../../../../shared/access/people/rights.ts";
 import { culpritOf, involves } from "../../../../shared/jobs/undo/hold.ts";
 import { restoredFiles } from "../../../../shared/api/recovery_plan.ts";
@@ -37,7 +38,8 @@ export async function runRecovery(ports: UndoPorts, run: BulkRun): Promise<void>
     try {
       const note = await restoreFolder(ports, { run, order, mark: progress.mark, saveMark });
       await run.retry(() => resolveHolds(ports, { ...order, signal: run.signal }));
-      progress.summary = appended(progress.summary, `${note} in ${order.folder}`);
+      const place = order.folder === topLevel ? "outside any folder" : `in ${order.folder}`;
+      progress.summary = appended(progress.summary, `${note} ${place}`);
     } catch (error) {
       if (run.signal.aborted || !isRefusal(error)) throw error;
       progress.errors = appended(progress.errors, error.message);

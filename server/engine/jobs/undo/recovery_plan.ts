@@ -2,6 +2,7 @@
 // its recovery. Planning again after the restore checks the result.
 
 import type { Period, RecoveryPlan } from "../../../../shared/api/recovery_plan.ts";
+import { isWithin, topLevel } from "../../../../shared/base/name.ts";
 import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { hasFile } from "../../../../shared/files/timeline.ts";
@@ -267,7 +268,7 @@ function keepNearest<Change extends Addition>(changes: Change[], at: number): Ch
 
 /** The outermost ancestor of `name` that the caller can write to or, failing that, can list. */
 function placeOf(caller: Caller, name: string): string {
-  const folders = foldersOf(name);
+  const folders = isWithin(name, topLevel) ? [topLevel] : foldersOf(name);
   return folders.find((one) => may(caller, "write", one)) ??
     folders.find((one) => may(caller, "list", one)) ?? name;
 }

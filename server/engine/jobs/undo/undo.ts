@@ -7,7 +7,7 @@ import type { RecoveryPlan } from "../../../../shared/api/recovery_plan.ts";
 import type { RestoreList, UndoPlan } from "../../../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
-import { allowed, checkOldName, topFolderOf } from "../../../../shared/base/name.ts";
+import { allowed, checkOldName, topFolderOf, topLevel } from "../../../../shared/base/name.ts";
 import { isHeld } from "../../../../shared/files/held_versions.ts";
 import { mayPurge, type PurgeState } from "../../../../shared/files/purge_rights.ts";
 import { isOwnName, ownNameRefused } from "../../../../shared/names/own_names.ts";
@@ -187,7 +187,10 @@ export function createUndo(options: UndoOptions): UndoFor {
       return { from, ...await marks.find({ caller, prefixes, from, backTo, signal }) };
     },
 
-    plan: async (asked, signal) => (await planFor(options, caller, { ...asked, signal })).plan,
+    async plan(asked, signal) {
+      const folder = storedFolder(options, asked.folder);
+      return (await planFor(options, caller, { ...asked, folder, signal })).plan;
+    },
 
     start: (asked) => startRestore(options, caller, asked),
     planRecovery: (query) => planRecovery(options, { ...query, folders: options.portsOf(caller) }),
@@ -229,7 +232,8 @@ async function startRestore(
   caller: Caller,
   asked: RestoreRequest,
 ): Promise<JobSnapshot> {
-  const order = await checkRestore(options, caller, asked);
+  const stored = { ...asked, folder: storedFolder(options, asked.folder) };
+  const order = await checkRestore(options, caller, stored);
   const { folder, at, author } = order;
   const shown = folder.slice(0, shownFolderMax);
   const what = author === undefined
@@ -265,7 +269,8 @@ async function startRecovery(
 ): Promise<JobSnapshot> {
   if (folders.length === 0) throw new SkyringError("bad_request", "No folder is selected");
   const orders: UndoOrder[] = [];
-  for (const folder of folders) {
+  for (const given of folders) {
+    const folder = given === topLevel ? given : storedFolder(options, given);
     orders.push(await checkRestore(options, caller, { ...asked, folder }));
   }
   const what = `undo the changes of ${asked.by.slice(0, shownAuthorMax)} since ${
@@ -281,14 +286,13 @@ async function startRecovery(
   );
 }
 
-/** Validates the restore of one folder. @returns the parameters for its job */
+/** Validates the restore of a folder in its stored form. @returns the parameters for its job */
 async function checkRestore(
   options: UndoOptions,
   caller: Caller,
   { isConfirmed, ...asked }: RestoreRequest,
 ): Promise<UndoOrder> {
-  const { at, by, trashesNewer } = asked;
-  const folder = storedFolder(options, asked.folder);
+  const { folder, at, by, trashesNewer } = asked;
   assertMay(caller, "write", folder);
   options.assertWritable();
   await options.freshCatalog();
@@ -377,9 +381,8 @@ function pastPool(
 async function planFor(
   options: UndoOptions,
   caller: Caller,
-  { at, by, trashesNewer = false, signal, ...asked }: FolderAt & { readonly signal?: AbortSignal },
+  { at, by, trashesNewer = false, signal, folder }: FolderAt & { readonly signal?: AbortSignal },
 ): ReturnType<typeof planUndo> {
-  const folder = storedFolder(options, asked.folder);
   assertMay(caller, "list", folder);
   const viewpoint = { ...viewpointOf({ caller, at }, folder), author: checkedAuthor(by) };
   const folders = options.portsOf(caller);
