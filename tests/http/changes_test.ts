@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { ChangeFeed } from "../../server/engine/team/changes/change_feed.ts";
 import type { ChangePage } from "../../web/client/changes.ts";
 import { rename, withOffice } from "./office.ts";
+import { moment } from "./past_steps.ts";
+import { ChangeLog } from "../../server/engine/names/change_log.ts";
 import type { Ask } from "./team.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { asNodeId } from "../../shared/base/ids.ts";
@@ -236,3 +238,44 @@ for (const [what, content] of [["a file", "c"], ["an empty file", ""]]) {
       assert.deepEqual((await read()).items, [{ name: "team/offers/a.txt", file: null }]);
     }));
 }
+
+for (const request of ["MKCOL", "PUT"]) {
+  Deno.test(`a purge does not reveal a name that a drive's ${request} made and deleted`, () =>
+    withOffice(async ({ bob, admin, order }) => {
+      const grant = (access: string) =>
+        order("PATCH /api/users/bob", { grants: [{ folder: "team", access }] });
+      const { cursor } = (await bob("GET /api/changes")).json;
+      await grant("none");
+      for (const method of [request, "DELETE"]) await admin(`${method} /dav/team/layoffs`);
+      await moment();
+      await grant("write");
+      await moment();
+      await order("DELETE /api/trash?prefix=team/");
+      assert.doesNotMatch((await bob(`GET /api/changes?cursor=${cursor}`)).text, /layoffs/);
+    }));
+}
+
+Deno.test("a node that has missed a change does not name moved trash to a newer permission", () =>
+  withOffice(async ({ anna, admin, order }) => {
+    const [from, to] = ["team/offers/sub/", "team/offers/new/"];
+    await order("PATCH /api/groups/office", { remove: ["anna"] });
+    await order(`PUT /api/files/${from}layoffs`, "c");
+    await admin(`MKCOL /dav/${from}merger`);
+    for (const name of ["layoffs", "merger"]) await admin(`DELETE /dav/${from}${name}`);
+    await moment();
+    await order("PATCH /api/users/anna", { grants: [{ folder: "team", access: "read" }] });
+    await moment();
+    const read = await follow(anna);
+    assert.equal((await rename(admin, { from, to, confirm: true })).status, 200);
+    // Such a node logs these names too, since it cannot know whether they had a file in between.
+    const { read: readLog } = ChangeLog.prototype;
+    ChangeLog.prototype.read = async function (range, options) {
+      const missed = ["layoffs", "merger/"].map((name) => (
+        { seq: range.through, name: to + name, oldBody: null, newBody: null }
+      ));
+      return [...await readLog.call(this, range, options), ...missed];
+    };
+    const page = JSON.stringify(await read().finally(() => ChangeLog.prototype.read = readLog));
+    assert.match(page, /new\/b\.txt/);
+    assert.doesNotMatch(page, /layoffs|merger/);
+  }));

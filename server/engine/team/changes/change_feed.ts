@@ -292,11 +292,13 @@ function visiblePart(
   view: View,
 ): Omit<ChangePage, "cursor" | "time"> {
   const { caller, caller: { permissions } } = view;
-  const listable = items.filter(({ name }) => may(caller, "list", name));
   // A permission hides names that were deleted before it was given. Omitting such a name would not
   // do, since the client may have the file from an earlier permission, or from a node that lagged.
   const isHidden = ({ name, deletedAt }: SourcePage["items"][number]): boolean =>
     deletedAt !== undefined && deletedAt < earliestBelow(permissions, name);
+  const listable = items.filter((item) =>
+    may(caller, "list", item.name) && !(item.wasNeverListed && isHidden(item))
+  );
   if (listable.some(isHidden)) throw cursorExpired("scope");
   return {
     items: listable.map(({ name, file }) => ({ name, file })),

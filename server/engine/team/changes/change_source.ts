@@ -4,9 +4,8 @@
 import * as v from "valibot";
 import { changesAnswer } from "../../../../shared/api/change_answers.ts";
 import { count, text, texts } from "../../../../shared/api/fields.ts";
-import { decodeEntry } from "../../../../shared/files/file_entry.ts";
-import { isPlaceholder } from "../../../../shared/files/file_labels.ts";
-import { lastStateTime } from "../../../../shared/files/timeline_changes.ts";
+import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
+import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { knownOf } from "../../files/file_info.ts";
 import { isImpliedRecord } from "../../files/folder_marks.ts";
 import { renamesBetween } from "../../jobs/folders/rename_records.ts";
@@ -34,6 +33,8 @@ export const sourcePage = v.nullable(v.object({
     ...changesAnswer.entries.items.item.entries,
     /** Since when a deleted name has had no file. A node of 0.10.0 omits it. */
     deletedAt: v.optional(v.number()),
+    /** Whether no listing has ever shown the name, so that no client can have a file there. */
+    wasNeverListed: v.optional(v.boolean()),
   })),
   renames: v.array(v.object({
     from: text,
@@ -137,14 +138,23 @@ async function readCurrentStates(
     const row = rows.get(name);
     if (row?.isDeleted) {
       const entry = decodeEntry({ body: row.body, deleted: true, stamp: [row.changedAt, 0] });
-      // A name's history omits the deletion of a folder, or of the empty file that begins a drive's
-      // upload. The record's last change is then the closest time.
-      const isUndated = name.endsWith("/") || isPlaceholder(entry.gone);
-      const deletedAt = isUndated ? row.changedAt : lastStateTime(entry);
-      return { name, file: null, deletedAt };
+      return { name, file: null, ...deletionOf(name, entry) };
     }
     const file = row && listedFile(catalog, row);
     if (!row || !file || isImpliedRecord(row)) return { name, file: null };
     return { name, file: knownOf(name, { file, value: { stamp: [row.changedAt, 0] } }) };
   });
+}
+
+/** Dates a tombstone by its timeline, because a purge or a move of the trash changes its record. */
+function deletionOf(
+  name: string,
+  entry: FileEntry,
+): { deletedAt: number; wasNeverListed: boolean } {
+  const [last, ...earlier] = timelineOf(entry);
+  // Moved trash begins a timeline at the time of the move, although it was deleted before.
+  const isMovedTrash = earlier.length === 0 && last?.isRoutine === true;
+  const isImpliedMark = earlier.length === 0 && name.endsWith("/");
+  const deletedAt = isMovedTrash ? 0 : last?.from ?? 0;
+  return { deletedAt, wasNeverListed: isMovedTrash || isImpliedMark };
 }
