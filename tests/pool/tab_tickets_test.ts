@@ -38,7 +38,7 @@ async function tabOf(login: Ask, node = 1) {
   const assertAdmitted = async () => await (await connect()).stop();
   await assertAdmitted();
   const assertRefused = () => assert.rejects(assertAdmitted, /expired_ticket/);
-  return { connect, renew, assertAdmitted, assertRefused };
+  return { connect, renew, assertAdmitted, assertRefused, lifeMs: json.expiresAt - Date.now() };
 }
 
 Deno.test({
@@ -75,8 +75,12 @@ Deno.test({
     await ofToken.assertAdmitted();
 
     // Tabs can still connect while the pool has no quorum.
-    await pool.node(1).stop();
-    await tabOf(newAdmin, 0);
+    await pool.node(0).stop();
+    const survivor = asking(pool.node(1).url, { authorization: `Bearer ${newToken}` });
+    const untied = await tabOf(survivor, 0);
+    // A restart would lose its login, and nothing could then revoke the ticket.
+    const renewed = (await untied.renew(survivor)).json.expiresAt - Date.now();
+    assert.ok(Math.max(untied.lifeMs, renewed) <= 120_000 && ofToken.lifeMs > 3_600_000);
   },
 });
 
@@ -160,7 +164,7 @@ Deno.test("a ticket expires with its session, and with a token that only its iss
       assert.equal(await isBarredAfter(sessionMs), true);
     }
     assert.equal(await isBarredAfter(0, "unrecorded"), false);
-    assert.equal(await isBarredAfter(sessionMs, "unrecorded"), true);
+    assert.equal(await isBarredAfter(121_000, "unrecorded"), true);
 
     await request(admin);
     await accounts.tabLogins.publish({ ...tokens, own: testToken });

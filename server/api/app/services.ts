@@ -225,7 +225,7 @@ export interface TabService {
   /**
    * @throws {SkyringError} busy: this peer is blocked for a while, or all places for tabs are taken
    */
-  ticket(peer: string): Ticket;
+  ticket(peer: string, lifeMs?: number): Ticket;
   /** Blocks of live files that this node holds, fewest copies first. */
   rare(options: { readonly limit: number; readonly seed: number }): Promise<readonly RareBlock[]>;
   /**

@@ -111,7 +111,7 @@ export function makeTabService(
       return holdings.map(({ tab, held }) => ({ mark: tabMark(tab), held }));
     },
     max: tabsMax,
-    ticket: (peer) => host.issueTicket(peer),
+    ticket: (peer, lifeMs) => host.issueTicket(peer, lifeMs),
     rare: (options) => rare.list(options),
     addresses: () => host.addresses(),
   };

@@ -296,8 +296,8 @@ export class Host implements Network {
     });
   }
 
-  /** A ticket that admits this tab's peer id for 24 h. @throws {SkyringError} busy */
-  issueTicket(peerId: string): Ticket {
+  /** A ticket that admits this tab's peer id for `lifeMs`. @throws {SkyringError} busy */
+  issueTicket(peerId: string, lifeMs: number = ticketLifeMs): Ticket {
     const secondsLeft = Math.ceil(this.#admission.penaltyMs(asNodeId(peerId)) / 1_000);
     if (secondsLeft > 0 || this.#admission.tabs() >= tabsMax) {
       const state = secondsLeft > 0
@@ -307,7 +307,7 @@ export class Host implements Network {
     }
     const [key] = this.keys.current.tickets;
     assert(key !== undefined, "there is always a key for tickets");
-    const expiresAt = this.#now() + ticketLifeMs;
+    const expiresAt = this.#now() + lifeMs;
     return makeTicket(key, { group: this.#options.group, peerId, expiresAt });
   }
 

@@ -7,6 +7,7 @@ import { seedMax, tabApi } from "../../../../shared/api/endpoints/tab_endpoints.
 import { ticketBody } from "../../../../shared/api/tab_answers.ts";
 import { noteSeeder } from "../../../engine/access/people/seeders.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { untiedTicketLifeMs } from "../../../../shared/base/limits.ts";
 import { encodeTicket } from "../../../../shared/peer/ticket_text.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { PeerInfo } from "../../../platform/net/network.ts";
@@ -34,12 +35,13 @@ export function routeTabs(app: App, services: Services): void {
     // Before the body, which a client could delay until after its logout.
     const login = await loginOf(request, services);
     const { peer } = await readJson(request, ticketBody);
-    const ticket = tabs.ticket(peerId(peer));
+    const lasting = tabs.ticket(peerId(peer));
     await noteSeeder(services, peerId(peer));
     // A gateway forwards a WebSocket without a trace, but not this request.
     const visit = { peer: peerOf(request), headers: new Map(request.headers) };
     const noted = isDirect(visit) ? { ...login, isDirect: true } : login;
-    await services.accounts.tabLogins.note(peerId(peer), noted);
+    const isStored = await services.accounts.tabLogins.note(peerId(peer), noted);
+    const ticket = isStored ? lasting : tabs.ticket(peerId(peer), untiedTicketLifeMs);
     return jsonResponse({
       ticket: encodeTicket(ticket),
       expiresAt: ticket.expiresAt,

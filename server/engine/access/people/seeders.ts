@@ -7,7 +7,7 @@ import { Accounts } from "./accounts.ts";
 import type { PeoplePorts } from "./user_changes.ts";
 import { makerOf } from "../../../../shared/access/people/rights.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
-import { ticketLifeMs } from "../../../../shared/base/limits.ts";
+import { ticketLifeMs, untiedTicketLifeMs } from "../../../../shared/base/limits.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { KnownTokens } from "./tab_logins.ts";
 import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
@@ -52,7 +52,7 @@ export async function isBarred(
     const record = await accounts.tabLogins.find(peer);
     if (record === undefined) {
       // Nothing could revoke this connection, so the tab must show a new ticket.
-      if (accounts.options.now() - since > ticketLifeMs) return true;
+      if (accounts.options.now() - since > untiedTicketLifeMs) return true;
     } else {
       const { session, user } = record.login;
       if (accounts.tabLogins.isTokenRevoked(record, tokens)) return true;

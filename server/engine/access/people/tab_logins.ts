@@ -3,7 +3,8 @@
 // because their stored format requires a user.
 //
 // Tabs and edge nodes must be able to connect while the pool rejects writes, since they may hold
-// the last copy of a block. A login that cannot be stored stays in memory until it can.
+// the last copy of a block. A login that cannot be stored stays in memory until it can. A restart
+// would lose it, so its ticket is short-lived.
 
 import * as v from "valibot";
 import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
@@ -72,15 +73,17 @@ export class TabLogins {
     this.#ports = ports;
   }
 
-  /** Records a login. Call it before the tab receives its ticket. */
-  async note(peer: string, login: TabLogin): Promise<void> {
+  /** Records a login, before the tab receives its ticket. @returns whether the pool has it */
+  async note(peer: string, login: TabLogin): Promise<boolean> {
     const at = this.#ports.now();
     const known = await this.find(peer);
     const isSame = known !== undefined && textOf(known.login) === textOf(login);
-    if (isSame && !known.isRevoked && at - known.at < keepMs / 2) return;
-    const record = { login, issuer: this.#ports.nodeName, at, isRevoked: false };
-    this.#unsaved.set(peer, record);
-    await undefinedIf(isRefusal, this.#save(peer, record));
+    if (!isSame || known.isRevoked || at - known.at >= keepMs / 2) {
+      const record = { login, issuer: this.#ports.nodeName, at, isRevoked: false };
+      this.#unsaved.set(peer, record);
+      await undefinedIf(isRefusal, this.#save(peer, record));
+    }
+    return !this.#unsaved.has(peer);
   }
 
   async find(peer: string): Promise<Stored | undefined> {
