@@ -101,6 +101,7 @@ Deno.test(
       await pebble.stop();
       pebble = await startPebble(laptop, { server: front, validSeconds: 86_400 });
       await renewWithDeadName(visit, first);
+      assert.equal(pebble.accounts(), 1, "the second renewal changes the key of the account");
     });
   },
 );

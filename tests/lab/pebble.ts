@@ -12,6 +12,8 @@ export interface Pebble {
   readonly rootFile: string;
   /** The number of certificates that Pebble has issued. */
   issued(): number;
+  /** The number of accounts that clients have registered. */
+  accounts(): number;
   stop(): Promise<void>;
 }
 
@@ -58,6 +60,7 @@ export async function startPebble(
   return {
     rootFile: join(host.home, "root.pem"),
     issued: () => ca.output().split("Issued certificate serial").length - 1,
+    accounts: () => ca.output().split("accounts in memory").length - 1,
     stop: async () => void await Promise.all([ca.stop(), dns.stop()]),
   };
 }

@@ -13,6 +13,8 @@ export interface AcmeOrder {
   readonly directory: string;
   readonly email?: string | undefined;
   readonly accountKey: string;
+  /** The key that `accountKey` has replaced. */
+  readonly formerKey?: string | undefined;
   readonly need: OrderNeed;
   /** The current chain, if the CA offers ARI. Naming it exempts the order from rate limits. */
   readonly replaces?: string | undefined;
@@ -43,11 +45,9 @@ export async function orderCertificate(order: AcmeOrder): Promise<AcmeOutcome> {
   let { names } = order;
   let pair: TlsPair | undefined;
   try {
-    // Look up the account first. Registering an existing one makes the library send an empty
-    // update, which strict CAs reject.
     const contact = email === undefined ? {} : { contact: [`mailto:${email}`] };
-    await client.createAccount({ onlyReturnExisting: true, ...contact })
-      .catch(() => client.getAccountUrl()) // Only the update failed, unless this throws.
+    await findAccount(client, contact)
+      .catch(() => changeAccountKey(order).then(() => findAccount(client, contact)))
       .catch(() => client.createAccount({ termsOfServiceAgreed: true, ...contact }));
     do {
       pair = await attemptOrder({ ...order, names, client, refusals, failed });
@@ -61,6 +61,23 @@ export async function orderCertificate(order: AcmeOrder): Promise<AcmeOutcome> {
     failure: [...failed].map(([name, why]) => `${name}: ${why}`).join("; ") || undefined,
     retryAfterMs: pair ? undefined : refusals.retryAfterMs,
   };
+}
+
+/** Registering an existing account makes the library send an empty update, which CAs may reject. */
+async function findAccount(client: Client, contact: { contact?: string[] } = {}): Promise<void> {
+  await client.createAccount({ onlyReturnExisting: true, ...contact })
+    .catch(() => client.getAccountUrl()); // Only the update failed, unless this throws.
+}
+
+/**
+ * Changes the key of the former account, so that the old key loses the names that the CA has
+ * already validated. Source: RFC 8555, 7.3.5
+ */
+async function changeAccountKey({ directory, accountKey, formerKey }: AcmeOrder): Promise<void> {
+  if (formerKey === undefined) throw new Error("the pool has no former account");
+  const former = new acme.Client({ directoryUrl: directory, accountKey: formerKey });
+  await findAccount(former);
+  await former.updateAccountKey(accountKey);
 }
 
 /** Orders a certificate, or returns undefined after adding a rejected name to `failed`. */

@@ -53,6 +53,7 @@ export class ManagedCertificate {
   #failure: string | undefined;
   #refreshing: Promise<void> | undefined;
   #askAt = 0;
+  #answeredAt = 0;
   #errors = 0;
   #isRestart = true;
   #isAnnounced = false;
@@ -93,7 +94,9 @@ export class ManagedCertificate {
 
   /** The thumbprint of the pool's ACME account, which any server needs to answer a challenge. */
   async thumbprint(): Promise<string | undefined> {
-    if (this.#options.acme !== undefined && this.#thumbprint === undefined) await this.#refresh();
+    // A gateway is not told when the key changes. The limit keeps strangers from flooding the pool.
+    const isOld = this.#thumbprint === undefined || performance.now() - this.#answeredAt > tickMs;
+    if (this.#options.acme !== undefined && isOld) await this.#refresh();
     return this.#thumbprint;
   }
 
@@ -156,6 +159,7 @@ export class ManagedCertificate {
     if (signal.aborted) return;
     this.#askAt = Math.min(this.#askAt, Date.now() + askAgainMs);
     [this.#thumbprint, this.#errors, this.#isRestart] = [thumbprint, 0, false];
+    this.#answeredAt = performance.now();
     this.#report(failure);
     if (pair !== undefined) await this.#install({ pair, names: names.join() });
     if (this.#isAnnounced || failure !== undefined || (pair ?? current) === undefined) return;

@@ -59,10 +59,10 @@ interface CertificatePorts {
 
 /** The pool CA. */
 export const caRecords = { folder: `${httpsFolder}ca/`, shape: tlsPairShape } as const;
-/** The key of the ACME account. */
+/** The key of the ACME account. The CA may still know the account by its `formerKey`. */
 export const accountRecords = {
   folder: `${httpsFolder}account/`,
-  shape: v.object({ key: v.string() }),
+  shape: v.object({ key: v.string(), formerKey: v.optional(v.string()) }),
 } as const;
 const singletonId = "current";
 const orderPollMs = 1_000;
@@ -94,7 +94,7 @@ export class PoolCertificates {
     const { acme, names, current, isRestart = false } = request;
     if (acme === undefined) return await this.#fromPoolCa(request);
     const { own, now } = this.#ports;
-    const { key: accountKey } = await this.#singleton(accountRecords, createAccountKey);
+    const { key: accountKey, formerKey } = await this.#singleton(accountRecords, createAccountKey);
     const id = hashOf(JSON.stringify([acme.directory, ...names.toSorted()]));
     const dueInMs = (record: OrderRecord) => planOrder(record, now(), isRestart).dueAt - now();
     const isDue = (record: OrderRecord) => dueInMs(record) <= 0;
@@ -108,7 +108,7 @@ export class PoolCertificates {
         const { orderAt, need, replaces } = planOrder({ ...record, claim: null }, now(), isRestart);
         const task: IssuerTask = record.pair !== null && orderAt > now()
           ? { kind: "check", ...acme, chain: record.pair.cert, now: now() }
-          : { kind: "acme", ...acme, names, accountKey, need, replaces, now: now() };
+          : { kind: "acme", ...acme, names, accountKey, formerKey, need, replaces, now: now() };
         const running = this.#run(task, { id, claimId: claim.id });
         this.#orders.set(id, running.finally(() => this.#orders.delete(id)));
       }
@@ -149,7 +149,7 @@ export class PoolCertificates {
   }
 
   /**
-   * Starts renewing all ACME certificates, or changes the pool CA.
+   * Starts renewing all ACME certificates with a new account key, or changes the pool CA.
    * @throws {SkyringError} conflict if the pool has no such certificate
    */
   async change({ action }: Shaped<typeof certificateActionShape>): Promise<void> {
@@ -178,6 +178,13 @@ export class PoolCertificates {
   async #renewAll(): Promise<void> {
     const { own } = this.#ports;
     const records = await Array.fromAsync(own.all(orderRecords, { fresh: true, tolerate: true }));
+    // Whoever has the account key could obtain further certificates, since servers answer every
+    // challenge for that key.
+    const { key } = createAccountKey();
+    await own.changeIfThere(accountRecords, {
+      id: singletonId,
+      edit: (old) => old.key === key ? old : { key, formerKey: old.key },
+    });
     // Mark unused certificates too, because their server may only be offline.
     for (const { id } of records) {
       await own.changeIfThere(orderRecords, { id, edit: withRenewalForced });
@@ -276,7 +283,7 @@ function isOutdated(ca: TlsPair): boolean {
   return parseChain(ca.cert).length === 1;
 }
 
-function createAccountKey(): { key: string } {
+function createAccountKey(): Shaped<typeof accountRecords.shape> {
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   return { key: String(privateKey.export({ type: "pkcs8", format: "pem" })) };
 }

@@ -111,8 +111,9 @@ Deno.test("a certificate is replaced when the CA or an admin asks", async () => 
   advice.window = { from: clock.now - 2, to: clock.now - 1 };
   const order = await until("the order", () => askBoth().then(() => orders.pop()), { everyMs: 1 });
   order.resolve(await signLeaf(await createCa(), request.names));
-  await settled();
+  const { thumbprint } = await settled();
   await other.change({ action: "renew" });
+  assert.notEqual((await one.request(request)).thumbprint, thumbprint, "a leaked key is useless");
   assert.deepEqual([orders.length, (await one.list()).items[0]?.isPending], [1, true]);
   orders.pop()?.resolve(pair);
   assert.deepEqual((await settled()).pair, pair);
