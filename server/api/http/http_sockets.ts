@@ -9,6 +9,7 @@ import { connectionsMax as peerConnectionsMax } from "../../../shared/base/conne
 import { httpConnectionsMax } from "../../../shared/base/limits.ts";
 import { Places } from "../../../shared/base/places.ts";
 import type { Log } from "../../platform/work/log.ts";
+import { addBackpressure } from "../../platform/net/tls_backpressure.ts";
 
 /** node:http keeps reading requests while they wait, so a longer queue closes its connection. */
 const pipelinedMax = 256;
@@ -103,6 +104,7 @@ export function keepSockets(
     void socket.on("error", (error) => log.debug("http_socket_error", { error }));
   node.on("secureConnection", (socket: Socket) => {
     hear(socket);
+    addBackpressure(socket);
     const own = open.get(endpointsOf(socket));
     if (own === undefined) return;
     own.encrypted = true;

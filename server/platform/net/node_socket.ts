@@ -2,6 +2,7 @@
 
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { addBackpressure } from "./tls_backpressure.ts";
 
 /** Opens a connection to the node with this base URL; errors come as events. @throws never */
 export function connectToNode(base: string): Socket {
@@ -10,5 +11,6 @@ export function connectToNode(base: string): Socket {
   if (protocol !== "https:") return connect({ host, port: Number(port || 80) });
   // TLS names no IP addresses.
   const servername = isIP(host) === 0 ? { servername: host } : {};
-  return connectTls({ host, port: Number(port || 443), ...servername });
+  const socket = connectTls({ host, port: Number(port || 443), ...servername });
+  return socket.once("secureConnect", () => addBackpressure(socket));
 }

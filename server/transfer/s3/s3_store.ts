@@ -17,6 +17,7 @@ import { childrenOf, type Element, parseXml, textOf } from "../../api/http/xml.t
 import { type S3Login, signedHeaders } from "./signed_headers.ts";
 import { refusalError } from "./store_errors.ts";
 import { agentFor, type Environment } from "./store_proxy.ts";
+import { addBackpressure } from "../../platform/net/tls_backpressure.ts";
 
 /** One request. Without a bucket it goes to the store itself. */
 export interface S3Ask {
@@ -284,7 +285,10 @@ export class S3Store {
     const target = search === "" ? path : `${path}?${search}`;
     return new Promise((resolve, reject) => {
       const options = { method, path: target, headers, agent, signal: this.#signal };
-      const sent = send(url, options, resolve);
+      const sent = send(url, options, (answer) => {
+        addBackpressure(answer.socket);
+        resolve(answer);
+      });
       sent.setTimeout(quietMs, () => sent.destroy(new Error("it stopped responding")));
       sent.on("error", (cause) => reject(this.#unreachable(cause)));
       if (method !== "PUT") sent.end();

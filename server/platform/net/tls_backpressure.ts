@@ -1,0 +1,33 @@
+// Makes a paused node:tls socket stop reading. Deno 2.9.6 only stops delivering: it keeps reading
+// from the TCP connection, and buffers all plaintext. A sender that is faster than the receiver's
+// disk would then fill the receiver's memory.
+// Source: Deno, ext/node/ops/tls_wrap.rs, read_stop()
+
+import type { Socket } from "node:net";
+
+interface Handle {
+  readStart(): number;
+  readStop(): number;
+  /** The TCP connection below a TLS handle. */
+  readonly _nativeTcpHandle?: Handle;
+}
+
+/** Call it after the handshake. It ignores plain sockets, and repeated calls. @throws never */
+export function addBackpressure(socket: Socket): void {
+  const tls: Handle | undefined = Reflect.get(socket, "_handle");
+  const tcp = tls?._nativeTcpHandle;
+  if (tls === undefined || tcp === undefined || Object.hasOwn(tls, "readStop")) return;
+  const { readStart, readStop } = tls;
+  let isStopped = false;
+  tls.readStop = () => {
+    isStopped = true;
+    tcp.readStop();
+    return readStop.call(tls);
+  };
+  tls.readStart = () => {
+    // This comes first, because delivering the buffered bytes may stop the socket again.
+    if (isStopped) tcp.readStart();
+    isStopped = false;
+    return readStart.call(tls);
+  };
+}
