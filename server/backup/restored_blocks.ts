@@ -30,6 +30,8 @@ const carPiecesMax = 2_048;
 const windowBlocksMax = 128;
 /** A smaller block counts as this size, because each read has a fixed cost in memory. */
 const blockCostBytes = 64 * KiB;
+/** Smaller pieces are sent together, because a write costs more than their copy. */
+const sentBytesMin = 256 * KiB;
 
 /** Gathers blocks into requests. Methods throw as the client, and the errors of a target. */
 export class BlockSender {
@@ -106,9 +108,28 @@ export class BlockSender {
     const car = this.#cars.get(form);
     if (car === undefined) return;
     this.#cars.delete(form);
-    const body = bodyOf(Buffer.concat([encodeCarHeader(car.root), ...car.pieces]));
+    const pieces = [encodeCarHeader(car.root), ...car.pieces];
+    const size = pieces.reduce((sum, { length }) => sum + length, 0);
+    const body = bodyOf({ size, stream: () => ReadableStream.from(withSmallJoined(pieces)) });
     const path = `${pathFor(blockApi.storeCar)}?${form}`;
     await (await client.request("POST", path, { body, isRepeatable: true })).arrayBuffer();
     progress.add(car.bytes);
   }
+}
+
+function* withSmallJoined(pieces: readonly Uint8Array[]): Generator<Uint8Array> {
+  let [small, bytes] = [[] as Uint8Array[], 0];
+  for (const piece of pieces) {
+    const isLarge = piece.length >= sentBytesMin;
+    if (bytes >= sentBytesMin || isLarge && bytes > 0) {
+      yield Buffer.concat(small);
+      [small, bytes] = [[], 0];
+    }
+    if (isLarge) yield piece;
+    else {
+      small.push(piece);
+      bytes += piece.length;
+    }
+  }
+  if (bytes > 0) yield Buffer.concat(small);
 }

@@ -1,15 +1,15 @@
 // Gets one file. The bytes go to a part file beside the target, which gets the target's name when
 // all bytes are on disk. An interrupted pull continues, unless the file has changed (If-Range).
 
+import { existsSync } from "node:fs";
 import { partBytesUsual } from "../../shared/api/part_answers.ts";
 import { only } from "../../shared/base/bytes.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
-import { streamOf } from "../../shared/peer/byte_stream.ts";
 import type { Doubts, KnownFile } from "../../web/client/file_info.ts";
-import type { DecryptWith, FileContent } from "../../web/client/skyring_client.ts";
+import type { DecryptWith } from "../../web/client/skyring_client.ts";
 import { measureSpace, type SpaceBudget } from "./local/space_budget.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { ChangedMeanwhile, infoAt, reasonOf } from "./local/local_entry.ts";
@@ -134,10 +134,11 @@ async function fillPart(
     },
 ): Promise<Pulled> {
   // This also fails for a name that the disk cannot have, before any byte is fetched.
-  const old = infoAt(path);
+  const old = fetched && !existsSync(path) ? undefined : infoAt(path);
   // A file without a mode keeps that of the one which it replaces. No part is more public.
   const mode = file.mode ?? (old?.isFile ? old.mode ?? undefined : undefined);
-  if (mode !== undefined) setMode(part.path, mode | permissionsOfOwner);
+  const partMode = mode === undefined ? undefined : mode | permissionsOfOwner;
+  if (partMode !== undefined) setMode(part.path, partMode);
   // The last byte is requested again, because a range must not be empty.
   const from = part.length <= file.size ? Math.max(0, part.length - 1) : 0;
   using claim = space?.claim(part.path, { bytes: file.size - from, isUpdate: old !== undefined });
@@ -165,7 +166,7 @@ async function fillPart(
     onAnswer?.(content);
     await part.begin(content.start, content.cid + mark, { isSmall: content.size < MiB });
   } catch (error) {
-    await content.body.cancel();
+    if ("cancel" in content.body) await content.body.cancel();
     throw error;
   }
   progress.skip(content.start);
@@ -183,17 +184,16 @@ async function fillPart(
   if (content.cid === file.cid) setAttributes(part.path, { ...file, mode: undefined });
   await part.finish(async () => {
     await onPlace?.();
-    if (content.cid === file.cid && mode !== undefined) setMode(part.path, mode);
+    if (content.cid === file.cid && mode !== partMode && mode !== undefined) {
+      setMode(part.path, mode);
+    }
   });
   const { size, cid, start: resumed } = content;
   return { name: file.name, path, size, cid, resumed, ...kept > 0 && { unchanged: kept } };
 }
 
-function wholeOf(
-  { cid }: KnownFile,
-  bytes: Uint8Array,
-): Omit<FileContent, "bytes" | "text" | "type"> {
-  const [body, size] = [streamOf(only(bytes)), bytes.length];
+function wholeOf({ cid }: KnownFile, bytes: Uint8Array) {
+  const [body, size] = [only(bytes), bytes.length];
   return { cid, size, start: 0, end: size, stale: false, copiesUnknown: false, body };
 }
 
@@ -205,7 +205,7 @@ function requireRoom(path: string, bytes: number): void {
 /** The bytes of a file. @throws {CliFailure} when the connection breaks, or a block is missing */
 export async function* bodyOf(
   context: Pick<TransferContext, "client" | "signal">,
-  { body, cid }: Pick<FileContent, "body" | "cid">,
+  { body, cid }: { readonly body: AsyncIterable<Uint8Array>; readonly cid: string },
   { name }: KnownFile,
 ): AsyncGenerator<Uint8Array> {
   try {

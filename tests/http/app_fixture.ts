@@ -307,6 +307,7 @@ function wholePoolServices(
       findContents,
       files: createLinkedFiles(ports),
       openContent: pool.openCid,
+      readSmallContent: pool.smallBlocks,
     },
   };
 }

@@ -29,6 +29,7 @@ export function withRealFixture(
     files: createLinkedFiles(pool.ports),
     findContents: createFindContents({ ...pool.ports, kept: pool.kept }),
     openContent: (...given) => pool.openCid(...given),
+    readSmallContent: (...given) => pool.smallBlocks(...given),
   };
   const fixture = createFixture({}, { pool, links, ...services });
   const send: RealFixture["send"] = async (request, { headers = {}, body } = {}) => {

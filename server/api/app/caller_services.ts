@@ -54,6 +54,7 @@ export function servicesOf(node: Services, caller: Caller): Services {
     links: {
       ...node.links,
       openContent: () => Promise.reject(forAdmins("open content by its CID")),
+      readSmallContent: () => Promise.reject(forAdmins("open content by its CID")),
     },
     keys: closed(node.keys, "use the key-value store"),
     sets: closed(node.sets, "use file sets"),

@@ -161,7 +161,8 @@ function answerArchive(
   { ports, request }: LinkVisit,
   { files, title }: { readonly files: readonly PickedFile[]; readonly title: string },
 ): Response {
-  return archiveOf(files, { pool: { openCid: ports.openContent }, name: title, request });
+  const pool = { openCid: ports.openContent, smallBlocks: ports.readSmallContent };
+  return archiveOf(files, { pool, name: title, request });
 }
 
 function listPage(

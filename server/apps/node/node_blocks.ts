@@ -78,6 +78,7 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     unchecked: watched,
     hash: createBlockHasher(() => performance.now()),
     getSummed: blocks.getSummed,
+    getSmall: blocks.getSmall,
     parts: makeParts(options, { driver, repair }),
     exchange,
     clock: systemClock,

@@ -140,6 +140,7 @@ function makeLinks(files: PoolPorts, wholePool: NodeEngines["wholePool"]): LinkE
     findContents,
     files: createLinkedFiles(files),
     openContent: wholePool.openCid,
+    readSmallContent: wholePool.smallBlocks,
   };
 }
 

@@ -7,6 +7,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { KiB, MiB } from "../../../shared/base/limits.ts";
+import { type Span, spansOf } from "../../../shared/base/spans.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
 import { DagWalk, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import { matches } from "../../engine/blocks/store/verified_store.ts";
@@ -117,27 +118,19 @@ export class PackReader implements BlockSource {
 
   /** Copies of one pack. @returns the sound ones by their offsets */
   async #readBatch(copies: readonly Copy[]): Promise<ReadonlyMap<number, Uint8Array>> {
-    const sorted = [...new Map(copies.map((copy) => [copy.offset, copy])).values()]
-      .sort((one, other) => one.offset - other.offset);
-    const spans: { start: number; end: number; copies: Copy[] }[] = [];
-    for (const copy of sorted) {
-      const [last, end] = [spans.at(-1), copy.offset + copy.length];
-      if (last && copy.offset - last.end <= gapBytesMax && end - last.start <= requestBytesMax) {
-        last.end = end;
-        last.copies.push(copy);
-      } else spans.push({ start: copy.offset, end, copies: [copy] });
-    }
+    const distinct = [...new Map(copies.map((copy) => [copy.offset, copy])).values()];
+    const spans = spansOf(distinct, { gapBytesMax, bytesMax: requestBytesMax });
     const found = new Map<number, Uint8Array>();
     await Promise.all(spans.map((span) => this.#readSpan(span, found)));
     return found;
   }
 
   async #readSpan(
-    { start, end, copies }: { start: number; end: number; copies: readonly Copy[] },
+    { start, end, members: copies }: Span<Copy>,
     found: Map<number, Uint8Array>,
   ): Promise<void> {
     const { store, key: backupKey, index } = this.#ports;
-    const data = copies[0] && index.object(`packs/${copies[0].pack.id}`);
+    const data = index.object(`packs/${copies[0].pack.id}`);
     if (data === undefined) return;
     const leave = await this.#requests.take();
     const read = await unlessDamaged(store.read(data, { start, end })).finally(leave);

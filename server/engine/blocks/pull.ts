@@ -40,6 +40,7 @@ export interface PullPorts extends FetchPorts {
   /** Without it, a range reads its whole leaves. */
   readonly parts?: PartPorts & { readonly leaves: LeafParts };
   readonly getSummed?: BlockFiles["getSummed"];
+  readonly getSmall?: BlockFiles["getSmall"];
 }
 
 export interface PullOptions extends FetchOptions {

@@ -26,13 +26,16 @@ export interface GivenBlock {
   readonly bytes: Uint8Array;
 }
 
+/** Reads blocks into memory from `allocate`, which is reused after a block has been stored. */
+export type GivenBlocks = (allocate: (bytes: number) => Uint8Array) => AsyncIterable<GivenBlock>;
+
 /**
  * Checks each block and makes its copies.
  * @throws {SkyringError} bad_block, too_few_copies, full; what `blocks` throws
  */
 export async function storeBlocks(
   ports: PushPorts,
-  blocks: AsyncIterable<GivenBlock>,
+  blocks: GivenBlocks,
   { replicas, need = 1, signal }: {
     readonly replicas: number;
     /** Leaves become shards of this code, if enough members can take them. */
@@ -42,7 +45,8 @@ export async function storeBlocks(
 ): Promise<void> {
   const possible = needPossible({ need, replicas }, shardTakers(ports.ring).roomy);
   const copies = new SentCopies(ports, { replicas, need: possible, signal });
-  const iterator = blocks[Symbol.asyncIterator]();
+  const allocate = (bytes: number) => ports.buffers?.take(bytes) ?? new Uint8Array(bytes);
+  const iterator = blocks(allocate)[Symbol.asyncIterator]();
   const large = new Semaphore(() => largeAtOnce);
   const sendSome = async () => {
     for (;;) {
@@ -54,7 +58,7 @@ export async function storeBlocks(
         const { cid, bytes } = next.value;
         assertMatches(next.value);
         if (bytes.length <= smallBytesMax) leave();
-        await copies.send(copies.add(cid), bytes);
+        if (await copies.send(copies.add(cid), bytes)) ports.buffers?.free(bytes);
       } finally {
         leave();
       }

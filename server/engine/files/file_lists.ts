@@ -29,7 +29,11 @@ export function createFileLists(
       const { names, after, fresh = false } = query;
       const prefix = names === undefined ? query.prefix : "";
       const scope = { kind: "file", prefix, after, fresh } as const;
-      return await freshPage(ports, scope, () => filesOf(ports, query, copyCounts));
+      const { catalog, catalog: { mark } } = ports;
+      const page = await freshPage(ports, scope, () => filesOf(ports, query, copyCounts));
+      const hasChanged = (folder: string) =>
+        catalog.changedSince(mark, ({ kind, name }) => kind === "file" && name.startsWith(folder));
+      return query.watches ? { ...page, hasChanged } : page;
     },
 
     async find(names, { fresh } = { fresh: true }) {

@@ -4,7 +4,7 @@
 import type { Action } from "../../../shared/access/people/rights.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { ContentOptions } from "../blocks/push.ts";
-import type { GivenBlock } from "../blocks/store_blocks.ts";
+import type { GivenBlocks } from "../blocks/store_blocks.ts";
 import type { FileAttributes } from "../../../shared/files/file_attributes.ts";
 import type { FileEntry } from "../../../shared/files/file_entry.ts";
 import type { FolderMove, MayRead } from "../../../shared/files/lineage.ts";
@@ -225,6 +225,8 @@ export interface FilePage {
   readonly stale?: boolean;
   /** The copies along each file of `items`, if requested (PiecesInShort). */
   readonly pieces?: readonly PiecesInShort[];
+  /** With `watches`: whether a file below a prefix may have changed since this request began. */
+  readonly hasChanged?: (prefix: string) => boolean;
 }
 
 /** What to list of the names that begin with a prefix. */
@@ -480,7 +482,7 @@ export interface Pool extends IndexedReads, TrashViews {
   push(body: AsyncIterable<Uint8Array>, options: PushOptions): Promise<PushResult>;
   /** Stores blocks that come with their CIDs. adopt() can then name the files in them. */
   storeBlocks(
-    blocks: AsyncIterable<GivenBlock>,
+    blocks: GivenBlocks,
     options: Pick<PushOptions, "signal" | "replicas" | "need"> & {
       contentLength: number | undefined;
     },
@@ -574,6 +576,8 @@ export interface Pool extends IndexedReads, TrashViews {
       readonly names?: readonly string[];
       /** False: copies are estimated from the owners that answer, and no node is asked. */
       readonly counted?: boolean;
+      /** Whether the page gets `hasChanged`. */
+      readonly watches?: boolean;
     },
   ): Promise<FilePage>;
   /**
@@ -635,4 +639,9 @@ export interface Pool extends IndexedReads, TrashViews {
    * as soon as the HTTP server has sent it as a piece (blocks/buffer_pool.ts).
    */
   block(cid: Cid, signal?: AbortSignal, use?: { readonly isSentOnce?: true }): Promise<Uint8Array>;
+  /**
+   * Reads verified blocks of at most `bytesMax` from this node's disk, with few queries and reads.
+   * It may omit any of them, and the caller then uses block() or openCid().
+   */
+  smallBlocks(cids: readonly Cid[], bytesMax: number): Promise<ReadonlyMap<Cid, Uint8Array>>;
 }

@@ -163,6 +163,13 @@ export function createPool(given: PoolPorts): Pool {
       if (isSentOnce) ports.buffers?.handOver(bytes);
       return bytes;
     },
+
+    async smallBlocks(cids, bytesMax) {
+      await ports.assertReadable();
+      const found = await ports.getSmall?.(cids, bytesMax) ?? new Map();
+      ports.activity.readOn();
+      return found;
+    },
   };
 }
 

@@ -5,6 +5,7 @@
 // Invariants: an OS lock allows only one process to write a part file. Two files downloaded by one
 // command never overwrite each other, even `A` and `a` on a case-insensitive disk.
 
+import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { ifExists } from "../../platform/disk/disk_errors.ts";
@@ -44,7 +45,10 @@ export async function openPart(
   try {
     refuseClaimed(identity, { path, claims });
     claims.add(identity);
-    const note = ifExists(() => Deno.readTextFileSync(`${part}.cid`));
+    // The exception for a missing file costs ten times as much as existsSync().
+    const note = existsSync(`${part}.cid`)
+      ? ifExists(() => Deno.readTextFileSync(`${part}.cid`))
+      : undefined;
     // Earlier releases recorded only the CID, so a missing length means the whole partial file.
     const [notedCid, noted = Infinity] = note?.trimEnd().split("\n") ?? [];
     const length = notedCid === cid ? Math.min(Number(noted) || 0, (await file.stat()).size) : 0;

@@ -6,10 +6,10 @@ import { Buffer } from "node:buffer";
 import { blockBatch } from "../../../../shared/api/backup_answers.ts";
 import { backupApi } from "../../../../shared/api/endpoints/backup_endpoints.ts";
 import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
 import { recordKeyOf, registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
 import { audit } from "../../../engine/access/people/audit.ts";
 import { jsonOfRecord, recordOfJson } from "../../../engine/upkeep/rescue/saved_record.ts";
-import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { serve } from "../../app/serve.ts";
 import { encodeCursor, invalidCursor, pageIn, parseCid } from "../../http/requests.ts";
 import { shareOf } from "../../http/plain_request.ts";
@@ -24,17 +24,24 @@ export function routeBackup(app: App, services: Services): void {
   routeRecords(app, services);
   serve(app, backupApi.readBackupBlocks, async ({ body, request }) => {
     const cids = body.cids.map(parseCid);
+    const { pool } = services;
     const pieces: Uint8Array[] = [];
     let bytesSoFar = 0;
-    await forEachConcurrent(cids.entries(), blocksAtOnce, async ([index, cid]) => {
-      const found = await undefinedIf(isRefusal, services.pool.block(cid, request.signal));
-      const bytes = found && found.length <= blockBatch.blockBytesMax ? found : Buffer.alloc(0);
+    for (let first = 0; first < cids.length; first += blocksAtOnce) {
+      const some = cids.slice(first, first + blocksAtOnce);
+      const local = await undefinedIf(isRefusal, pool.smallBlocks(some, blockBatch.blockBytesMax));
+      const read = async (cid: Cid) =>
+        local?.get(cid) ?? await undefinedIf(isRefusal, pool.block(cid, request.signal));
+      for (const found of await Promise.all(some.map(read))) {
+        const bytes = found && found.length <= blockBatch.blockBytesMax ? found : Buffer.alloc(0);
+        const length = Buffer.alloc(4);
+        length.writeUInt32BE(bytes.length);
+        pieces.push(length, bytes);
+        bytesSoFar += bytes.length;
+      }
       // The blocks are copied once, into the response.
-      shareOf(request)?.cover(2 * (bytesSoFar += bytes.length));
-      const length = Buffer.alloc(4);
-      length.writeUInt32BE(bytes.length);
-      [pieces[2 * index], pieces[2 * index + 1]] = [length, bytes];
-    });
+      shareOf(request)?.cover(2 * bytesSoFar);
+    }
     const headers = { "content-type": "application/octet-stream" };
     return bytesResponse(Buffer.concat(pieces), { status: 200, headers });
   });

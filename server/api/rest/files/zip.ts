@@ -8,7 +8,7 @@
 //   (local header, blocks, data descriptor) for each file, central directory, end records
 
 import { crc32 } from "node:zlib";
-import { joined } from "../../../../shared/base/bytes.ts";
+import { joined, utf8Of } from "../../../../shared/base/bytes.ts";
 import { kindOf, modeOf } from "../../../../shared/files/file_attributes.ts";
 
 /** A file of the archive; a slash ends the name of a folder. `changedAt` in ms since the epoch. */
@@ -44,7 +44,6 @@ const most16 = 0xffff;
 const most32 = 0xffffffff;
 /** Smaller files and records are sent together, because a write costs more than their copy. */
 const gatheredBytesMin = 64 * 1024;
-const encoder = new TextEncoder();
 
 /** The archive's length in bytes. */
 export function zipLength(entries: readonly ZipEntry[]): number {
@@ -62,7 +61,7 @@ export function zipLength(entries: readonly ZipEntry[]): number {
  */
 export async function* zipOf<Entry extends ZipEntry>(
   entries: readonly Entry[],
-  read: (entry: Entry) => AsyncIterable<Uint8Array>,
+  read: (entry: Entry) => AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const crcs: number[] = [];
   let gathered: Uint8Array[] = [];
@@ -102,7 +101,7 @@ export async function* zipOf<Entry extends ZipEntry>(
 function* layOut<Entry extends ZipEntry>(entries: readonly Entry[]): Generator<Placed<Entry>> {
   let end = 0;
   for (const entry of entries) {
-    const name = encoder.encode(safeName(entry.name));
+    const name = utf8Of(safeName(entry.name));
     if (name.length === 0) continue; // the folder that the archive itself stands for
     const packed = entry.size + blockHeadBytes * Math.ceil(entry.size / most16);
     const one = { entry, name, offset: end, packed };

@@ -1,17 +1,18 @@
 // POST /api/cars: stores the blocks of a CAR, and answers with the files below its roots, a line
 // each. PUT /api/files/{name}?from= then gives them names. At most one block is read ahead.
 
-import { CarBlockIterator } from "@ipld/car/iterator";
+import { createDecoder } from "@ipld/car/decoder";
 import { blockApi } from "../../../../shared/api/endpoints/block_endpoints.ts";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
-import { blockBytesMax } from "../../../../shared/base/limits.ts";
+import { parseCidBytes } from "../../../../shared/blocks/cid.ts";
 import { streamOf } from "../../../../shared/peer/byte_stream.ts";
-import type { GivenBlock } from "../../../engine/blocks/store_blocks.ts";
+import type { GivenBlocks } from "../../../engine/blocks/store_blocks.ts";
 import { serve } from "../../app/serve.ts";
 import { contentLength, parseCid } from "../../http/requests.ts";
 import { chunksOf } from "../../http/plain_request.ts";
 import { jsonLines } from "../../http/responses.ts";
 import { filesOfCar } from "./car_files.ts";
+import { CarReader } from "./car_reader.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 
@@ -34,52 +35,27 @@ export function routeCars(app: App, { pool }: Services): void {
 
 /** The roots and blocks of a CAR, version 1 or 2. @throws {SkyringError} bad_request, bad_cid */
 async function readCar(body: AsyncIterable<Uint8Array>) {
-  // The library holds a block until it is whole, whatever length the CAR claims.
-  const waiting = { bytes: 0 };
-  const source = limited(body, waiting);
-  try {
-    const car = await CarBlockIterator.fromIterable(source);
-    const roots = (await car.getRoots()).map((root) => parseCid(root.toString()));
-    return { roots, blocks: blocksIn(car, { source, waiting }) };
-  } catch (error) {
-    throw unreadable(error);
-  }
-}
-
-async function* blocksIn(
-  car: CarBlockIterator,
-  { source, waiting }: {
-    readonly source: AsyncIterable<Uint8Array>;
-    readonly waiting: { bytes: number };
-  },
-): AsyncGenerator<GivenBlock, void, void> {
-  try {
-    for await (const { cid, bytes } of car) {
-      if (bytes.length > blockBytesMax) throw tooLarge();
-      waiting.bytes = 0;
-      yield { cid: parseCid(cid.toString()), bytes };
+  const reader = new CarReader(body);
+  const decoder = createDecoder(reader);
+  const blocks: GivenBlocks = async function* (allocate) {
+    reader.allocate = allocate;
+    try {
+      for await (const { cid, bytes } of decoder.blocks()) {
+        const stored = parseCidBytes(cid.bytes);
+        yield { cid: stored.ok ? stored.cid : parseCid(cid.toString()), bytes };
+      }
+      // Version 2 has an index at its end.
+      await reader.drain();
+    } catch (error) {
+      throw unreadable(error);
     }
-    // Version 2 has an index at its end.
-    for await (const _ of source) waiting.bytes = 0;
+  };
+  try {
+    const { roots } = await decoder.header();
+    return { roots: roots.map((root) => parseCid(root.toString())), blocks };
   } catch (error) {
     throw unreadable(error);
   }
-}
-
-async function* limited(
-  body: AsyncIterable<Uint8Array>,
-  waiting: { bytes: number },
-): AsyncGenerator<Uint8Array, void, void> {
-  for await (const piece of body) {
-    waiting.bytes += piece.length;
-    yield piece;
-    if (waiting.bytes > 2 * blockBytesMax) throw tooLarge();
-  }
-}
-
-function tooLarge(): SkyringError {
-  const text = `Cannot read CAR: a block has more than ${blockBytesMax} bytes`;
-  return new SkyringError("too_large", text, { data: { limit: blockBytesMax } });
 }
 
 function unreadable(error: unknown): SkyringError {

@@ -207,6 +207,8 @@ export interface LinkEngine {
   readonly files: LinkedFiles;
   /** Opens content without checking permissions. Pass only CIDs that a checked link grants. */
   readonly openContent: Pool["openCid"];
+  /** The same for many small files at once. */
+  readonly readSmallContent: Pool["smallBlocks"];
 }
 
 export interface LinkPorts extends LinkEngine {

@@ -37,6 +37,7 @@ import { ReadableContent } from "./readable_content.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import { earliestBelow, showsVersion } from "../../../../shared/access/people/past_rights.ts";
 import type { MayRead } from "../../../../shared/files/lineage.ts";
+import { codecOf } from "../../../../shared/blocks/cid.ts";
 
 /** A user's pool, and the content that they may have by its CID. */
 export interface Guarded {
@@ -218,6 +219,11 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
       return await pool.openCid(cid, signal, check);
     },
     block: (cid, signal) => content.block(cid, signal),
+    smallBlocks: (cids, bytesMax) =>
+      pool.smallBlocks(
+        cids.filter((cid) => codecOf(cid) === "raw" && content.knows(cid)),
+        bytesMax,
+      ),
   };
 }
 

@@ -19,7 +19,8 @@ import {
   segmentWasteShareFull,
   syncGroupBytesMax,
 } from "../../../../shared/base/disk_limits.ts";
-import { blockBytesMax } from "../../../../shared/base/limits.ts";
+import { blockBytesMax, KiB } from "../../../../shared/base/limits.ts";
+import { spansOf } from "../../../../shared/base/spans.ts";
 import type {
   BlockAtPlace,
   NewBlock,
@@ -74,6 +75,9 @@ import { offsetOf, parseHeader, recordHeaderBytes, segmentOf } from "./segment_f
 import { SegmentWriter } from "./segment_writer.ts";
 import { matches } from "./verified_store.ts";
 
+/** A span stays in memory while one of its blocks is in use, so its gaps must be small. */
+const smallSpans = { gapBytesMax: 8 * KiB, bytesMax: 512 * KiB };
+
 export interface BlockFilesOptions
   extends Omit<SpaceOptions, "reserve" | "index" | "freeBytes">, Pick<ReaderOptions, "allocate"> {
   /** The folder of the blocks. It is created when missing. */
@@ -99,6 +103,12 @@ export interface BlockFiles extends VerifiableStore {
    * the caller then reads and hashes the whole block. @throws {SkyringError} busy, disk_failed
    */
   getSummed(leaf: LeafRange | Pick<LeafRange, "cid">): Promise<Uint8Array | undefined>;
+  /**
+   * Reads and hashes those of the blocks that have at most `bytesMax`. It omits any that are absent
+   * or damaged: get() then finds the reason. The results may share their buffers.
+   * @throws {SkyringError} busy, disk_failed
+   */
+  getSmall(cids: readonly Cid[], bytesMax: number): Promise<Map<Cid, Uint8Array>>;
   /**
    * Call this when the disk is full for other rows. Frees the reserve and refuses blocks meanwhile.
    */
@@ -183,6 +193,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     get: (cid, how) => getBytes(parts, cid, how),
     getPart: async (part) => await readPart(parts, await index.load(part.cid), part),
     getSummed: (leaf) => getSummed(parts, leaf),
+    getSmall: (cids, bytesMax) => getSmall(parts, cids, bytesMax),
     noteHashed: (cid, bytes) => noteHashed(parts, cid, bytes),
     wantsMorePuts: () => parts.database.syncs.areCostly && parts.putBytes < syncGroupBytesMax,
     preload: parts.database.preload,
@@ -351,6 +362,31 @@ async function getSummed(
   const pieces = await undefinedIf("corrupt", readPart(parts, row, { cid, from, to }));
   if (pieces === undefined || !matchesSums(pieces, { sums, size, from })) return undefined;
   return pieces.subarray(range.from - from, range.to - from);
+}
+
+async function getSmall(
+  parts: Parts,
+  cids: readonly Cid[],
+  bytesMax: number,
+): Promise<Map<Cid, Uint8Array>> {
+  const placed = await parts.index.loadPlaces([...new Set(cids)]);
+  // Only in a segment is a place an offset.
+  const small = placed.filter(({ bytes, place }) => bytes <= bytesMax && segmentOf(place) > 0);
+  const found = new Map<Cid, Uint8Array>();
+  const extents = small.map(({ cid, bytes, place }) => (
+    { cid, place, file: segmentOf(place), offset: offsetOf(place), length: bytes }
+  ));
+  await Promise.all(
+    spansOf(extents, smallSpans).map(async ({ start, end, members }) => {
+      const [{ cid, place }] = members;
+      const span = await undefinedIf("corrupt", readRow(parts, cid, { place, bytes: end - start }));
+      for (const { cid, offset, length } of members) {
+        const bytes = span?.subarray(offset - start, offset - start + length);
+        if (bytes !== undefined && matches(cid, bytes)) found.set(cid, bytes);
+      }
+    }),
+  );
+  return found;
 }
 
 /** Takes the block's size from its record's header, which is on the disk just before it. */

@@ -194,6 +194,19 @@ export function findBlock(database: Database, cid: Cid): BlockRow | undefined {
   return { bytes, kind: kindOf(kind), place: BigInt(placeText), ...pointIn(kind) };
 }
 
+/** Where a block is stored. */
+export type PlacedBlock = Pick<BlockEntry, "cid" | "bytes" | "place">;
+
+/** Looks up many blocks with one query, on another thread. @throws as Database.read() */
+export async function loadPlaces(database: Database, cids: readonly Cid[]): Promise<PlacedBlock[]> {
+  const rows = await database.readAsync<{ cid: Cid; bytes: number; placeText: string }>(
+    `SELECT cid, bytes, CAST(place AS TEXT) AS placeText FROM blocks
+      WHERE cid IN (SELECT value FROM json_each(?))`,
+    JSON.stringify(cids),
+  );
+  return rows.map(({ cid, bytes, placeText }) => ({ cid, bytes, place: BigInt(placeText) }));
+}
+
 /** Undefined when the store lacks the block or its checksums. @throws as Database.read() */
 export function findSummed(database: Database, cid: Cid): SummedRow | undefined {
   const row = database.readOne<{ bytes: number; placeText: string; sums: Uint8Array | null }>(

@@ -22,8 +22,10 @@ import {
   findBlock,
   findSummed,
   listBlocks,
+  loadPlaces,
   markIndexed,
   placeBlock,
+  type PlacedBlock,
   putSums,
   readIndexed,
   readTotals,
@@ -128,6 +130,19 @@ export class BufferedIndex {
   /** Like find(), but does not block the main thread on the disk. */
   load(cid: Cid): BlockRow | undefined | Promise<BlockRow | undefined> {
     return this.#options.database.whenCached(() => this.find(cid));
+  }
+
+  /** The places of those blocks that are held, in any order. */
+  async loadPlaces(cids: readonly Cid[]): Promise<PlacedBlock[]> {
+    const known: PlacedBlock[] = [];
+    const others: Cid[] = [];
+    for (const cid of cids) {
+      const row = this.#recent.get(cid) ?? this.#rows.get(cid);
+      if (row !== undefined) known.push({ cid, bytes: row.bytes, place: row.place });
+      else if (this.#filter().mayHave(cid)) others.push(cid);
+    }
+    if (others.length === 0) return known;
+    return known.concat(await loadPlaces(this.#options.database, others));
   }
 
   findSummed(cid: Cid): SummedRow | undefined {

@@ -21,9 +21,9 @@ Deno.test("storeBlocks() makes copies of right blocks, and refuses wrong ones", 
       }
     };
     const pool = createTestPool({ nodes: 4, clock });
-    const wrong = storeBlocks(pool.ports(0), blocks(1), { replicas: 3 });
+    const wrong = storeBlocks(pool.ports(0), () => blocks(1), { replicas: 3 });
     await assert.rejects(wrong, { code: "bad_block" });
-    await storeBlocks(pool.ports(0), blocks(), { replicas: 3 });
+    await storeBlocks(pool.ports(0), () => blocks(), { replicas: 3 });
     for (const held of store.list(undefined, 1_000)) {
       assert.equal(pool.holdersOf(held.cid).length, 3);
     }

@@ -140,7 +140,7 @@ Deno.test("the pool counts as busy while it stores blocks or is read, and notes 
     }
     const bytes = new Uint8Array(3);
     const { info: { cid } } = await pool.push(watched([bytes]), { name: "a" });
-    await pool.storeBlocks(watched([{ cid, bytes }]), { contentLength: 3 });
+    await pool.storeBlocks(() => watched([{ cid, bytes }]), { contentLength: 3 });
     assert.deepEqual([...seen, ports.activity.busy], [true, true, false]);
     const file = await pool.open("a");
     for (const { read } of [file, await pool.openCid(file.info.cid)]) {

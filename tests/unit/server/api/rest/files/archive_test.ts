@@ -14,27 +14,36 @@ Deno.test("archiveOf() reads each file once, in bounded groups, and keeps their 
   ];
   const files = sizes.map((size, at) => ({
     name: `${at}`,
-    cid: `${at}` as Cid,
+    cid: `bafk${at}` as Cid,
     size,
     changedAt: 0,
   }));
   const read = ({ size }: { size: number }) => pieces(testBytes(size), 100_000);
+  const fileOf = (cid: Cid) => files[Number(cid.slice(4))];
+  const asked: number[][] = [];
+  const isLocal = (size: number) => size % 2 === 1;
+  const smallBlocks = (cids: readonly Cid[]) => {
+    asked.push(cids.map((cid) => fileOf(cid).size));
+    const local = cids.map(fileOf).filter(({ size }) => isLocal(size));
+    return Promise.resolve(new Map(local.map(({ cid, size }) => [cid, testBytes(size)])));
+  };
   const groups: number[][] = [];
   let opening: number[] | undefined;
   const openCid = async (cid: Cid) => {
     if (opening === undefined) groups.push(opening = []);
-    opening.push(sizes[Number(cid)]);
+    opening.push(fileOf(cid).size);
     await Promise.resolve();
     opening = undefined;
-    return { read: () => read(files[Number(cid)]) };
+    return { read: () => read(fileOf(cid)) };
   };
   const response = archiveOf(files, {
-    pool: { openCid: openCid as never },
+    pool: { openCid: openCid as never, smallBlocks },
     name: "a",
     request: new Request("http://node/"),
   });
   const expected = await new Response(ReadableStream.from(zipOf(files, read))).bytes();
   assert.deepEqual(await response.bytes(), expected);
-  assert.deepEqual(groups.flat(), sizes.filter((size) => size > 0));
-  assert.deepEqual(groups.map(({ length }) => length), [29, 28, 5, 1, 2, 2, 1, 1]);
+  const batched = asked.flat().filter(isLocal);
+  assert.deepEqual([...batched, ...groups.flat()].sort(), sizes.filter((size) => size > 0).sort());
+  assert.deepEqual(asked.map(({ length }) => length), [57, 5, 2, 2]);
 });

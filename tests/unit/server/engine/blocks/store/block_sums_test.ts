@@ -84,6 +84,29 @@ Deno.test("getSummed() gives a leaf and its ranges, also after a start", () =>
     await during(folder, check);
   }));
 
+Deno.test("getSmall() returns the intact small blocks, and omits all others", () =>
+  inFolder(async (folder) => {
+    const sizes = [1_000, 0, 1, 20_001, ...new Array(60).fill(20_000)];
+    const [damaged, ...blocks] = sizes.map((size, at) => testBlock(at + 2, size));
+    const cids = [damaged, ...blocks, blocks[1], testBlock(99, 5)].map(({ cid }) => cid).reverse();
+    const check = async (store: BlockFiles, held: typeof blocks) => {
+      const small = held.filter(({ bytes }) => bytes.length <= 20_000);
+      const expected = new Map(small.map(({ cid, bytes }) => [cid, bytes]));
+      assert.deepEqual(await store.getSmall(cids, 20_000), expected);
+    };
+    await during(folder, async (store) => {
+      await store.put(damaged.cid, damaged.bytes, "leaf");
+      await Promise.all(blocks.map(({ cid, bytes }) => store.put(cid, bytes, "leaf")));
+      await check(store, [damaged, ...blocks]);
+    });
+    await during(folder, async (store) => {
+      using segment = await Deno.open(`${folder}/b/segments/1`, { write: true });
+      await segment.seek(100, Deno.SeekMode.Start);
+      await segment.write(new Uint8Array(4));
+      await check(store, blocks);
+    });
+  }));
+
 Deno.test("a hashed read replaces damaged sums, and gives none to a damaged leaf", () =>
   inFolder(async (folder) => {
     await during(folder, async (store) => void await store.put(cid, bytes, "leaf"));

@@ -45,7 +45,7 @@ Deno.test("a restore stores a coded file as shards, and never as copies", () =>
     );
     assert.equal(records.needMax(), 5);
     await activity.imports.store(() =>
-      storeBlocks(pool.ports(0), ReadableStream.from([{ cid, bytes }]), code)
+      storeBlocks(pool.ports(0), () => ReadableStream.from([{ cid, bytes }]), code)
     );
     time += 600_000;
     const file = { cid, size: MiB, blocks: 1, chunkBytes: MiB, writer: "test", ...code };
