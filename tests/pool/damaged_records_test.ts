@@ -180,6 +180,14 @@ simulatedTest("a single node repairs names and promises, and names what it canno
       await assertRepaired(pool);
     }
   }
+  // A read has written the record again, and the node stopped before the scrub.
+  await damage(pool, () => {
+    execute(node, "CREATE TABLE intact AS SELECT * FROM catalog WHERE name = 'books/ledger'");
+    flipIn(node, "catalog", ["filebooks/ledger", "filebooks/medger"]);
+    execute(node, "INSERT INTO catalog SELECT * FROM intact; DROP TABLE intact");
+  });
+  await assertServed(node);
+  await assertRepaired(pool);
   // The search for a register misses it. That must not look like a missing file.
   for (const name of ["books/medger", "books/ladger"]) {
     await damage(pool, () => flipIn(node, registerIndex, ["books/ledger", name]));
