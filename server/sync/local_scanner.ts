@@ -121,7 +121,7 @@ export class LocalScanner {
   /** Content hashes of ignore files and other exclusion lists, by path, for detecting edits. */
   readonly #controls = new Map<string, { readonly name: string; readonly hash: string }>();
   readonly #currentHash = cachedByStamp(hashOfControl);
-  readonly #currentList = cachedByStamp((path) => new Set(readUnsent(dirname(path))));
+  readonly #currentList = cachedByStamp((path) => new Set(readUnsent(dirname(path)).names));
   /** The rules that were last compiled from ignore files that are newer than the scan. */
   #edited: { readonly key: string; readonly rules: IgnoreRules } | undefined;
   #reported = new Set<string>();
@@ -332,7 +332,7 @@ export class LocalScanner {
     if (!isFull) return this.#controls.has(path) ? undefined : this.invalidate();
     const hash = hashOfControl(path);
     if (name === ignoreFileName) addIgnoreFile(this.rules, { folder, above });
-    if (name === unsentListName) this.unsent.push({ folder, above, names: readUnsent(folder) });
+    if (name === unsentListName) this.unsent.push({ folder, above, ...readUnsent(folder) });
     rejectIfMisnamed(this.rules, { above, name });
     this.#controls.set(path, { name: above + name, hash });
   }

@@ -7,7 +7,7 @@ import { type SyncPlan, unknownToPool } from "../../shared/sync/sync_plan.ts";
 import { someOf } from "../command/question.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { patternSources, shortenLists } from "../transfer/local/pattern_changes.ts";
-import { whyUnsent } from "../transfer/local/unsent_list.ts";
+import { formerPatternFinder, type UnsentList, whyUnsent } from "../transfer/local/unsent_list.ts";
 import type { Survey } from "./sync_survey.ts";
 
 /** The largest ignore file that may be downloaded into the disk space that sync keeps free. */
@@ -79,16 +79,19 @@ export function holdUnsent(survey: Survey): Pick<Survey, "held" | "remarks"> {
   const listed = new Map(
     unsent.flatMap((list) => list.names.map((name) => [list.above + name, list] as const)),
   );
-  const shown = new Set<string>();
+  const findPattern = formerPatternFinder(unsent);
+  const shown = new Map<string, UnsentList>();
   for (const name of unknown) {
-    const top = topOf(name, listed) ?? "";
-    const list = listed.get(top);
+    const named = topOf(name, listed) ?? "";
+    // An edit of a synced file is not new, and must reach the pool although a pattern matches it.
+    const matched = listed.has(named) || survey.common.has(name) ? undefined : findPattern(name);
+    const { top, list } = matched ?? { top: named, list: listed.get(named) };
     if (list === undefined || topOf(name, withheld) !== undefined) continue;
     const why = `the pool has different content, and the local file was ${whyUnsent(list)}`;
     withheld.set(bare(name), { why });
-    shown.add(top);
+    shown.set(top, list);
   }
-  for (const [list, names] of Map.groupBy([...shown].sort(), (name) => listed.get(name))) {
+  for (const [list, names] of Map.groupBy([...shown.keys()].sort(), (name) => shown.get(name))) {
     if (list !== undefined) remarks.push(`not sent: ${someOf(names)}: ${whyUnsent(list)}`);
   }
   // What was synced before it was ignored, and has not changed, has nothing to hide.

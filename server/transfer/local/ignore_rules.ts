@@ -61,6 +61,11 @@ const recycleBins: readonly string[] = [
 /** A pattern of --exclude, or a subfolder that is skipped because it is synced separately. */
 export type Exclusion = string | { readonly folder: string };
 
+/** A pattern, followed by the `!` patterns that may override it, relative to one folder. */
+export type PatternGroup = readonly string[];
+
+/** Pairing more patterns with `!` patterns would be slow, so they then form a single group. */
+const pairsMax = 50_000;
 /** More warnings about one file would hide all other messages. */
 const warningsMax = 10;
 const cachedResultsMax = 10_000;
@@ -78,6 +83,8 @@ export interface IgnoreRules {
   lists(name: string): boolean;
   /** The file and line of the pattern that ignores a name, unless --exclude or a default does. */
   sourceOf(name: string): string | undefined;
+  /** The patterns of a folder's ignore file, with the exceptions in it and in deeper files. */
+  groupsOf(folder: string): PatternGroup[];
   /** Records why the ignore file `name`, such as "a/.skyringignore", cannot be used at all. */
   reject(name: string, why: string): void;
   /** Why a name that the pool does not have yet must not be uploaded: a pattern is unusable. */
@@ -138,6 +145,7 @@ export function ignoreRulesOf(
   const excluded = matcherOf(given.flatMap(({ patterns }) => patterns));
   const listed = matcherOf(hasLitter ? litter : skipsBins ? recycleBins : []);
   const warnings: string[] = [];
+  const files = new Map<string, readonly string[]>();
   /** The first unusable line of each folder. */
   const faults = new Map<string, PatternLine>();
   const report = (folder: string, lines: readonly PatternLine[]): void => {
@@ -158,6 +166,7 @@ export function ignoreRulesOf(
   return {
     warnings,
     lists,
+    groupsOf: (folder) => groupsIn(files, folder),
     reject: (place, fault) => report(parentFolder(place), [{ place, patterns: [], fault }]),
     faultAbove: (name) => {
       // The ignore file itself must be sent, or its correction could not reach other computers.
@@ -170,6 +179,7 @@ export function ignoreRulesOf(
     ignores: (name) => excluded.ignores(name.normalize("NFC")) || (lists(name) && !isSpared(name)),
     add: (folder, bytes, path) => {
       const lines = patternLinesOf(bytes, { name: folder + ignoreFileName, path });
+      files.set(folder, lines.flatMap(({ patterns }) => patterns));
       listed.add(
         lines.flatMap(({ patterns, place }) =>
           patterns.map((line) => ({ pattern: below(folder, line), mark: place }))
@@ -200,9 +210,31 @@ export function subfolderRules(
     ignores: (name) => rules.ignores(folder + name) || own.ignores(name) && !own.lists(name),
     lists: (name) => rules.lists(folder + name),
     sourceOf: (name) => rules.sourceOf(folder + name),
+    groupsOf: (inner) => rules.groupsOf(folder + inner),
     reject: (name, why) => rules.reject(folder + name, why),
     faultAbove: (name) => rules.faultAbove(folder + name),
   };
+}
+
+/** Makes a function that tells whether any of these groups ignores a name. */
+export function groupMatcher(groups: readonly PatternGroup[]): (name: string) => boolean {
+  const [single, others] = [groups.filter(isSingle), groups.filter((one) => !isSingle(one))];
+  const matchers = [single.flat(), ...others].map(matcherOf);
+  return (name) => matchers.some((one) => one.ignores(name));
+}
+
+/** The `former` groups that may ignore a name which the `current` ones do not. */
+export function weakenedGroups(
+  former: readonly PatternGroup[],
+  { current }: { readonly current: readonly PatternGroup[] },
+): PatternGroup[] {
+  const byFirst = Map.groupBy(current, ([first]) => first);
+  return former.filter((group) =>
+    !byFirst.get(group[0])?.some((now) =>
+      !new Set(group).difference(new Set(now)).values().some((one) => !isException(one)) &&
+      !new Set(now).difference(new Set(group)).values().some(isException)
+    )
+  );
 }
 
 /** Makes a function that tells whether a name is one that `sync` leaves out by default. */
@@ -220,6 +252,40 @@ export function recycleBinMatcher(): (name: string) => boolean {
 export function serverFoldersIn(name: string): string[] {
   if (!serverFolders.some((one) => name.includes(one))) return [];
   return foldersAbove(`${name}.`).filter((one) => serverFolders.includes(lastSegment(bare(one))));
+}
+
+function groupsIn(files: ReadonlyMap<string, readonly string[]>, folder: string): PatternGroup[] {
+  const own = files.get(folder) ?? [];
+  if (own.length === 0) return [];
+  const deeper = [...files].filter(([other]) => other !== folder && other.startsWith(folder))
+    .flatMap(([other, patterns]) =>
+      patterns.filter(isException).map((one) => below(other.slice(folder.length), one))
+    );
+  const all = [...own, ...deeper];
+  const exceptions = [...all.entries()].filter(([, one]) => isException(one));
+  if (own.length * exceptions.length > pairsMax) return [all];
+  return own.flatMap((pattern, at) => {
+    if (isException(pattern)) return [];
+    const later = exceptions.filter(([place]) => place > at).map(([, one]) => one);
+    return [[pattern, ...later.filter((one) => mayOverride(one, { pattern }))]];
+  });
+}
+
+/** False only if the exception ends in a literal name that the pattern's end cannot match. */
+function mayOverride(exception: string, { pattern }: { readonly pattern: string }): boolean {
+  const [name = "", end = ""] = [exception.slice(1), pattern].map((one) =>
+    lastSegment(bare(one.trimEnd()))
+  );
+  return /^\.*$|[*?[\\]/.test(name) || /[\]\\]/.test(end) ||
+    matcherOf([`/${end}`]).ignores(name);
+}
+
+function isException(pattern: string): boolean {
+  return pattern.startsWith("!");
+}
+
+function isSingle(group: PatternGroup): boolean {
+  return group.length === 1;
 }
 
 function excludeLineOf(exclude: Exclusion): PatternLine {

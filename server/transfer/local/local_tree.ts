@@ -60,7 +60,7 @@ export function readTree(
     if (found.some(({ name }) => name === ignoreFileName)) addIgnoreFile(rules, { folder, above });
     for (const { name } of found) rejectIfMisnamed(rules, { above, name });
     if (found.some(({ name }) => name === unsentListName)) {
-      unsent.push({ folder, above, names: readUnsent(folder) });
+      unsent.push({ folder, above, ...readUnsent(folder) });
     }
     const wanted = found.filter(({ name }) =>
       within.some((one) =>

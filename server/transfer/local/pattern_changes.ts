@@ -1,6 +1,7 @@
 // Fills and shortens the lists of unsent_list.ts, for `sync` and `download`. A name enters a list
 // before the patterns may change. It leaves when a pattern matches it again. It stays if its file
-// is deleted, because a build or an editor may write that file again.
+// is deleted, because a build or an editor may write that file again. A pattern enters at the same
+// time, and leaves once the ignore files are seen to have it still.
 
 import { basename, dirname, join, resolve } from "node:path";
 import { bare, foldersAbove, isFolder, topOf } from "../../../shared/sync/sides.ts";
@@ -12,10 +13,18 @@ import {
   ignoreFileName,
   type IgnoreRules,
   ignoreRulesOf,
+  weakenedGroups,
 } from "./ignore_rules.ts";
-import { changedMeanwhile, entryAt, infoAt, type LocalEntry, reasonOf } from "./local_entry.ts";
+import {
+  changedMeanwhile,
+  entryAt,
+  infoAt,
+  isAbsence,
+  type LocalEntry,
+  reasonOf,
+} from "./local_entry.ts";
 import { type LeftOut, readTree } from "./local_tree.ts";
-import { readUnsent, type UnsentList, writeUnsent } from "./unsent_list.ts";
+import { extendUnsent, type UnsentList, writeUnsent } from "./unsent_list.ts";
 
 /** Linux follows no more links in a row. */
 const linksMax = 40;
@@ -92,9 +101,7 @@ function listOnce(
   const write = (above: string, some: readonly string[]) => {
     const path = paths.get(above) ?? root;
     try {
-      const listed = new Set(readUnsent(path));
-      const all = listed.union(new Set(some.map((name) => name.slice(above.length))));
-      if (all.size > listed.size) writeUnsent(path, [...all]);
+      extendUnsent(path, { names: some.map((name) => name.slice(above.length)) });
     } catch (error) {
       if (above === "") throw error;
       write(parentOf(above), some);
@@ -102,6 +109,16 @@ function listOnce(
   };
   // In its own folder's list, a name stays covered when that folder is moved or uploaded alone.
   for (const [above, some] of Map.groupBy(names, parentOf)) write(above, some);
+  for (const [above, path] of paths) {
+    const patterns = (earlierRules ?? rules).groupsOf(above);
+    if (patterns.length === 0 || above !== "" && excluded.ignores(above)) continue;
+    try {
+      extendUnsent(path, { patterns });
+    } catch (error) {
+      // Neither can the ignore file of a read-only or vanished folder be replaced.
+      if (!(error instanceof Deno.errors.PermissionDenied) && !isAbsence(error)) throw error;
+    }
+  }
   const scanned = entries.filter(({ inner }) => isFolder(inner) && inner !== "/");
   // Ignore inode numbers on disks without creation times: they can change without a move.
   const idOf = (entry?: LocalEntry) => entry && `${entry.born && entry.inode} ${entry.born}`;
@@ -110,7 +127,7 @@ function listOnce(
 }
 
 /**
- * Drops the names that need no line any more. `held` names are out of sight, and keep theirs.
+ * Drops the names and patterns that need no line any more. `held` names are out of sight, and keep theirs.
  * `released` names lose theirs. So do those `inPool` once the local file is gone.
  * @returns warnings about lists that cannot be written
  */
@@ -133,7 +150,7 @@ export function shortenLists(
   const unseen = new Set([...held.keys(), ...left.map(({ inner }) => inner)]);
   const mayReturn = (name: string) =>
     !inPool?.has(name) && !rules.lists(name) && !rules.lists(`${name}/`);
-  return unsent.flatMap(({ folder, above, names }) => {
+  return unsent.flatMap(({ folder, above, names, patterns: former }) => {
     const isThere = (name: string) =>
       [name, name.normalize("NFD")].some((form) => infoAt(join(folder, form)) !== undefined);
     try {
@@ -141,7 +158,11 @@ export function shortenLists(
         !released?.has(above + name) && !topOf(above + name, ignored) &&
         (topOf(above + name, unseen) || mayReturn(above + name) || isThere(name))
       );
-      if (needed.length < names.length || needed.length === 0) writeUnsent(folder, needed);
+      const patterns = weakenedGroups(former, { current: rules.groupsOf(above) });
+      const count = needed.length + patterns.length;
+      if (count < names.length + former.length || count === 0) {
+        writeUnsent(folder, { names: needed, patterns });
+      }
       return [];
     } catch (error) {
       return [`cannot update the list of unsent files in ${folder}: ${reasonOf(error)}`];

@@ -29,8 +29,13 @@ import {
   subfolderRules,
 } from "../../../transfer/local/ignore_rules.ts";
 import { entryOf, infoAt, reasonOf } from "../../../transfer/local/local_entry.ts";
-import { addIgnoreFile, readTree, rejectIfMisnamed } from "../../../transfer/local/local_tree.ts";
-import { whyUnsent } from "../../../transfer/local/unsent_list.ts";
+import {
+  addIgnoreFile,
+  type LocalTree,
+  readTree,
+  rejectIfMisnamed,
+} from "../../../transfer/local/local_tree.ts";
+import { formerPatternFinder, whyUnsent } from "../../../transfer/local/unsent_list.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
 import { preparePassphrase } from "../../../transfer/passphrase_upload.ts";
 import { warnOfPlaintext } from "../../../transfer/plaintext_versions.ts";
@@ -271,16 +276,10 @@ function collectFolder(
   const skipsBins = !command.args.flags.has("include-trash");
   const own = uploadRules(command, path);
   const rules = outer ? subfolderRules(outer, { folder: `${name.normalize("NFC")}/`, own }) : own;
-  const { entries, left, unsent } = readTree(path, rules);
+  const tree = readTree(path, rules);
+  const { entries, left } = tree;
   for (const line of rules.warnings.splice(0)) command.terminal.warn(line);
-  const withheld = new Set(unsent.flatMap(({ above, names }) => names.map((each) => above + each)));
-  const present = new Set(
-    [...entries, ...left].flatMap(({ inner }) => topOf(inner, withheld) ?? []),
-  );
-  for (const list of unsent) {
-    const names = list.names.map((each) => list.above + each).filter((each) => present.has(each));
-    if (names.length > 0) command.terminal.warn(`not sent: ${someOf(names)}: ${whyUnsent(list)}`);
-  }
+  const withheld = withheldIn(command, tree);
   const isWanted = ({ inner }: { readonly inner: string }) => topOf(inner, withheld) === undefined;
   const all = [...entries, ...left.filter(({ kind }) => kind !== "ignored")];
   const nameOf = ({ inner }: { readonly inner: string }) => `${name}/${inner === "/" ? "" : inner}`;
@@ -319,6 +318,27 @@ function collectFolder(
     .map(({ inner }) => `${inner}/`).filter(isBin)
     .map((inner) => nameOf({ inner }));
   return { sources, skipped, bins, refused };
+}
+
+/** The files and folders that the lists of a tree keep out of the pool. It warns of them. */
+function withheldIn(command: Command, { entries, left, unsent }: LocalTree): Set<string> {
+  const withheld = new Set(unsent.flatMap(({ above, names }) => names.map((each) => above + each)));
+  const present = new Set(
+    [...entries, ...left].flatMap(({ inner }) => topOf(inner, withheld) ?? []),
+  );
+  const findPattern = formerPatternFinder(unsent);
+  const matched = entries.flatMap(({ inner }) =>
+    topOf(inner, withheld) === undefined ? findPattern(inner) ?? [] : []
+  );
+  for (const { top } of matched) withheld.add(top);
+  for (const list of unsent) {
+    const names = [
+      ...list.names.map((each) => list.above + each).filter((each) => present.has(each)),
+      ...new Set(matched.filter((one) => one.list === list).map(({ top }) => top)),
+    ];
+    if (names.length > 0) command.terminal.warn(`not sent: ${someOf(names)}: ${whyUnsent(list)}`);
+  }
+  return withheld;
 }
 
 /** Refuses two files with the same name in the pool, because the second would replace the first. */

@@ -82,6 +82,51 @@ for (const [what, [begin, act]] of Object.entries(changes)) {
     }));
 }
 
+for (const [what, [begin, act]] of Object.entries(changes).slice(2, -1)) {
+  Deno.test(`sync sends no new matching file after another computer ${what}`, () =>
+    withSecrets(begin, async (bench) => {
+      const { two, run } = bench;
+      change(two, "app/.env", undefined);
+      Deno.removeSync(join(two, "app/modules"), { recursive: true });
+      act(bench);
+      await syncBoth(bench);
+      for (const [name, text] of Object.entries(secrets)) change(two, name, text);
+      for (const command of ["sync --once two shared", "upload -r two"]) {
+        const { complaints } = await run(...command.split(" "));
+        assert.match(complaints, /not sent: app\/.env, app\/modules.*\.skyring-unsent/);
+      }
+      assertKept(bench);
+    }));
+}
+
+Deno.test("a removed pattern withholds only what it ignored, until its line is deleted", () =>
+  withSecrets((one) => change(one, "app/.skyringignore", `${patterns}*.log\n!a.log\n`), async (
+    bench,
+  ) => {
+    const { one, two } = bench;
+    const logs = () => Object.entries(textsOf(one)).filter(([name]) => name.endsWith(".log"));
+    change(one, "app/.skyringignore", `${patterns}!unrelated\n`);
+    change(one, "app/b.log", "theirs");
+    await syncBoth(bench);
+    const list = textsOf(two)["app/.skyring-unsent"] ?? "";
+    assert.deepEqual(list.match(/^[^#\n].*/gm), [`pattern ["*.log","!a.log"]`]);
+    for (const name of ["a.log", "b.log", "c.log"]) change(two, `app/${name}`, "mine");
+    await syncBoth(bench);
+    assert.deepEqual(logs(), [["app/a.log", "mine"], ["app/b.log", "mine"]]);
+    change(two, "app/.skyring-unsent", list.replace(/^pattern.*/m, ""));
+    await syncBoth(bench);
+    assert.equal(logs().length, 3);
+  }));
+
+Deno.test("a deleted folder does not stay for its former patterns", () =>
+  withSecrets(inApp, async (bench) => {
+    change(bench.one, "lib/.skyringignore", "*.log\n");
+    await syncBoth(bench);
+    Deno.removeSync(join(bench.one, "lib"), { recursive: true });
+    await syncBoth(bench);
+    assert.throws(() => Deno.statSync(join(bench.two, "lib")), Deno.errors.NotFound);
+  }));
+
 Deno.test("unsent files stay so when their folder moves here, until their line is deleted", () =>
   withSecrets(inApp, async (bench) => {
     const { one, two } = bench;
@@ -92,7 +137,7 @@ Deno.test("unsent files stay so when their folder moves here, until their line i
     await syncBoth(bench);
     assertKept(bench);
     const list = textsOf(two)["old/.skyring-unsent"] ?? "";
-    change(two, "old/.skyring-unsent", list.replace("/.env\n", "").replaceAll("\n", "\r\n"));
+    change(two, "old/.skyring-unsent", list.replace(/^.*\.env.*\n/gm, "").replaceAll("\n", "\r\n"));
     await syncBoth(bench);
     assert.deepEqual(Object.keys(textsOf(join(one, "old"))), [".env"]);
   }));
@@ -121,7 +166,8 @@ Deno.test("unsent files stay so when they are deleted and written again", () =>
     change(two, "app/.skyringignore", "modules/\n");
     await syncBoth(bench);
     assert.equal(textsOf(one)["app/.env"], "edited");
-    assert.equal(textsOf(two)["app/.skyring-unsent"], undefined);
+    const list = textsOf(two)["app/.skyring-unsent"] ?? "";
+    assert.deepEqual(list.match(/^[^#\n].*/gm), [`pattern [".env"]`]);
   }));
 
 Deno.test("sync keeps no list while patterns match, and sends what this computer takes back", () =>
