@@ -18,6 +18,12 @@ export function readPassphrase(): string {
   throw misuse("Cannot use an empty passphrase");
 }
 
+/** Asks again for a passphrase that was typed. @throws {CliFailure} usage, if the two differ */
+export function confirmPassphrase(): void {
+  if (Deno.env.get(environmentName) || askHidden("Repeat the passphrase: ") === known) return;
+  throw misuse("Cannot upload: the passphrases differ");
+}
+
 /** Who can read the pushed files; undefined without --encrypt. @throws {CliFailure} usage */
 export function encryptionOf(
   { args: { flags }, userFolder }: Pick<

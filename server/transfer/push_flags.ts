@@ -17,7 +17,7 @@ export const partSizeFlags = {
 export const pushFlags = {
   "-r, --recursive": "uploads folders",
   "--as NAME": "stores the file or folder under this name",
-  "--force": "overwrites differing files without asking",
+  "--force": "overwrites differing files, and encrypts, without asking",
   "--skip-existing": "skips files that already exist in the pool with different content",
   "--replicas N": "keeps this many copies instead of the pool's default",
   "--code K+M": "overrides the storage policy with this erasure code; `none` stores copies",

@@ -2,7 +2,6 @@
 // it. It asks before it replaces a different file.
 
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
-import { kindOf } from "../../shared/files/file_attributes.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
@@ -34,10 +33,10 @@ export interface PushPlan {
   readonly same: number;
   /** Files that stay as they are in the pool, although the local ones differ. */
   readonly kept: readonly string[];
-  /** The pool's files that the tasks overwrite, each with the local file's size. */
-  readonly replaced: readonly { readonly file: KnownFile; readonly size: number }[];
-  /** Of the files that the pool has under these names, the one that was stored last. */
-  readonly newest: KnownFile | undefined;
+  /** The pool's files that the tasks overwrite. */
+  readonly replaced: readonly KnownFile[];
+  /** The files that the pool has under the names of the sources. */
+  readonly found: readonly KnownFile[];
 }
 
 const hashedAtOnce = 4;
@@ -95,14 +94,10 @@ export async function planPush(
     tasks: sources.flatMap((source) => tasks.get(source) ?? []),
     same,
     kept: replaces ? [] : others.map(({ name }) => name),
-    replaced: sources.flatMap((source) => {
-      const [task, file] = [tasks.get(source), known.get(source.name)];
-      return task && file ? [{ file, size: task.size }] : [];
-    }),
-    newest: found.filter((file) => kindOf(file) === "file").reduce<KnownFile | undefined>(
-      (newest, file) => newest && newest.modifiedAt > file.modifiedAt ? newest : file,
-      undefined,
-    ),
+    // With --no-overwrite, the tasks for existing names fail.
+    replaced: flags.has("no-overwrite") ? [] : sources.filter((source) => tasks.has(source))
+      .flatMap(({ name }) => known.get(name) ?? []),
+    found,
   };
 }
 

@@ -82,6 +82,14 @@ simulatedTest(
       const second = await run("upload -r --encrypt --skip-existing --as other more");
       assert.match(second.text, /does not decrypt other\/0; confirm with --force/);
       await assert.rejects(client.files.info("other/new"), { code: "not_found" });
+      for (const name of ["0-empty", "0-plain"]) {
+        await client.files.put(`other/${name}`, name.replace("0-empty", ""));
+      }
+      for (const words of ["--as other/new more/new", "-r --as other/a/b more"]) {
+        const added = await run(`upload --encrypt ${words}`);
+        assert.match(added.text, /does not decrypt other\/0; confirm with --force/);
+      }
+      assert.equal(await cost("upload --encrypt --as slow/new more/new"), 2);
       assert.equal(await cost("upload -r --encrypt --force --as other more"), 2);
       assert.match((await run("upload -r --key-pair in")).text, /requires --encrypt/);
     } finally {

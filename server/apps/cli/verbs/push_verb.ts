@@ -38,7 +38,7 @@ import {
 import { formerPatternFinder, whyUnsent } from "../../../transfer/local/unsent_list.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
 import { preparePassphrase } from "../../../transfer/passphrase_upload.ts";
-import { warnOfPlaintext } from "../../../transfer/plaintext_versions.ts";
+import { confirmPlaintextVersions } from "../../../transfer/plaintext_versions.ts";
 import { pushLatest, type PushOptions, statLocal } from "../../../transfer/push_file.ts";
 import { planPush, type PushPlan, type Source, type Task } from "../../../transfer/push_plan.ts";
 import { someOf } from "../../../command/question.ts";
@@ -70,7 +70,7 @@ async function push(command: Command<PushFlags>): Promise<void> {
   const { tasks } = plan;
   if (encrypt !== undefined) {
     await preparePassphrase(command, { encrypt, plan });
-    await warnOfPlaintext(command, plan);
+    await confirmPlaintextVersions(command, plan);
   }
   const total = sources.some(({ local }) => local === undefined)
     ? undefined

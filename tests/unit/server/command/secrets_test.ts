@@ -49,7 +49,25 @@ Deno.test("push --encrypt stores nothing for a file without keys, and obeys new 
   });
 });
 
-Deno.test("upload --encrypt warns if it leaves an unencrypted earlier version", () =>
+Deno.test("upload --encrypt needs consent to leave an unencrypted earlier version", () =>
+  withVerbs(async ({ folder, pool, answers, run }) => {
+    const encrypt = () => run("upload", "-r", "--encrypt", "--to", recipient, "dir");
+    for (let at = 0; at < 20; at++) change(folder, `dir/${at}`, `file ${at}`);
+    await encrypt();
+    await run("upload", "--force", "--as", "dir/9", "dir/9");
+    for (let at = 0; at < 21; at++) change(folder, `dir/${at}`, `edited file ${at}`);
+    const cids = () => [...pool.files().values()].map(({ cid }) => cid);
+    const before = cids();
+    await assert.rejects(encrypt(), /such as dir\/9, .* "Space" page.*confirm with --force/);
+    answers.push("y", "n");
+    await assert.rejects(encrypt(), /Cannot upload/);
+    assert.deepEqual(cids(), before);
+    answers.push("y", "y");
+    assert.match((await encrypt()).complaints, /purge/);
+    assert.equal(cids().length, 21);
+  }));
+
+Deno.test("upload --encrypt --force warns if it leaves an unencrypted earlier version", () =>
   withVerbs(async ({ folder, run }) => {
     const encrypt = async (...words: string[]) =>
       (await run("upload", "-r", "--force", "--encrypt", "--to", recipient, ...words)).complaints;
