@@ -6,6 +6,7 @@ import {
   doubtAbout,
   droppedOldRuns,
   droppedRuns,
+  firstRuns,
   type KeepRule,
   type KeptRun,
   type MinAge,
@@ -28,7 +29,7 @@ import { mergeIndexes } from "./packs/merged_indexes.ts";
 interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
   readonly keep: KeepRule;
   readonly minAge?: MinAge | undefined;
-  /** Whether to prune even if runs are damaged or the pool has shrunk. */
+  /** Whether to prune even if runs are damaged or the pool has shrunk, and by the rule alone. */
   readonly isForced?: boolean;
   /** Whether this prune is the last step of a backup run. */
   readonly followsRun?: boolean;
@@ -36,6 +37,11 @@ interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
   readonly repeatedRun?: number | undefined;
   /** The latest of all known clocks. */
   readonly now: number;
+}
+
+interface ListedRun extends KeptRun {
+  /** Whether another access key may have written it. */
+  readonly isForeign: boolean;
 }
 
 /** A prune that must wait until a hold is released. The backup itself needs no attention. */
@@ -57,7 +63,9 @@ export async function pruneBackup(
   if (all.length === 0) throw refusal("it has no finished run");
   const dated = runsUpTo(backup.runs, now);
   const runs = all.filter(({ at }) => dated.includes(at) && at !== request.repeatedRun);
-  const dropped = minAge ? droppedOldRuns(runs, { keep, minAge }) : droppedRuns(runs, keep);
+  const unwanted = minAge ? droppedOldRuns(runs, { keep, minAge }) : droppedRuns(runs, keep);
+  const spared = new Set(isForced ? [] : sparedRuns(backup, { runs, keep }));
+  const dropped = unwanted.filter((at) => !spared.has(at));
   if (problems.some(({ code }) => code === "mass_change")) {
     const text = `Pruning of ${backup.name} is postponed: the pool has a hold after a mass ` +
       "change. To review and release the hold, see skyring holds";
@@ -93,6 +101,10 @@ export async function pruneBackup(
   const locked = lockedRuns === 0 ? "" : `; object lock still keeps ${lockedRuns} more${period}`;
   const freed = formatSize(Math.max(0, freedBytes));
   output.say(`pruned ${counted(count, "run")}, freed ${freed}${locked}`);
+  if (dropped.length < unwanted.length) {
+    const more = counted(unwanted.length - dropped.length, "more run");
+    output.say(`kept ${more}, the first of each period, since another access key has added runs`);
+  }
   return pruned;
 }
 
@@ -107,14 +119,29 @@ export async function updateMergedIndexes(
   });
 }
 
+/** Another access key may be an append-only one that a thief uses to displace the good runs. */
+function sparedRuns(
+  backup: PackBackup,
+  { runs, keep }: { readonly runs: readonly ListedRun[]; readonly keep: KeepRule },
+): number[] {
+  if (!runs.some(({ isForeign }) => isForeign)) return [];
+  const received = runs.map((run) => ({ ...run, localAt: localTime(backup.writtenAtOf(run.at)) }));
+  return firstRuns(received, keep);
+}
+
+function localTime(at: number): number {
+  return at - new Date(at).getTimezoneOffset() * 60_000;
+}
+
 /** A run that cannot be read counts as an incomplete one. */
-async function runsOf(backup: PackBackup): Promise<KeptRun[]> {
-  const runs: KeptRun[] = [];
+async function runsOf(backup: PackBackup): Promise<ListedRun[]> {
+  const { keyId } = backup.store;
+  const runs: ListedRun[] = [];
   for (const at of backup.runs) {
-    const totals = await unlessDamaged(backup.totalsOf(at));
-    const localAt = at - new Date(at).getTimezoneOffset() * 60_000;
-    const { files = 0, failed, pool } = totals ?? {};
-    runs.push({ at, localAt, files, pool, isComplete: failed === 0 });
+    const run = await unlessDamaged(backup.documentOf(at));
+    const { files = 0, failed, pool } = run?.totals ?? {};
+    const isForeign = keyId !== undefined && run !== undefined && run.writer !== keyId;
+    runs.push({ at, localAt: localTime(at), files, pool, isComplete: failed === 0, isForeign });
   }
   return runs;
 }

@@ -60,6 +60,22 @@ export function droppedRuns(runs: readonly KeptRun[], rule: KeepRule): number[] 
   return runs.filter((run) => !kept.has(run)).map(({ at }) => at);
 }
 
+/**
+ * The runs to keep in addition if their writer is not trusted: the first that the store received in
+ * each of the rule's periods, and for a number of runs, in as many days. A writer chooses the dates
+ * and the number of its runs, but it can displace these only as fast as the store's clock advances.
+ * @param runs with `localAt` by the store's clock
+ */
+export function firstRuns(runs: readonly KeptRun[], rule: KeepRule): number[] {
+  const sorted = runs.toSorted((a, b) => b.localAt - a.localAt || b.at - a.at);
+  return [sorted, sorted.filter(({ isComplete }) => isComplete)].flatMap((some) =>
+    Object.entries(rule).flatMap(([unit, count]) => {
+      const groups = Map.groupBy(some, periods[unit === "runs" ? "d" : unit as keyof KeepRule]);
+      return [...groups.values()].slice(0, count).flatMap((group) => group.at(-1)?.at ?? []);
+    })
+  );
+}
+
 /** The age that a run must have at the trusted time `now` before it may be dropped. */
 export interface MinAge {
   readonly ms: number;

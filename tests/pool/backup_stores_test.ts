@@ -125,7 +125,10 @@ async function tryRefusals({ ours, folder }: { ours: Operator; folder: string })
 
   const restricted = targetAt(url, { key: mock.restricted, folder });
   const warned = await run(`backup --keep 1 ${restricted}`);
-  assert.match(warned, /Cannot protect.*until a lifecycle rule.*pruned 2 runs, freed 0/s);
+  assert.match(
+    warned,
+    /Cannot protect.*until a lifecycle rule.*pruned 1 run, freed 0.*kept 1 more/s,
+  );
   await run(`backup --prune --keep 1 ${target}`);
   assert.deepEqual(await problemsOf(ours), ["backup_failed"], "the key is still too weak");
   await run(`backup --forget ${url}/pool`);

@@ -50,7 +50,7 @@ export function startCloudMock(provider: Provider): CloudMock {
     async (request) => bucket.answer(request, await request.bytes()),
   );
   const outcome = provider === "Cloudflare R2" || provider.startsWith("Google")
-    ? { code: 0, says: /pruned 2 runs/ }
+    ? { code: 0, says: /pruned 1 run.*kept 1 more run.*another access key/s }
     : {
       code: 0,
       warns: true,

@@ -78,6 +78,10 @@ export class BucketStore implements ObjectStore {
     return this.#s3.poolMark;
   }
 
+  get keyId(): string {
+    return this.#s3.keyId;
+  }
+
   async *list(prefix: string): AsyncGenerator<readonly StoredObject[]> {
     const { bucket, prefix: top } = this.#place;
     const kind = await this.#versions() === "listed" ? { versions: "" } : { "list-type": "2" };

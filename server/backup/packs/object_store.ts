@@ -59,6 +59,8 @@ export interface ObjectStore {
   readonly name: string;
   /** The poolMarkOf() of the Skyring pool that has the bucket. It is known after a listing. */
   readonly poolMark?: string | undefined;
+  /** The ID of the access key with which it is used. A folder has none. */
+  readonly keyId?: string | undefined;
   /** The objects whose names begin with this text, a page at a time. */
   list(prefix: string): AsyncIterable<readonly StoredObject[]>;
   /**

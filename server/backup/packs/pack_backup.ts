@@ -46,6 +46,7 @@ const runShape = v.object({
     pool: v.optional(v.string()),
   }),
   keys: v.optional(poolKeysShape),
+  writer: v.optional(v.string()),
   own: cids,
   records: cids,
 });
@@ -148,6 +149,11 @@ export class PackBackup implements Backup, PackPorts {
     return (await this.documentOf(at)).totals;
   }
 
+  /** When the store received a run, by its own clock. */
+  writtenAtOf(at: number): number {
+    return this.#objectOf(at).writtenAt;
+  }
+
   async open(at: number, onDamage: OnDamage): Promise<SavedRun> {
     const { keys, own, records } = await this.documentOf(at).catch((error) => {
       if (!isDamage(error)) throw error;
@@ -165,7 +171,8 @@ export class PackBackup implements Backup, PackPorts {
 
   /** Adds a run whose blocks the store has. */
   async addRun(at: number, run: RunDocument): Promise<void> {
-    this.#runs.set(at, await this.#writeDated("runs/", { at, run, store: this.store }));
+    const { store, store: { keyId: writer } } = this;
+    this.#runs.set(at, await this.#writeDated("runs/", { at, run: { ...run, writer }, store }));
     await tryRemoveAll(this.store, this.#checkpoints.splice(0));
   }
 

@@ -25,6 +25,7 @@ async function prune(
   { runs = [{ at: 1_000 }, { at: 2_000 }], ...request } = {},
 ): Promise<void> {
   using backup = new PackBackup(store, key);
+  await backup.find();
   await backup.loadIndex();
   for (const { at, ...totals } of runs) {
     await new PackRun(backup, { lock, hasContent: true }).write({
@@ -100,4 +101,28 @@ Deno.test("a prune keeps the older run if the newer one has lost the pool's own 
   const order = { dropped: [1_000], lock, isForced: false, signal: new AbortController().signal };
   await assert.rejects(prunePacks(backup, order), /would be kept is damaged/);
   assert.equal(store.names("runs/").length, 2);
+});
+
+Deno.test("runs that another access key adds cannot displace the earlier ones", async () => {
+  const hourMs = 3_600_000;
+  const morning = (day: number) => new Date(2026, 5, day, 6).getTime();
+  const good = [1, 2, 3, 4, 5].map(morning);
+  const now = morning(5) + 5 * hourMs;
+  // One run at the end of each day, and several more in the last hour.
+  const forged = [...good.map((at) => at + hourMs), ...[3, 2, 1].map((ms) => now - ms)];
+  const goodLeft = async (keyId: string, request: Parameters<typeof prune>[2]) => {
+    const store = Object.assign(new MemoryStore(), { keyId: "append-only" });
+    const runs = [...good, ...forged].map((at) => ({ at }));
+    await prune(store, [], { runs, now, keep: { runs: 99 } });
+    const names = store.names("runs/");
+    for (const [at, name] of names.entries()) store.get(name).writtenAt = good[at] ?? now;
+    store.keyId = keyId;
+    await prune(store, [], { runs: [], now, ...request });
+    return names.slice(0, good.length).flatMap((name, at) => store.has(name) ? at + 1 : []);
+  };
+  assert.deepEqual(await goodLeft("trusted", { keep: { d: 3 } }), [3, 4, 5]);
+  assert.deepEqual(await goodLeft("trusted", { keep: { runs: 2 } }), [4, 5]);
+  assert.deepEqual(await goodLeft("trusted", { keep: { mo: 1 } }), [1]);
+  assert.deepEqual(await goodLeft("trusted", { keep: { d: 3 }, isForced: true }), []);
+  assert.deepEqual(await goodLeft("append-only", { keep: { d: 3 } }), []);
 });
