@@ -2,7 +2,7 @@
 // Every overwrite and deletion has a condition, so a file that has changed meanwhile waits for the
 // next round. A local file is hashed just before it is replaced or deleted.
 
-import { basename, dirname, join, relative, sep } from "node:path";
+import { basename, dirname, relative, sep } from "node:path";
 import { undefinedIf } from "../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
@@ -22,13 +22,12 @@ import {
   entryAt,
   infoAt,
   type LocalEntry,
-  removeFiles,
   requireAsFound,
 } from "../transfer/local/local_entry.ts";
 import { setAttributes, setMode } from "../transfer/local/local_files.ts";
 import type { Claims } from "../transfer/local/part_file.ts";
 import { listIgnored } from "../transfer/local/pattern_changes.ts";
-import { readUnsent, unsentListName } from "../transfer/local/unsent_list.ts";
+import { clearIfUnused } from "../transfer/local/unsent_list.ts";
 import type { Progress } from "../command/progress.ts";
 import { pullFile, type PullOptions } from "../transfer/pull_file.ts";
 import { pushFile, pushLatest } from "../transfer/push_file.ts";
@@ -427,13 +426,8 @@ async function deleteHere(round: Round, name: string): Promise<string | undefine
   const { path } = sideOf(survey.here, name);
   if (isFolder(name)) {
     // No wait comes before this, so the folders of a turn go in their order: the innermost first.
-    const isEmpty = infoAt(path)?.isDirectory === true &&
-      [...Deno.readDirSync(path)].every((one) => one.name === unsentListName) &&
-      readUnsent(path).names.length === 0;
-    if (isEmpty && !survey.mounts.has(name)) {
-      removeFiles(join(path, unsentListName));
-      Deno.removeSync(path);
-    }
+    const isEmpty = infoAt(path)?.isDirectory === true && clearIfUnused(path);
+    if (isEmpty && !survey.mounts.has(name)) Deno.removeSync(path);
     return common.delete(name) && isEmpty ? `deleted ${name} locally` : undefined;
   }
   // A list may lack a name after a crash of the pool. "Not found" needs a majority.

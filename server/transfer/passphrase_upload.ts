@@ -22,8 +22,8 @@ const listedMax = 1_000;
 const samplesMax = 16;
 
 /**
- * Suggests a key pair for a long upload. Checks the passphrase against the destination's last encrypted
- * file, which also unlocks that file's key pair. A new passphrase must be typed twice.
+ * Suggests a key pair for a long upload. Checks the passphrase against the destination's last
+ * encrypted file, which also unlocks that file's key pair. A new passphrase must be typed twice.
  * @throws {CliFailure} if the passphrase differs from that file's, and nobody consents
  */
 export async function preparePassphrase(
@@ -33,7 +33,7 @@ export async function preparePassphrase(
     readonly plan: PushPlan;
   },
 ): Promise<void> {
-  const { client, terminal, args: { flags } } = command;
+  const { terminal, args: { flags } } = command;
   if (!("passphrase" in encrypt) || tasks.length === 0) return;
   const expectedMs = tasks.length * derivationMs;
   if (!encrypt.keyPair && expectedMs > unmentionedMsMax) {
@@ -80,7 +80,7 @@ async function findSample(
   return sample;
 }
 
-/** The first files in a folder, and with `isDeep` in its subfolders. None if it cannot be listed. */
+/** The first files of a folder, and with `isDeep` of its subfolders, if it can be listed. */
 async function listSome(
   { client }: Command,
   { folder, isDeep }: { readonly folder: string; readonly isDeep: boolean },

@@ -79,10 +79,10 @@ export async function assertConforms(
   assert.deepEqual(await problemsOf(ours), []);
 
   const { code, says, warns, onlyAdds, ...key } = bucket.restricted;
-  assert.match(await run(`backup --keep 1 ${targetAt(bucket.url, { key, folder })}`, code), says);
+  assert.match(await run(`backup --keep 1y ${targetAt(bucket.url, { key, folder })}`, code), says);
   assert.deepEqual(await problemsOf(ours), code === 0 && !warns ? [] : ["backup_failed"]);
   if (onlyAdds) {
-    assert.match(await run(`backup --prune --keep 1 ${target}`), /another access key/);
+    assert.match(await run(`backup --prune --keep 1y ${target}`), /another access key/);
     assert.deepEqual(await problemsOf(ours), [], "a prune clears the warning about a failed one");
   }
   const wrong = targetAt(bucket.url, { key: { ...key, secret: "0".repeat(64) }, folder });

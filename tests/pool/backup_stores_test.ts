@@ -124,7 +124,7 @@ async function tryRefusals({ ours, folder }: { ours: Operator; folder: string })
   state.isArchived = false;
 
   const restricted = targetAt(url, { key: mock.restricted, folder });
-  const warned = await run(`backup --keep 1 ${restricted}`);
+  const warned = await run(`backup --keep 1y ${restricted}`);
   assert.match(
     warned,
     /Cannot protect.*until a lifecycle rule.*pruned 1 run, freed 0.*kept 1 more/s,

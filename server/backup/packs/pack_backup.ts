@@ -172,7 +172,11 @@ export class PackBackup implements Backup, PackPorts {
   /** Adds a run whose blocks the store has. */
   async addRun(at: number, run: RunDocument): Promise<void> {
     const { store, store: { keyId: writer } } = this;
-    this.#runs.set(at, await this.#writeDated("runs/", { at, run: { ...run, writer }, store }));
+    const added = await this.#writeDated("runs/", { at, run: { ...run, writer }, store });
+    // A response is dated in whole seconds, so it could seem older than a listed run.
+    const writtenAt = this.#runs.values()
+      .reduce((latest, one) => Math.max(latest, one.writtenAt), added.writtenAt);
+    this.#runs.set(at, { ...added, writtenAt });
     await tryRemoveAll(this.store, this.#checkpoints.splice(0));
   }
 

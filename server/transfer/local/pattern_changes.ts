@@ -127,7 +127,7 @@ function listOnce(
 }
 
 /**
- * Drops the names and patterns that need no line any more. `held` names are out of sight, and keep theirs.
+ * Drops the lines that are no longer needed. `held` names are out of sight, and keep theirs.
  * `released` names lose theirs. So do those `inPool` once the local file is gone.
  * @returns warnings about lists that cannot be written
  */

@@ -63,6 +63,14 @@ export function extendUnsent(folder: string, { names = [], patterns = [] }: Part
   if (linesOf(all).size > linesOf(old).size) writeUnsent(folder, all);
 }
 
+/** Removes a list without names from a folder that has nothing else. @returns if it is empty now */
+export function clearIfUnused(folder: string): boolean {
+  const isUnused = [...Deno.readDirSync(folder)].every(({ name }) => name === unsentListName) &&
+    readUnsent(folder).names.length === 0;
+  if (isUnused) removeFiles(join(folder, unsentListName));
+  return isUnused;
+}
+
 /**
  * Makes a function that finds a list whose patterns match a name. `top` is the name itself, or the
  * outermost of its folders that matches.
