@@ -11,6 +11,7 @@ import { pathFor } from "../../web/client/api_call.ts";
 import { bodyOf } from "../../web/client/sent_body.ts";
 import { blocksOf } from "../engine/blocks/dag_blocks.ts";
 import { type BlockSource, isDamage } from "../engine/upkeep/rescue/backup_port.ts";
+import { freeBehind } from "../platform/net/socket_buffers.ts";
 import type { Semaphore } from "../platform/work/semaphore.ts";
 import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
 import { codecOf } from "../../shared/blocks/cid.ts";
@@ -113,6 +114,7 @@ export class BlockSender {
     const body = bodyOf({ size, stream: () => ReadableStream.from(withSmallJoined(pieces)) });
     const path = `${pathFor(blockApi.storeCar)}?${form}`;
     await (await client.request("POST", path, { body, isRepeatable: true })).arrayBuffer();
+    pieces.forEach(freeBehind);
     progress.add(car.bytes);
   }
 }

@@ -13,6 +13,7 @@ import { DagWalk, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import { matches } from "../../engine/blocks/store/verified_store.ts";
 import { type BlockSource, unlessDamaged } from "../../engine/upkeep/rescue/backup_port.ts";
 import type { ContentPart } from "../../engine/upkeep/rescue/found_blocks.ts";
+import { adoptPiece, discardPiece } from "../../platform/net/socket_buffers.ts";
 import { Batches } from "../../platform/work/batches.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { type BackupKey, unseal } from "./backup_key.ts";
@@ -118,10 +119,13 @@ export class PackReader implements BlockSource {
 
   /** Copies of one pack. @returns the sound ones by their offsets */
   async #readBatch(copies: readonly Copy[]): Promise<ReadonlyMap<number, Uint8Array>> {
-    const distinct = [...new Map(copies.map((copy) => [copy.offset, copy])).values()];
+    const requests = Map.groupBy(copies, ({ offset }) => offset);
+    const distinct = [...requests.values()].flatMap((same) => same.slice(-1));
     const spans = spansOf(distinct, { gapBytesMax, bytesMax: requestBytesMax });
     const found = new Map<number, Uint8Array>();
     await Promise.all(spans.map((span) => this.#readSpan(span, found)));
+    // A block with only one reader may be freed by it, which saves full garbage collections.
+    for (const [offset, bytes] of found) if (requests.get(offset)?.length === 1) adoptPiece(bytes);
     return found;
   }
 
@@ -144,5 +148,6 @@ export class PackReader implements BlockSource {
         index.markBad(copy);
       }
     }
+    if (read !== undefined) discardPiece(read.bytes);
   }
 }

@@ -11,7 +11,7 @@ import { KiB } from "../../../shared/base/limits.ts";
 const adoptedBytesMin = 16 * KiB;
 const adopted = new WeakSet<ArrayBufferLike>();
 
-/** Lets freeBehind() free the buffer of a piece that has just come from a socket. @throws never */
+/** Lets freeBehind() free the buffer of a new piece that has one reader. @throws never */
 export function adoptPiece({ buffer, length }: Uint8Array): void {
   if (length >= adoptedBytesMin && length === buffer.byteLength) adopted.add(buffer);
 }
