@@ -4,10 +4,12 @@
 // Source: Deno, ext/node/ops/tls_wrap.rs, read_stop()
 
 import type { Socket } from "node:net";
+import { discardPiece } from "./socket_buffers.ts";
 
 interface Handle {
   readStart(): number;
   readStop(): number;
+  onread(buffer?: unknown, ...rest: unknown[]): unknown;
   /** The TCP connection below a TLS handle. */
   readonly _nativeTcpHandle?: Handle;
 }
@@ -18,6 +20,13 @@ export function addBackpressure(socket: Socket): void {
   const tcp = tls?._nativeTcpHandle;
   if (tls === undefined || tcp === undefined || Object.hasOwn(tls, "readStop")) return;
   const { readStart, readStop } = tls;
+  const { onread } = tcp;
+  // TLS copies the ciphertext. Left to the garbage collector, it would force full collections.
+  tcp.onread = (buffer, ...rest) => {
+    const result = onread.call(tcp, buffer, ...rest);
+    if (buffer instanceof ArrayBuffer) discardPiece(new Uint8Array(buffer));
+    return result;
+  };
   let isStopped = false;
   tls.readStop = () => {
     isStopped = true;

@@ -7,8 +7,9 @@
 //
 //   (local header, blocks, data descriptor) for each file, central directory, end records
 
+import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
-import { joined, utf8Of } from "../../../../shared/base/bytes.ts";
+import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { kindOf, modeOf } from "../../../../shared/files/file_attributes.ts";
 
 /** A file of the archive; a slash ends the name of a folder. `changedAt` in ms since the epoch. */
@@ -26,6 +27,8 @@ interface Placed<Entry extends ZipEntry = ZipEntry> {
   readonly offset: number;
   /** Bytes of its blocks. */
   readonly packed: number;
+  /** The offset after its descriptor. */
+  readonly end: number;
 }
 
 /** A little-endian number: its width in bytes, and its value. */
@@ -51,9 +54,9 @@ export function zipLength(entries: readonly ZipEntry[]): number {
   for (const one of layOut(entries)) {
     count++;
     size += directoryFixedBytes + one.name.length + widthOf(directoryExtra(one));
-    end = endOf(one);
+    end = one.end;
   }
-  return end + size + endRecords({ count, size, end }).length;
+  return end + size + widthOf(endFields({ count, size, end }));
 }
 
 /**
@@ -64,37 +67,63 @@ export async function* zipOf<Entry extends ZipEntry>(
   read: (entry: Entry) => AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const crcs: number[] = [];
-  let gathered: Uint8Array[] = [];
-  let gatheredBytes = 0;
-  const gather = (part: Uint8Array): void => {
-    gathered.push(part);
-    gatheredBytes += part.length;
-  };
-  const flush = (): Uint8Array => {
-    const piece = joined(gathered);
-    [gathered, gatheredBytes] = [[], 0];
-    return piece;
-  };
+  const gathered = new Gathered();
   for (const one of layOut(entries)) {
     const { size } = one.entry;
-    localHeader(one).forEach(gather);
+    addLocalHeader(gathered, one);
     let [crc, at] = [0, 0];
     for await (const piece of size === 0 ? [] : read(one.entry)) {
       crc = crc32(piece, crc);
       const parts = inBlocks(piece, { at, size });
-      if (size < gatheredBytesMin) parts.forEach(gather);
-      else yield* at === 0 ? [flush(), ...parts] : parts;
+      if (size < gatheredBytesMin) parts.forEach((part) => gathered.addBytes(part));
+      else yield* at === 0 ? [gathered.take(), ...parts] : parts;
       at += piece.length;
     }
-    if (size > 0) gather(record(...descriptorFields(one, crc)));
+    if (size > 0) gathered.add(descriptorFields(one, crc));
     crcs.push(crc);
-    if (gatheredBytes >= gatheredBytesMin) yield flush();
+    if (gathered.length >= gatheredBytesMin) yield gathered.take();
   }
-  for (const part of directory(entries, crcs)) {
-    gather(part);
-    if (gatheredBytes >= gatheredBytesMin) yield flush();
+  let [count, size, end] = [0, 0, 0];
+  for (const one of layOut(entries)) {
+    const before = gathered.length;
+    addDirectoryEntry(gathered, one, crcs[count++] ?? 0);
+    size += gathered.length - before;
+    end = one.end;
+    if (gathered.length >= gatheredBytesMin) yield gathered.take();
   }
-  if (gatheredBytes > 0) yield flush();
+  gathered.add(endFields({ count, size, end }));
+  yield gathered.take();
+}
+
+/** Small files and records that await their write. They need no array of their own. */
+class Gathered {
+  length = 0;
+  #buffer: Uint8Array = new Uint8Array(0);
+
+  add(fields: readonly Field[]): void {
+    this.#reserve(widthOf(fields));
+    this.length = writeFields(this.#buffer, this.length, fields);
+  }
+
+  addBytes(bytes: Uint8Array): void {
+    this.#reserve(bytes.length);
+    this.#buffer.set(bytes, this.length);
+    this.length += bytes.length;
+  }
+
+  /** Removes all bytes. The rest of the buffer stays in use. */
+  take(): Uint8Array {
+    const bytes = this.#buffer.subarray(0, this.length);
+    [this.#buffer, this.length] = [this.#buffer.subarray(this.length), 0];
+    return bytes;
+  }
+
+  #reserve(bytes: number): void {
+    if (this.length + bytes <= this.#buffer.length) return;
+    const larger = Buffer.allocUnsafeSlow(this.length + bytes + 1.5 * gatheredBytesMin);
+    larger.set(this.#buffer.subarray(0, this.length));
+    this.#buffer = larger;
+  }
 }
 
 /** Places one entry at a time, so that a download does not keep a second list of its files. */
@@ -104,9 +133,9 @@ function* layOut<Entry extends ZipEntry>(entries: readonly Entry[]): Generator<P
     const name = utf8Of(safeName(entry.name));
     if (name.length === 0) continue; // the folder that the archive itself stands for
     const packed = entry.size + blockHeadBytes * Math.ceil(entry.size / most16);
-    const one = { entry, name, offset: end, packed };
+    const one = { entry, name, offset: end, packed, end };
+    end = one.end = endOf(one);
     yield one;
-    end = endOf(one);
   }
 }
 
@@ -145,11 +174,16 @@ function widthOf(fields: readonly Field[]): number {
 
 function record(...fields: readonly Field[]): Uint8Array {
   const bytes = new Uint8Array(widthOf(fields));
-  let at = 0;
+  writeFields(bytes, 0, fields);
+  return bytes;
+}
+
+/** @returns the offset after the fields */
+function writeFields(bytes: Uint8Array, at: number, fields: readonly Field[]): number {
   for (let { 0: width, 1: value } of fields) {
     for (; width > 0; width--, value = Math.floor(value / 256)) bytes[at++] = value % 256;
   }
-  return bytes;
+  return at;
 }
 
 /** What both headers of an entry have: version, flags, method, and the time of MS-DOS. */
@@ -184,12 +218,14 @@ function directoryExtra({ entry, offset, packed }: Placed): Field[] {
   return extraOf(entry, offset >= most32 ? [...sizes, offset] : sizes);
 }
 
-function localHeader(one: Placed): Uint8Array[] {
+function addLocalHeader(to: Gathered, one: Placed): void {
   const { entry, name, packed } = one;
   const unknown = packed >= most32 ? most32 : 0;
-  const extra = record(...localExtra(one));
-  const lengths = record([4, 0], [4, unknown], [4, unknown], [2, name.length], [2, extra.length]);
-  return [record([4, 0x04034b50], ...commonFields(entry)), lengths, name, extra];
+  const extra = localExtra(one);
+  to.add([[4, 0x04034b50], ...commonFields(entry)]);
+  to.add([[4, 0], [4, unknown], [4, unknown], [2, name.length], [2, widthOf(extra)]]);
+  to.addBytes(name);
+  to.add(extra);
 }
 
 function descriptorFields({ entry, packed }: Placed, crc: number): Field[] {
@@ -197,20 +233,18 @@ function descriptorFields({ entry, packed }: Placed, crc: number): Field[] {
   return [[4, 0x08074b50], [4, crc], [width, packed], [width, entry.size]];
 }
 
-function directoryEntry(one: Placed, crc: number): Uint8Array[] {
+function addDirectoryEntry(to: Gathered, one: Placed, crc: number): void {
   const { entry, name, offset, packed } = one;
   const isLarge = packed >= most32;
-  const extra = record(...directoryExtra(one));
+  const extra = directoryExtra(one);
   // The mode of Unix lies above the attributes of MS-DOS, of which 0x10 means a folder.
   const attributes = unixModeOf(entry) * 0x10000 + (entry.name.endsWith("/") ? 0x10 : 0);
-  return [
-    record([4, 0x02014b50], [2, madeOnUnix], ...commonFields(entry), [4, crc]),
-    record([4, isLarge ? most32 : packed], [4, isLarge ? most32 : entry.size]),
-    record([2, name.length], [2, extra.length], [2, 0], [2, 0], [2, 0]),
-    record([4, attributes], [4, Math.min(offset, most32)]),
-    name,
-    extra,
-  ];
+  to.add([[4, 0x02014b50], [2, madeOnUnix], ...commonFields(entry), [4, crc]]);
+  to.add([[4, isLarge ? most32 : packed], [4, isLarge ? most32 : entry.size]]);
+  to.add([[2, name.length], [2, widthOf(extra)], [2, 0], [2, 0], [2, 0]]);
+  to.add([[4, attributes], [4, Math.min(offset, most32)]]);
+  to.addBytes(name);
+  to.add(extra);
 }
 
 /**
@@ -223,33 +257,16 @@ function unixModeOf({ name, mode }: ZipEntry): number {
   return modeOf("file", mode !== undefined && kindOf({ mode }) === "file" ? mode : 0o644);
 }
 
-/** The central directory, which follows the files, and the end records. */
-function* directory(entries: readonly ZipEntry[], crcs: readonly number[]): Generator<Uint8Array> {
-  let [count, size] = [0, 0];
-  let last: Placed | undefined;
-  for (last of layOut(entries)) {
-    for (const part of directoryEntry(last, crcs[count++] ?? 0)) {
-      size += part.length;
-      yield part;
-    }
-  }
-  yield endRecords({ count, size, end: last === undefined ? 0 : endOf(last) });
-}
-
-/** For a directory of `count` entries and `size` bytes that begins at `end`. */
-function endRecords({ count, size, end }: Record<"count" | "size" | "end", number>): Uint8Array {
-  const parts: Uint8Array[] = [];
+/** The end records, for a directory of `count` entries and `size` bytes that begins at `end`. */
+function endFields({ count, size, end }: Record<"count" | "size" | "end", number>): Field[] {
+  const fields: Field[] = [];
   if (count >= most16 || end + size >= most32) {
-    parts.push(
-      record([4, 0x06064b50], [8, 44], [2, version], [2, version], [4, 0], [4, 0]),
-      record([8, count], [8, count], [8, size], [8, end]),
-      record([4, 0x07064b50], [4, 0], [8, end + size], [4, 1]),
-    );
+    fields.push([4, 0x06064b50], [8, 44], [2, version], [2, version], [4, 0], [4, 0]);
+    fields.push([8, count], [8, count], [8, size], [8, end]);
+    fields.push([4, 0x07064b50], [4, 0], [8, end + size], [4, 1]);
   }
   const few = Math.min(count, most16);
-  parts.push(
-    record([4, 0x06054b50], [2, 0], [2, 0], [2, few], [2, few]),
-    record([4, Math.min(size, most32)], [4, Math.min(end, most32)], [2, 0]),
-  );
-  return joined(parts);
+  fields.push([4, 0x06054b50], [2, 0], [2, 0], [2, few], [2, few]);
+  fields.push([4, Math.min(size, most32)], [4, Math.min(end, most32)], [2, 0]);
+  return fields;
 }
