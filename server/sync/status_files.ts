@@ -12,9 +12,10 @@ import {
   savedSyncShape,
 } from "../../shared/sync/local_status.ts";
 import { namesIn } from "../platform/disk/durable_file.ts";
+import { idlePollMs, type IdleScheduler } from "../platform/work/idle_scheduler.ts";
 import { parseJsonAs } from "../platform/work/json.ts";
 
-const checkMs = 1_000;
+const checkDelay = { ms: 1_000, idleMs: idlePollMs };
 /** An unchanged state is saved this often, to show that the process still works. */
 const heartbeatMs = 30_000;
 const silentMs = 3 * heartbeatMs;
@@ -37,10 +38,14 @@ export class StatusFile implements Disposable {
   computer: SavedSync["computer"];
   readonly #path: string;
   readonly #fixed: Pick<SavedSync, "root" | "isOnce" | "pid">;
-  readonly #timer = setInterval(() => this.#save(), checkMs);
+  readonly #cancelChecks: () => void;
   #saved = { json: "", at: -Infinity };
 
-  constructor(home: string, fixed: Pick<SavedSync, "root" | "isOnce">) {
+  constructor(
+    home: string,
+    { scheduler, ...fixed }: Pick<SavedSync, "root" | "isOnce"> & { scheduler: IdleScheduler },
+  ) {
+    this.#cancelChecks = scheduler.every(checkDelay, () => this.#save());
     this.#path = join(folderIn(home), `${toHex(sha256Text(fixed.root)).slice(0, 32)}.json`);
     this.#fixed = { ...fixed, pid: process.pid };
   }
@@ -53,7 +58,7 @@ export class StatusFile implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    clearInterval(this.#timer);
+    this.#cancelChecks();
     // A command that was refused at once, such as for a mistyped name, leaves no trace.
     if (this.read !== undefined || this.#saved.json !== "") this.#save({ hasExited: true });
   }

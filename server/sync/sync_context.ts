@@ -3,6 +3,7 @@
 
 import type { FolderChoice } from "../../shared/team/computers/sync_settings.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
+import type { IdleScheduler } from "../platform/work/idle_scheduler.ts";
 import type { TransferContext } from "../transfer/transfer_context.ts";
 import type { StatusFile } from "./status_files.ts";
 import type { SyncSummary, Transfer } from "./sync_summary.ts";
@@ -69,6 +70,8 @@ export interface SyncContext extends TransferContext {
   readonly reconnect?: (() => Promise<SkyringClient>) | undefined;
   /** Where the state is saved for `skyring status`. */
   readonly statusFile?: StatusFile | undefined;
+  /** The timers that poll local state. They share rare wake-ups while nothing is synced. */
+  readonly scheduler: IdleScheduler;
   /** A monotonic clock, in ms. */
   readonly now: () => number;
 }

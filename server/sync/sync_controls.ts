@@ -18,7 +18,8 @@ import type { SyncContext } from "./sync_context.ts";
 
 /** The message of a paused sync. */
 export const pausedText = "sync is paused; resume it in the dashboard, or with --resume";
-const settingsName = ".skyring-settings";
+/** The file of a folder's saved settings, in its root. */
+export const settingsName = ".skyring-settings";
 /** How long a running sync waits at most for another command to take the folder's lock. */
 const yieldMs = 60_000;
 /** How long the dashboard shows the outcome of a choice. */

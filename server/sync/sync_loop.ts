@@ -14,15 +14,13 @@ import { createSession, type SyncedFolder, type SyncSession } from "./sync_pass.
 import { createRoot, requireItsDisk, requirePresent } from "./sync_root.ts";
 import type { RunResult } from "./sync_rounds.ts";
 import { runSync, scanForChanges } from "./sync_run.ts";
-import { pollMs, SyncWatch } from "./sync_watch.ts";
+import { pollMs, restMs, SyncWatch, wasJustWritten } from "./sync_watch.ts";
 import { ReaderGone } from "../command/terminal.ts";
 import { pausedText } from "./sync_controls.ts";
 import type { SyncContext } from "./sync_context.ts";
 
 /** Programs often write several files at once. */
 const gatherMs = 500;
-/** A file that changed within this time may still be written. */
-const restMs = 2_000;
 /** A file that never rests, such as a log, is sent after this time all the same. */
 const restlessMsMax = 600_000;
 /** The wait after a run that failed as a whole. */
@@ -113,7 +111,8 @@ async function keepInStep(context: SyncContext, given: SyncSession): Promise<Exi
     }
     watch.hasLostEvents = false;
   };
-  const session: SyncSession = { ...given, ...rest, awaitRemovals, scheduleScan };
+  const onDownload: SyncSession["onDownload"] = (name, file) => watch.noteDownload(name, file);
+  const session: SyncSession = { ...given, ...rest, awaitRemovals, scheduleScan, onDownload };
   let last: RunResult | undefined;
   let told = new Set<string>();
   const tell = (lines: readonly string[]) => {
@@ -170,6 +169,7 @@ function linesOf(result: RunResult | undefined): string[] {
 /** Waits while sync is paused, or another command is using the folder. */
 async function awaitResume({ signal, emit }: SyncContext, session: SyncSession): Promise<void> {
   const { host, host: { controls }, scanner } = session;
+  controls?.reload();
   while (controls?.isSuspended && !signal.aborted) {
     if (controls.report.isPaused && host.deselect === undefined) {
       emit({ kind: "note", text: pausedText });
@@ -203,10 +203,15 @@ async function awaitChange(
   const scanAt = () => nextScanAt(session, watch);
   // No event reports that space was freed, so it is polled while a download is waiting for it.
   const needsSpace = session.failures.values().some((one) => one.neededBytes !== undefined);
+  const reportSave = (): void => {
+    const { status, host } = session;
+    if (status.phase !== "idle" || status.postponed) return;
+    void host.onStatus?.(session.status = { ...status, postponed: 1 });
+  };
   for (const end = now() + msMax; !signal.aborted;) {
     if (needsSpace && retryWhatFits(session)) break;
     const waitMs = needsSpace ? retryMs : Math.max(retryMs, scanAt() - now());
-    if (await watch.changed(Math.min(end - now(), waitMs))) break;
+    if (await watch.changed(Math.min(end - now(), waitMs), reportSave)) break;
     if (signal.aborted || now() + gatherMs >= end) break;
     if (needsSpace && now() < scanAt()) continue;
     watch.mayHaveOverflowed = false;
@@ -240,9 +245,7 @@ function restWatch(now: () => number) {
   let [before, since] = [new Map<string, number>(), new Map<string, number>()];
   return {
     isRestless: ({ inner, mtime }: Pick<LocalEntry, "inner" | "mtime">): boolean => {
-      const age = Date.now() - mtime;
-      // A date a little ahead comes from a coarse disk or a file server, and not from the future.
-      if (Math.abs(age) >= restMs) return false;
+      if (!wasJustWritten(mtime)) return false;
       const first = before.get(inner) ?? now();
       if (now() - first > restlessMsMax && before.delete(inner)) return false;
       since.set(inner, first);

@@ -50,6 +50,8 @@ export interface SyncSession extends SyncedFolder {
   readonly awaitRemovals: () => Promise<boolean>;
   /** Makes the next scan a full one if that is due. Absent with --once, which watches nothing. */
   readonly scheduleScan?: () => void;
+  /** Called with each downloaded file once it has its final name. Absent with --once. */
+  readonly onDownload?: (name: string, file: LocalEntry) => void;
   readonly failures: Map<string, StepFailure>;
   /** What was done since the last summary. */
   readonly tally: SyncTally;

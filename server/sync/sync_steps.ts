@@ -345,6 +345,7 @@ async function fetchInto(
   const placed = hasSameFolders(round, name) ? entryAt(path) : undefined;
   if (placed === undefined) round.common.set(name, commonOf({ mtime: -1 }, file));
   else note(round, { name, local: { ...placed, isRecent: true }, file });
+  if (placed?.size === file.size && placed.mtime === file.mtime) round.onDownload?.(name, placed);
   if (placed !== undefined && kindOf(file) === "file" && isDurableDownload(round, placed)) {
     round.common.set(name, { ...sideOf(round.common, name), isFlushed: true });
   }

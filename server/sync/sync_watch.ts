@@ -10,16 +10,29 @@ import { parentFolder } from "../../shared/sync/sides.ts";
 import { type WatchListener, WatchThread } from "../platform/disk/watch_thread.ts";
 import { untilAborted } from "../platform/work/until_aborted.ts";
 import { type IgnoreRules, ignoreRulesOf } from "../transfer/local/ignore_rules.ts";
-import { realPathOf, reasonOf } from "../transfer/local/local_entry.ts";
+import {
+  infoAt,
+  type LocalEntry,
+  realPathOf,
+  reasonOf,
+  stampOf,
+} from "../transfer/local/local_entry.ts";
 import { isOwnName } from "../transfer/local/local_name.ts";
 import { findIgnoredFolders } from "../transfer/local/local_tree.ts";
 import { unsentListName } from "../transfer/local/unsent_list.ts";
+import { settingsName } from "./sync_controls.ts";
 import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
 import { containerMarker } from "./sync_state.ts";
 import type { SyncContext } from "./sync_context.ts";
 
 /** The polling interval for a local folder that cannot be watched. */
 export const pollMs = 10_000;
+/** A file that changed within this time may still be written. */
+export const restMs = 2_000;
+/** A pass would only postpone a file that was just saved, so such a file starts it this late. */
+const saveDelayMs = restMs + 500;
+/** After more downloads than this, one more pass adds little to their cost. */
+const downloadsMax = 1_000;
 /**
  * Sync waits until no local file has been deleted for `removalPauseMs`, but at most `removalsMsMax`
  * in total. The check for mass deletions then sees a whole `rm -r` at once.
@@ -32,6 +45,7 @@ const [removalPauseMs, removalsMsMax] = [1_500, 30_000];
  */
 const shareRemovalsMsMax = 30 * 60_000;
 
+type Download = Pick<LocalEntry, "inode" | "mtime">;
 type Watched = SyncedFolder & Partial<Pick<SyncSession, "host" | "scanner">>;
 
 /** Watches the local folder and the pool for changes until stop() is called. */
@@ -54,12 +68,16 @@ export class SyncWatch implements WatchListener {
   #last: Parameters<SyncWatch["follow"]>[0] | undefined;
   #cursor: string | undefined;
   #removals = { firstAt: -Infinity, lastAt: -Infinity };
+  /** The files that the last pass has downloaded, by name. */
+  readonly #downloads = new Map<string, Download>();
+  #saveTimer: ReturnType<typeof setTimeout> | undefined;
+  #onSave: (() => void) | undefined;
 
   constructor(context: SyncContext, synced: Watched) {
     this.#context = context;
     this.#synced = synced;
     this.#signal = AbortSignal.any([context.signal, this.#stopping.signal]);
-    this.#thread = synced.host?.watchThread ?? new WatchThread();
+    this.#thread = synced.host?.watchThread ?? new WatchThread(context.scheduler);
     this.#watchingHost = this.#watchHost();
   }
 
@@ -94,13 +112,21 @@ export class SyncWatch implements WatchListener {
     this.#noteLostEvents();
   }
 
-  /** Waits up to `msMax`. @returns whether something has changed since the previous call */
-  async changed(msMax = pollMs): Promise<boolean> {
+  /**
+   * Waits up to `msMax`. It calls `onSave` if it keeps waiting for a file that was just saved.
+   * @returns whether something has changed since the previous call
+   */
+  async changed(msMax = pollMs, onSave?: () => void): Promise<boolean> {
     const change = this.#change;
     const signal = AbortSignal.any([this.#signal, change.signal]);
     const polling = this.#pollFeed(signal);
+    this.#onSave = onSave;
+    if (this.#saveTimer !== undefined) onSave?.();
     await waitFor(msMax, signal);
     const hasChanged = change.signal.aborted;
+    if (hasChanged) this.#cancelSaveTimer();
+    this.#onSave = undefined;
+    this.#downloads.clear();
     this.#change = new AbortController();
     change.abort(workIsOver);
     await polling;
@@ -121,6 +147,11 @@ export class SyncWatch implements WatchListener {
     if (!this.#synced.host?.watchesPool) this.#cursor = pass.cursor;
   }
 
+  /** Keeps the event of a download's final rename from starting another pass. */
+  noteDownload(name: string, { inode, mtime }: Download): void {
+    if (this.#downloads.size < downloadsMax) this.#downloads.set(name, { inode, mtime });
+  }
+
   /** Waits while files are being deleted. @returns whether it had to wait */
   async awaitRemovals(): Promise<boolean> {
     const msMax = this.#synced.host?.isPresent ? shareRemovalsMsMax : removalsMsMax;
@@ -135,11 +166,26 @@ export class SyncWatch implements WatchListener {
   async stop(): Promise<void> {
     this.#stopping.abort(workIsOver);
     this.#thread.unwatch(this);
+    this.#cancelSaveTimer();
     await this.#watchingHost;
   }
 
   #note(): void {
     this.#change.abort(workIsOver);
+  }
+
+  #noteSave(): void {
+    if (this.#saveTimer !== undefined) return;
+    this.#saveTimer = setTimeout(() => {
+      this.#saveTimer = undefined;
+      this.#note();
+    }, saveDelayMs);
+    this.#onSave?.();
+  }
+
+  #cancelSaveTimer(): void {
+    clearTimeout(this.#saveTimer);
+    this.#saveTimer = undefined;
   }
 
   #noteLostEvents(): void {
@@ -166,6 +212,7 @@ export class SyncWatch implements WatchListener {
     )
       .find((inner) => !`${inner}/`.startsWith("../"));
     if (name === undefined) return this.#noteLostEvents();
+    if (name === settingsName) return this.#context.scheduler.noteActivity();
     if (name.split("/").some(isOwnName) && basename(path) !== unsentListName) return;
     // On Windows, a burst overflows the watcher's buffer silently, after its first event arrives.
     if (Deno.build.os === "windows" && !this.mayHaveOverflowed) {
@@ -182,8 +229,24 @@ export class SyncWatch implements WatchListener {
     if (kind === "remove") {
       const [now, { firstAt, lastAt }] = [performance.now(), this.#removals];
       this.#removals = { firstAt: now - lastAt > removalPauseMs ? now : firstAt, lastAt: now };
+      this.#note();
+    } else if (!this.#change.signal.aborted) this.#noteWrite({ name, path, kind });
+  }
+
+  #noteWrite({ name, path, kind }: Readonly<Record<"name" | "path" | "kind", string>>): void {
+    let info: Deno.FileInfo | undefined;
+    try {
+      info = infoAt(path);
+    } catch {
+      return this.#note(); // The pass reports why the path is unreadable.
     }
-    this.#note();
+    // Editors rename a temporary file over the saved one. Its new name has its own event.
+    if (info === undefined) return this.#noteSave();
+    const [{ inode, mtime }, download] = [stampOf(info), this.#downloads.get(name)];
+    // Any edit of a downloaded file has an event of another kind.
+    if (kind === "rename" && inode === download?.inode && mtime === download.mtime) return;
+    if (info.isFile && wasJustWritten(mtime)) this.#noteSave();
+    else this.#note();
   }
 
   async #watchHost(): Promise<void> {
@@ -216,4 +279,10 @@ export class SyncWatch implements WatchListener {
       if (!signal.aborted) this.#note();
     }
   }
+}
+
+/** Whether a file with this modification time may still be written. */
+export function wasJustWritten(mtime: number): boolean {
+  // A date a little ahead comes from a coarse disk or a file server, and not from the future.
+  return Math.abs(Date.now() - mtime) < restMs;
 }

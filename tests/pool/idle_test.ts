@@ -16,7 +16,10 @@ simulatedTest(
     await first.json("/api/files/a", { method: "PUT", body: "a" });
     await waitFor(2 * activeMs.change);
     const { timers } = world.counts;
-    for (let poll = 0; poll < 10; poll++) await Promise.all([first.json("/ready"), waitFor(2_000)]);
+    const polled = ["/ready", "/api/changes", "/api/syncs/0123456789abcdef"];
+    for (let poll = 0; poll < 10; poll++) {
+      await Promise.all([...polled.map((path) => first.json(path)), waitFor(2_000)]);
+    }
     const perSecond = (world.counts.timers - timers) / 20 / pool.nodes.length;
     assert.ok(perSecond < 5, `${perSecond} wake-ups per second`);
 

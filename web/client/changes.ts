@@ -90,6 +90,7 @@ export async function fetchChanges(
   const request = requestFor(changeApi.listChanges, {
     ...call,
     query,
+    heldMs: wait * 1_000,
     quietMs: wait * 1_000 + responseMs,
   });
   const { value, headers } = await connection.askJson(...request);

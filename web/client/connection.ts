@@ -63,6 +63,8 @@ export interface Ask extends CallOptions {
   readonly onSent?: Progress | undefined;
   /** How long the node may be silent before another one is asked. Milliseconds. */
   readonly quietMs?: number;
+  /** The part of `quietMs` for which the node holds a long poll. */
+  readonly heldMs?: number;
   /** Set for a read that may visit every block of a file, as any change may. */
   readonly mayBeSlow?: boolean;
   /** Waits also for nodes that do not answer at all: they answered just before. */
@@ -240,7 +242,7 @@ async function askOne(
   const headers = { ...acceptLate(request), ...request.headers, ...label?.headers, ...refresh };
   const token = request.tokens?.[node.tokenBase] ?? request.token;
   const liveness = { isPending: label?.isPending, monitor };
-  const watch = startWatch(quietMs, request.signal, liveness);
+  const watch = startWatch(quietMs, request.signal, { ...liveness, heldMs: request.heldMs });
   const [startedAt, refreshedAt] = [performance.now(), refresh && Date.now()];
   const onPiece = (): void => {
     watch.touch();

@@ -5,7 +5,7 @@
 import { SkyringError } from "../../shared/base/errors.ts";
 import { workIsOver } from "../../shared/peer/wait.ts";
 
-/** Longer than the interval of pending probes, so an idle long poll causes no more requests. */
+/** Longer than the interval of pending probes, so a slow request causes no more requests. */
 const silenceMs = 17_000;
 /** A node that has never responded to this client is checked sooner. */
 const firstSilenceMs = 2_000;

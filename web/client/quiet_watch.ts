@@ -14,6 +14,8 @@ const pendingMsMax = 30 * 60_000;
 export interface Liveness {
   readonly isPending?: PendingProbe | undefined;
   readonly monitor?: NodeMonitor | undefined;
+  /** How long the node was asked to hold a long poll. That silence needs no probe. */
+  readonly heldMs?: number | undefined;
 }
 
 /** The checks of a request, for use while its response body is read. */
@@ -36,7 +38,7 @@ export interface QuietWatch {
 export function startWatch(
   quietMs: number | undefined,
   caller: AbortSignal | undefined,
-  { isPending, monitor }: Liveness = {},
+  { isPending, monitor, heldMs = 0 }: Liveness = {},
 ): QuietWatch {
   const own = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -54,15 +56,17 @@ export function startWatch(
       own.abort(new SkyringError("timeout", message, { retriable: true }));
     };
     const wait = (leftMs: number) => {
-      const mayProbe = isPending !== undefined && probesLeft > 0 && leftMs > probeEveryMs;
+      const probeMs = probeEveryMs + heldMs;
+      const mayProbe = isPending !== undefined && probesLeft > 0 && leftMs > probeMs;
       timer = !mayProbe ? setTimeout(expire, leftMs) : setTimeout(async () => {
         cancel();
         const { signal } = probe = new AbortController();
-        wait(leftMs - probeEveryMs);
+        heldMs = 0;
+        wait(leftMs - probeMs);
         if (!await isPending(signal) || signal.aborted) return;
         monitor?.markAlive();
         restart(probesLeft - 1);
-      }, probeEveryMs);
+      }, probeMs);
     };
     wait(quietMs);
   };

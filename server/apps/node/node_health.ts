@@ -107,6 +107,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   const isManual = isStartedByHand(config);
   const start = nodeStartOf(startOf(config), { folder: seat.lock.folder, port: seat.port });
   const notifier = makeNotifier(parts, watch);
+  const isOnNetwork = createNetworkCheck();
   report.add(() => watch.ownReport());
   report.add(() => taskReport(parts));
   report.add(network.absences.report);
@@ -117,7 +118,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     needsDns: needsDns(parts) || undefined,
     staleReads: config.staleReads,
     start,
-    noService: isManual && network.host.addresses().some(isOnNetwork) || undefined,
+    noService: isManual && isOnNetwork(network.host.addresses()) || undefined,
   }));
   report.add(() => ({ metadataMax: Math.floor(engines.store.use().metadataBytesMax) }));
   report.add(() => notifier.ownReport());
@@ -183,9 +184,15 @@ function linksOf(peers: readonly PeerInfo[]): NodeReport["links"] {
   return relayed.size === 0 ? undefined : { relayed: some(relayed), direct: some(direct) };
 }
 
-function isOnNetwork(text: string): boolean {
-  const address = dialableAddress(text);
-  return address !== undefined && !isLoopbackAddress(address);
+/** Its result tells whether other machines can dial an address. It parses only a changed list. */
+function createNetworkCheck(): (addresses: readonly string[]) => boolean {
+  let [checked, isOnNetwork] = ["", false];
+  return (addresses) => {
+    if (addresses.join() === checked) return isOnNetwork;
+    checked = addresses.join();
+    return isOnNetwork = addresses.map(dialableAddress)
+      .some((address) => address !== undefined && !isLoopbackAddress(address));
+  };
 }
 
 function needsDns({ config, network: { netmap, host, self } }: HealthParts): boolean {

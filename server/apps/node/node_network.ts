@@ -68,8 +68,12 @@ const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
 const starting = new SkyringError("not_ready", "Cannot serve the request: the node is starting");
 
-/** Gateways, monitoring and open pages poll these routes, which must not keep a node active. */
-const monitoringUrl = /^\w+:\/\/[^/]+\/(ready|health|metrics|api\/nodes|ui\/part\/state)(\?|$)/;
+/**
+ * Gateways, monitoring, open pages and idle `sync` commands call these routes, which must not keep
+ * a node active. If one of them changes a record, the catalog reports that activity.
+ */
+const pollingUrl =
+  /^\w+:\/\/[^/]+\/(ready|health|metrics|ui\/part\/state|api\/(nodes|changes|syncs(\/\w+)?))(\?|$)/;
 const sockets = { awaitsStart, requestStart, createHost, createHttpServer };
 
 export interface NodeNetworkOptions {
@@ -360,8 +364,9 @@ function makeHttp(
   const allowHosts = config.allowHosts.map((name) => name.toLowerCase());
   const http = transports.createHttpServer(
     async (request, connection) => {
-      if (request.method !== "GET") scheduler.noteActivity();
-      else if (!monitoringUrl.test(request.url)) scheduler.noteActivity("routine");
+      if (!pollingUrl.test(request.url)) {
+        scheduler.noteActivity(request.method === "GET" ? "routine" : "change");
+      }
       return await app?.fetch(request, connection) ?? problemResponse(starting);
     },
     {

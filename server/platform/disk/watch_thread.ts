@@ -2,6 +2,7 @@
 // on a FIFO. From then on, opening or closing any watcher blocks its caller too, which on the main
 // thread would even stop signal handlers. A worker can be probed, and replaced.
 
+import { idlePollMs, type IdleScheduler } from "../work/idle_scheduler.ts";
 import type { WatchedTree, WatchNotice, WatchRequest } from "./watch_worker.ts";
 
 /** Receives the events of one tree. */
@@ -12,7 +13,7 @@ export interface WatchListener {
   onFailure(reason: string): void;
 }
 
-const probeEveryMs = 5_000;
+const probeDelay = { ms: 5_000, idleMs: idlePollMs };
 const missedProbesMax = 2;
 /** A blocked worker keeps its memory and watches, so each replacement waits this much longer. */
 const replacementBackoff = 8;
@@ -20,12 +21,17 @@ const replacementBackoff = 8;
 /** The worker runs only while a tree is watched. */
 export class WatchThread {
   readonly #watches = new Map<WatchListener, { readonly id: number; readonly tree: WatchedTree }>();
+  readonly #scheduler: IdleScheduler;
   #worker: Worker | undefined;
-  #timer: ReturnType<typeof setInterval> | undefined;
+  #cancelProbes: (() => void) | undefined;
   #lastId = 0;
   /** The probes since the last answer. Counting them, unlike measuring time, tolerates sleep. */
   #probes = 0;
   #probesBeforeReplacement = replacementBackoff;
+
+  constructor(scheduler: IdleScheduler) {
+    this.#scheduler = scheduler;
+  }
 
   /** Starts watching a tree, or changes its skipped folders. */
   watch(listener: WatchListener, tree: WatchedTree): void {
@@ -49,8 +55,8 @@ export class WatchThread {
 
   #restart(): void {
     this.#worker?.terminate();
-    clearInterval(this.#timer);
-    [this.#worker, this.#timer, this.#probes] = [undefined, undefined, 0];
+    this.#cancelProbes?.();
+    [this.#worker, this.#cancelProbes, this.#probes] = [undefined, undefined, 0];
     if (this.#watches.size === 0) return;
     const worker = new Worker(new URL("./watch_worker.ts", import.meta.url), { type: "module" });
     worker.onmessage = ({ data }: MessageEvent<WatchNotice>) => {
@@ -67,7 +73,7 @@ export class WatchThread {
 
   #receive(notice: WatchNotice): void {
     if (notice === "pong") {
-      this.#timer ??= setInterval(() => this.#probe(), probeEveryMs);
+      this.#cancelProbes ??= this.#scheduler.every(probeDelay, () => this.#probe());
       const recovered = this.#probes > missedProbesMax ? [...this.#watches.keys()] : [];
       this.#probes = 0;
       return recovered.forEach((listener) => listener.onEvents([]));
@@ -79,6 +85,7 @@ export class WatchThread {
 
   #probe(): void {
     if (this.#probes++ === 0) this.#post("ping");
+    else this.#scheduler.noteActivity();
     if (this.#probes <= missedProbesMax) return;
     for (const listener of this.#watches.keys()) {
       listener.onFailure("the watcher is not responding");

@@ -25,12 +25,18 @@ interface Timer {
   timeout?: ReturnType<typeof setTimeout>;
 }
 
-/** The polling timers of one node. It counts as active until allowIdle() is called. */
+/** The polling timers of one node or command. It counts as active until allowIdle() is called. */
 export class IdleScheduler {
+  readonly #idleBeatMs: number;
   readonly #sleeping = new Map<Timer, { readonly dueAt: number; readonly beats: number }>();
   #activeUntil = Infinity;
   #beats = 0;
   #nextBeat: ReturnType<typeof setTimeout> | undefined;
+
+  /** While idle, it wakes up every `everyMs`. All idle intervals must be multiples of that. */
+  constructor(everyMs: number = idleBeatMs) {
+    this.#idleBeatMs = everyMs;
+  }
 
   get isIdle(): boolean {
     return performance.now() >= this.#activeUntil;
@@ -55,10 +61,25 @@ export class IdleScheduler {
   after({ ms, idleMs = 0 }: Delay, action: () => void): () => void {
     const timer: Timer = { action };
     if (idleMs > 0 && idleMs >= ms && this.isIdle) {
-      this.#sleeping.set(timer, { dueAt: performance.now() + ms, beats: idleMs / idleBeatMs });
-      this.#nextBeat ??= setTimeout(() => this.#beat(), idleBeatMs);
+      const beats = idleMs / this.#idleBeatMs;
+      this.#sleeping.set(timer, { dueAt: performance.now() + ms, beats });
+      this.#nextBeat ??= setTimeout(() => this.#beat(), this.#idleBeatMs);
     } else timer.timeout = setTimeout(action, toBeat(ms));
     return () => this.#cancel(timer);
+  }
+
+  /** Waits for a delay, or less if `signal` aborts. @throws never */
+  wait(delay: Delay, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      if (signal.aborted) return resolve();
+      const end = () => {
+        cancel();
+        signal.removeEventListener("abort", end);
+        resolve();
+      };
+      const cancel = this.after(delay, end);
+      signal.addEventListener("abort", end);
+    });
   }
 
   /** Runs `action` repeatedly. @returns a cancel function */
@@ -79,7 +100,7 @@ export class IdleScheduler {
   }
 
   #beat(): void {
-    this.#nextBeat = setTimeout(() => this.#beat(), idleBeatMs);
+    this.#nextBeat = setTimeout(() => this.#beat(), this.#idleBeatMs);
     this.#beats++;
     for (const [timer, { beats }] of [...this.#sleeping]) {
       // An earlier action may have cancelled or rescheduled this timer.

@@ -7,6 +7,7 @@ import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 import { callApi } from "../../../web/client/api_call.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { homeFolder } from "../../platform/program/program.ts";
+import { idlePollMs } from "../../platform/work/idle_scheduler.ts";
 import { retryMessageOf } from "../../command/cli_failure.ts";
 import { loginPath } from "../../command/login_file.ts";
 import { ifKnown } from "../../command/folder_reports.ts";
@@ -22,7 +23,7 @@ interface Account {
   readonly user: string;
 }
 
-const checkMs = 2_000;
+const checkDelay = { ms: 2_000, idleMs: idlePollMs };
 const startRetryMs = 5_000;
 const retryMs = 30_000;
 
@@ -115,6 +116,7 @@ export class CurrentLogin implements AsyncDisposable {
    * Requests a new check of the login, since a node on this machine may have a new port or token.
    */
   recheck(): void {
+    this.#context.scheduler.noteActivity();
     this.#isSuspect = true;
   }
 
@@ -127,9 +129,10 @@ export class CurrentLogin implements AsyncDisposable {
     account: Account,
     { reconnect, saved }: { reconnect: () => Promise<SkyringClient>; saved: string | undefined },
   ): Promise<void> {
-    const { now, emit } = this.#context;
+    const { now, emit, scheduler } = this.#context;
     const signal = AbortSignal.any([this.#context.signal, this.#stop.signal]);
-    for (let triedAt = now(), refused = ""; !signal.aborted; await waitFor(checkMs, signal)) {
+    const rest = () => scheduler.wait(checkDelay, signal);
+    for (let triedAt = now(), refused = ""; !signal.aborted; await rest()) {
       this.onCheck?.();
       const latest = savedLogin();
       if (latest === saved && !(this.#isSuspect && now() - triedAt >= retryMs)) continue;
@@ -159,7 +162,7 @@ export class CurrentLogin implements AsyncDisposable {
  * is ready. @throws the signal's reason; with --once, the step's first error
  */
 export async function retryAtStartup<Result>(
-  { signal, emit, options, statusFile }: SyncContext,
+  { signal, emit, options, statusFile, scheduler }: SyncContext,
   step: () => Promise<Result>,
 ): Promise<Result> {
   for (let warned = "";; await waitFor(startRetryMs, signal)) {
@@ -171,6 +174,7 @@ export async function retryAtStartup<Result>(
       const message = retryMessageOf(error);
       if (message !== warned) emit({ kind: "warning", text: message });
       warned = message;
+      scheduler.noteActivity();
       if (statusFile) statusFile.startError = message;
     }
   }

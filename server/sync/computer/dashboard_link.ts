@@ -92,6 +92,7 @@ export class DashboardLink implements AsyncDisposable {
     login.onSwitch = () => this.restartPoll();
     login.onCheck = () => controls.reload();
     controls.onChange = ({ isInterrupt }) => {
+      context.scheduler.noteActivity();
       if (isInterrupt) { for (const { wakeup } of this.#folders) wakeup.notify(); }
       // Another command for this folder may have replaced the stored report.
       this.#reporter.resend();
@@ -145,6 +146,7 @@ export class DashboardLink implements AsyncDisposable {
       return answer.choice;
     };
     const onStatus = (status: SyncStatus): void => {
+      this.#context.scheduler.noteActivity();
       const previous = linked.status;
       // Keep the "error" status while a failed pass is retried. Switching to "scanning" and back
       // would store new status reports in the pool on every retry.
@@ -195,6 +197,7 @@ export class DashboardLink implements AsyncDisposable {
 
   /** Updates the fields of the sync status report that describe the computer, not one folder. */
   describe(change: Partial<Overview>): void {
+    this.#context.scheduler.noteActivity("routine");
     const before = JSON.stringify(this.#overview.shares);
     this.#overview = { ...this.#overview, ...change };
     // If the selection of synced folders changed, report it without delay. The node notifies this
@@ -288,6 +291,7 @@ export class DashboardLink implements AsyncDisposable {
         await this.#receive(signal);
         this.#pollError = undefined;
         if (failures > 0) {
+          this.#context.scheduler.noteActivity();
           this.#reporter.resend();
           this.retryStuck();
         }

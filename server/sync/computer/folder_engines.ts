@@ -52,11 +52,12 @@ export class FolderEngines implements AsyncDisposable {
   readonly #ports: EnginePorts;
   readonly #engines = new Map<string, Engine>();
   readonly #turns: Semaphore;
-  readonly #shared = { space: new SpaceBudget(), watchThread: new WatchThread() };
+  readonly #shared: { readonly space: SpaceBudget; readonly watchThread: WatchThread };
   #hasStarted = false;
 
   constructor(context: SyncContext, ports: EnginePorts) {
     [this.#context, this.#ports] = [context, ports];
+    this.#shared = { space: new SpaceBudget(), watchThread: new WatchThread(context.scheduler) };
     // With --once, folders take turns, so that questions and progress bars do not overlap.
     this.#turns = new Semaphore(() => context.options.isOnce ? 1 : scansAtOnce);
   }

@@ -62,9 +62,9 @@ export class PoolUpdates {
       ...tag !== undefined && { tag, wait },
       ...watchesFolders && { all: true, cursor },
     };
-    const quietMs = wait * 1_000 + responseMs;
+    const heldMs = wait * 1_000;
     const startedAt = performance.now();
-    const asked = { params: { id }, query, signal, quietMs };
+    const asked = { params: { id }, query, signal, heldMs, quietMs: heldMs + responseMs };
     const answer = await callApi(client(), syncApi.pollSync, asked);
     const { instructions, changed, ...update } = answer;
     [this.#tag, this.#cursor, this.#mayWait] = [update.tag, update.cursor, true];

@@ -10,8 +10,8 @@ interface ReporterPorts {
   readonly now: () => number;
 }
 
-/** How long a status report is delayed, so that a brief pass without changes sends none. */
-const gatherMs = 2_000;
+/** How long a status report is delayed, so that a brief pass or a small saved file sends none. */
+const gatherMs = 4_000;
 const retryMs = 60_000;
 const stalledMs = 3 * syncReportEveryMs;
 

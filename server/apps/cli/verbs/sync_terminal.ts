@@ -62,7 +62,10 @@ export function syncOptionsOf(
 }
 
 /** A context that reports and asks in the command's terminal. */
-export function syncContextOf(command: Command, options: SyncOptions): SyncContext {
+export function syncContextOf(
+  command: Command,
+  options: SyncOptions,
+): Omit<SyncContext, "scheduler"> {
   // Prompts and progress bars would overlap while several folders sync at once.
   const terminal = options.isWholeView && !options.isOnce
     ? { ...command.terminal, errorIsTerminal: false, ask: () => Promise.resolve(undefined) }

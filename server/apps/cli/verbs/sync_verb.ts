@@ -19,6 +19,7 @@ import { infoAt } from "../../../transfer/local/local_entry.ts";
 import type { SyncedFolder } from "../../../sync/sync_pass.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { tableLines } from "../../../command/terminal.ts";
+import { idlePollMs, IdleScheduler } from "../../../platform/work/idle_scheduler.ts";
 import { syncContextOf, type SyncFlags, syncFlags, syncOptionsOf } from "./sync_terminal.ts";
 import { hasView, readView } from "../../../sync/computer/share_folders.ts";
 import { readBinding, type SavedBinding } from "../../../sync/saved_binding.ts";
@@ -84,10 +85,13 @@ async function sync(command: Command<SyncFlags>): Promise<ExitCode | void> {
   const chooses = flags.among(["folders", ...folderActions]).length > 0;
   using _turn = chooses ? borrowFolder(root) : undefined;
   const given = syncOptionsOf(command);
+  const scheduler = new IdleScheduler(idlePollMs);
+  scheduler.allowIdle();
   using statusFile = command.statusRoot === undefined || flags.has("folders")
     ? undefined
-    : new StatusFile(command.statusRoot, { root, isOnce: given.isOnce });
-  const saved = await retryAtStartup({ ...syncContextOf(command, given), statusFile }, async () => {
+    : new StatusFile(command.statusRoot, { root, isOnce: given.isOnce, scheduler });
+  const shared = { statusFile, scheduler };
+  const saved = await retryAtStartup({ ...syncContextOf(command, given), ...shared }, async () => {
     if (!given.resets && !flags.has("folders")) requireItsDisk(root);
     return await readBinding(root, command.signal);
   });
@@ -107,7 +111,7 @@ async function sync(command: Command<SyncFlags>): Promise<ExitCode | void> {
       hasView(root) && saved?.folder === readView(root).user.name;
   const savedExcludes = remainingExcludes(command, { given, saved });
   const options = { ...given, choices, isWholeView, savedExcludes };
-  const context = { ...syncContextOf(command, options), statusFile };
+  const context = { ...syncContextOf(command, options), ...shared };
   const controls = new SyncControls(context, root);
   if (flags.has("limit-rate") && !given.isOnce && hasState(root)) {
     terminal.remark(
