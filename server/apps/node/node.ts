@@ -122,6 +122,7 @@ export async function startNode(
 function releaseMemory({ network: { scheduler }, disk, engines }: NodeParts): () => void {
   const release = () => {
     disk.buffers.clear();
+    disk.blocks.dropBuffers();
     collectGarbage();
   };
   const residentBytes = () => Deno.memoryUsage().rss;

@@ -67,6 +67,11 @@ export class DirectReader {
     }
   }
 
+  /** Drops the buffers that no read is using. */
+  dropBuffers(): void {
+    this.#buffers.length = 0;
+  }
+
   async #readInto(
     room: Uint8Array,
     { handle, offset, bytes }: FileRange & { readonly handle: number },

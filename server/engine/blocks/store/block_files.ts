@@ -119,6 +119,8 @@ export interface BlockFiles extends VerifiableStore {
   needsSpace(): boolean;
   /** About how many bytes compaction can reclaim. The figure may be as old as the last call. */
   reclaimableBytes(): number;
+  /** Drops the memory that is kept for later reads and writes. */
+  dropBuffers(): void;
   /** How many blocks the index had at this start, and the segments had not. */
   readonly missingAtStart: number;
   /**
@@ -229,6 +231,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
       await parts.space.recover(false);
       return await compact(parts, read);
     },
+    dropBuffers: () => [parts.reader, parts.writer].forEach((part) => part.dropBuffers()),
     use: () => parts.space.use(),
     resize: (capacityBytes) => void (parts.space.capacityBytes = capacityBytes),
     stop: async () => {

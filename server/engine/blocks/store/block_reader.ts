@@ -114,6 +114,11 @@ export class BlockReader {
     for (const lane of lanes) this.#closeFile(`${lane} ${path}`);
   }
 
+  /** Drops the memory that is kept for later reads. */
+  dropBuffers(): void {
+    this.#direct.dropBuffers();
+  }
+
   /** Closes all files. A later read opens its file again. */
   close(): void {
     for (const key of this.#files.keys()) this.#closeFile(key);

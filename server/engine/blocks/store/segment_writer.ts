@@ -143,6 +143,11 @@ export class SegmentWriter {
     this.#start();
   }
 
+  /** Drops the memory that is kept for later writes. A running write keeps its own reference. */
+  dropBuffers(): void {
+    this.#buffer = undefined;
+  }
+
   close(): void {
     this.#direct.stop();
     this.#closeFile();
