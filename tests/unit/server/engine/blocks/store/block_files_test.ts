@@ -102,6 +102,7 @@ Deno.test("openBlockFiles() finds everything again after a clean stop", () =>
     let before: unknown;
     await during(folder, async ({ store }) => {
       for (const block of blocks) await put(store, block);
+      store.dropBuffers();
       await put(store, small(4));
       await store.remove(small(4).cid);
       const { blocks: count, blockBytes } = store.use();
