@@ -68,8 +68,8 @@ interface Launch {
 }
 
 /**
- * Runs the nodes until all have ended. Set `mayExec` if this process has nothing else to do, so that
- * a shell may replace it. @returns the worst exit code @throws bad_setting
+ * Runs the nodes until all have ended. Set `mayExec` if this process has nothing else to do, so
+ * that a shell may replace it. @returns the worst exit code @throws bad_setting
  */
 export async function runNodes(
   given: readonly string[],
