@@ -116,7 +116,7 @@ export class SyncWatch implements WatchListener {
    * Waits up to `msMax`. It calls `onSave` if it keeps waiting for a file that was just saved.
    * @returns whether something has changed since the previous call
    */
-  async changed(msMax = pollMs, onSave?: () => void): Promise<boolean> {
+  async changed(msMax: number, onSave?: () => void): Promise<boolean> {
     const change = this.#change;
     const signal = AbortSignal.any([this.#signal, change.signal]);
     const polling = this.#pollFeed(signal);
