@@ -29,7 +29,7 @@ import { mergeIndexes } from "./packs/merged_indexes.ts";
 interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
   readonly keep: KeepRule;
   readonly minAge?: MinAge | undefined;
-  /** Whether to prune even if runs are damaged or the pool has shrunk, and by the rule alone. */
+  /** Whether to prune even if runs are damaged or the pool has shrunk. */
   readonly isForced?: boolean;
   /** Whether this prune is the last step of a backup run. */
   readonly followsRun?: boolean;
@@ -64,7 +64,8 @@ export async function pruneBackup(
   const dated = runsUpTo(backup.runs, now);
   const runs = all.filter(({ at }) => dated.includes(at) && at !== request.repeatedRun);
   const unwanted = minAge ? droppedOldRuns(runs, { keep, minAge }) : droppedRuns(runs, keep);
-  const spared = new Set(isForced ? [] : sparedRuns(backup, { runs, keep }));
+  // Even a forced prune spares runs, since a thief can cause the doubts that ask for --force.
+  const spared = new Set(sparedRuns(backup, { runs, keep }));
   const dropped = unwanted.filter((at) => !spared.has(at));
   if (problems.some(({ code }) => code === "mass_change")) {
     const text = `Pruning of ${backup.name} is postponed: the pool has a hold after a mass ` +
@@ -103,7 +104,8 @@ export async function pruneBackup(
   output.say(`pruned ${counted(count, "run")}, freed ${freed}${locked}`);
   if (dropped.length < unwanted.length) {
     const more = counted(unwanted.length - dropped.length, "more run");
-    output.say(`kept ${more}, the first of each period, since another access key has added runs`);
+    const cause = "another access key or an earlier release has added runs";
+    output.say(`kept ${more}, the first of each period, since ${cause}`);
   }
   return pruned;
 }

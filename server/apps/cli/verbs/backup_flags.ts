@@ -71,7 +71,7 @@ export const backupFlags = {
   "--prune": "prunes according to --keep, without a new run",
   "--force":
     "backs up even if the target has another pool's runs; with --prune, prunes even if runs " +
-    "are damaged or the pool has shrunk, and keeps no runs beyond the rule",
+    "are damaged or the pool has shrunk",
   "--forget": "stops the pool from warning about this backup",
   "--restore": "restores the pool, or the file or folder NAME; keeps changes made since the backup",
   "--replace": "also restores changed and deleted files, as new versions",

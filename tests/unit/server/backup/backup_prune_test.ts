@@ -123,6 +123,6 @@ Deno.test("runs that another access key adds cannot displace the earlier ones", 
   assert.deepEqual(await goodLeft("trusted", { keep: { d: 3 } }), [3, 4, 5]);
   assert.deepEqual(await goodLeft("trusted", { keep: { runs: 2 } }), [4, 5]);
   assert.deepEqual(await goodLeft("trusted", { keep: { mo: 1 } }), [1]);
-  assert.deepEqual(await goodLeft("trusted", { keep: { d: 3 }, isForced: true }), []);
+  assert.deepEqual(await goodLeft("trusted", { keep: { d: 3 }, isForced: true }), [3, 4, 5]);
   assert.deepEqual(await goodLeft("append-only", { keep: { d: 3 } }), []);
 });
