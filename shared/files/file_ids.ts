@@ -32,7 +32,7 @@ export type Provenance =
     readonly from: string;
     readonly fileId: string;
     readonly movesWithFolder?: boolean | undefined;
-    /** When the file was written to its old name, in ms since the epoch. */
+    /** When it was written to its old name, in ms since the epoch; unset if it was moved there. */
     readonly writtenAt?: number | undefined;
   };
 
@@ -64,7 +64,7 @@ const draftSuffix = /^(\.te?mp([.-]?\d+)?|___jb_tmp___)$/i;
 /** What Keepass2Android inserts before a document's extension for its draft. */
 const draftInfix = /\.tmp\.[0-9a-f]{8}(?=(\.[^./]*)?$)/;
 /** How scripts and libraries name a temporary file that keeps the document's extension. */
-const draftWord = /^tmp|(^|[^a-z])te?mp(?![a-z])|\.new\./;
+const draftWord = /^tmp|(^|[^a-z])te?mp(?![a-z])/;
 /** Common documents. With all known extensions, a draft's random one would match too often. */
 const documentExtension =
   /\.(pdf|(doc|xls|ppt)x?|od[tsp]|csv|txt|md|rtf|html?|jpe?g|png|gif|heic|webp|mp[34]|mov|zip)$/;
@@ -213,7 +213,7 @@ function isOtherDocument(base: string, document: string): boolean {
     documentExtension.test(other);
   // A word that the document's own name has, as in `temp-june.csv`, does not mark a draft.
   const isMarked = draftWord.test(stem) ? other.includes(".tmp") : draftWord.test(other);
-  return isDocument && !isMarked;
+  return isDocument && !isMarked && other !== `${stem}.new${extension ?? ""}`;
 }
 
 /** An editor whose save has failed renames the backup over the incomplete document. */

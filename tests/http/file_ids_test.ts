@@ -72,6 +72,7 @@ Deno.test("a file that is renamed over another document takes over neither its I
     drafts.push("lu4711abc.tmp", "A1B2C3D4", "budget.csv.sb-1f-Ab/budget.csv", ".budget.csv.Xy12");
     const others = ["salaries.csv", "template.csv", "salaries.XLSX", "budgeting.csv"];
     others.push("budget-private.csv", "budget-v2.csv", "budget.private.csv", "budget.txt");
+    others.push("salaries.new.csv");
     for (const [index, source] of [...drafts, ...others].entries()) {
       const [from, to] = [`bob/${index}/${source}`, `bob/${index}/budget.csv`];
       await put(bob, { [to]: "public", [from]: "private" });
@@ -123,4 +124,17 @@ Deno.test("a file that was written long ago is no draft, unless it is the docume
     const { info } = await pool.rename({ name: from }, { name });
     assert.equal(info.id ?? assert.fail(), source.endsWith("~") ? inherited : own, source);
   }
+});
+
+Deno.test("a file from another folder is no draft, but NAME.new.EXT always is", async () => {
+  const pool = createPool(createPoolPorts(Date.now));
+  const write = async (name: string) =>
+    (await pool.push(ReadableStream.from([new TextEncoder().encode(name)]), { name })).info.id;
+  const rename = async (from: string, name: string) =>
+    (await pool.rename({ name: from }, { name })).info.id ?? assert.fail();
+  const [own, document] = [await write("private/salaries"), await write("pub/temp-june.csv")];
+  await write("pub/temp-june.new.csv");
+  assert.equal(await rename("pub/temp-june.new.csv", "pub/temp-june.csv"), document);
+  await rename("private/salaries", "pub/salaries");
+  assert.equal(await rename("pub/salaries", "pub/temp-june.csv"), own);
 });

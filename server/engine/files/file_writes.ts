@@ -19,6 +19,7 @@ import {
 } from "../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry, historyOf } from "../../../shared/files/file_entry.ts";
 import { fileIdOf, type Provenance, provenanceOfVersion } from "../../../shared/files/file_ids.ts";
+import { arrivalOf } from "../../../shared/files/file_moves.ts";
 import { isImplied, labelsOfContent } from "../../../shared/files/file_labels.ts";
 import {
   contentAuthorOf,
@@ -352,7 +353,7 @@ async function renamed(
   // If a client repeats a rename, the copy that it left must not displace the file's ID.
   const isRepeated = copyOf && copyOf.targetId === decodeEntry(rename.target).current?.fileId;
   const fileId = isRepeated ? copyOf.targetId : fileIdOf(from, file, changedAt);
-  const writtenAt = file.writtenAt ?? changedAt;
+  const writtenAt = arrivalOf(from, entry) === "moved" ? undefined : file.writtenAt ?? changedAt;
   const provenance = { kind: "renamed", from, fileId, movesWithFolder, writtenAt } as const;
   const addsCopy = keepsCopy && !isRepeated && hasTwin(ports, entry);
   const isFree = !addsCopy && topFolderOf(from) === topFolderOf(name) &&
