@@ -13,8 +13,8 @@ export interface AcmeOrder {
   readonly directory: string;
   readonly email?: string | undefined;
   readonly accountKey: string;
-  /** The key that `accountKey` has replaced. */
-  readonly formerKey?: string | undefined;
+  /** The keys that `accountKey` has replaced, newest first. */
+  readonly formerKeys?: readonly string[] | undefined;
   readonly need: OrderNeed;
   /** The current chain, if the CA offers ARI. Naming it exempts the order from rate limits. */
   readonly replaces?: string | undefined;
@@ -73,10 +73,13 @@ async function findAccount(client: Client, contact: { contact?: string[] } = {})
  * Changes the key of the former account, so that the old key loses the names that the CA has
  * already validated. Source: RFC 8555, 7.3.5
  */
-async function changeAccountKey({ directory, accountKey, formerKey }: AcmeOrder): Promise<void> {
-  if (formerKey === undefined) throw new Error("the pool has no former account");
-  const former = new acme.Client({ directoryUrl: directory, accountKey: formerKey });
-  await findAccount(former);
+async function changeAccountKey({ directory, accountKey, formerKeys }: AcmeOrder): Promise<void> {
+  // The CA has never seen a key that was replaced while the CA was unreachable.
+  const former = await Promise.any((formerKeys ?? []).map(async (key) => {
+    const client = new acme.Client({ directoryUrl: directory, accountKey: key });
+    await findAccount(client);
+    return client;
+  }));
   await former.updateAccountKey(accountKey);
 }
 

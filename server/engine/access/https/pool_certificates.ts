@@ -59,12 +59,13 @@ interface CertificatePorts {
 
 /** The pool CA. */
 export const caRecords = { folder: `${httpsFolder}ca/`, shape: tlsPairShape } as const;
-/** The key of the ACME account. The CA may still know the account by its `formerKey`. */
+/** The key of the ACME account. The CA may still know the account by one of `formerKeys`. */
 export const accountRecords = {
   folder: `${httpsFolder}account/`,
-  shape: v.object({ key: v.string(), formerKey: v.optional(v.string()) }),
+  shape: v.object({ key: v.string(), formerKeys: v.optional(v.array(v.string())) }),
 } as const;
 const singletonId = "current";
+const formerKeysMax = 20;
 const orderPollMs = 1_000;
 /**
  * How often a server asks for its certificate again after a failed ACME order. The node reports the
@@ -94,7 +95,7 @@ export class PoolCertificates {
     const { acme, names, current, isRestart = false } = request;
     if (acme === undefined) return await this.#fromPoolCa(request);
     const { own, now } = this.#ports;
-    const { key: accountKey, formerKey } = await this.#singleton(accountRecords, createAccountKey);
+    const { key: accountKey, formerKeys } = await this.#singleton(accountRecords, createAccountKey);
     const id = hashOf(JSON.stringify([acme.directory, ...names.toSorted()]));
     const dueInMs = (record: OrderRecord) => planOrder(record, now(), isRestart).dueAt - now();
     const isDue = (record: OrderRecord) => dueInMs(record) <= 0;
@@ -108,7 +109,7 @@ export class PoolCertificates {
         const { orderAt, need, replaces } = planOrder({ ...record, claim: null }, now(), isRestart);
         const task: IssuerTask = record.pair !== null && orderAt > now()
           ? { kind: "check", ...acme, chain: record.pair.cert, now: now() }
-          : { kind: "acme", ...acme, names, accountKey, formerKey, need, replaces, now: now() };
+          : { kind: "acme", ...acme, names, accountKey, formerKeys, need, replaces, now: now() };
         const running = this.#run(task, { id, claimId: claim.id });
         this.#orders.set(id, running.finally(() => this.#orders.delete(id)));
       }
@@ -183,7 +184,10 @@ export class PoolCertificates {
     const { key } = createAccountKey();
     await own.changeIfThere(accountRecords, {
       id: singletonId,
-      edit: (old) => old.key === key ? old : { key, formerKey: old.key },
+      edit(old) {
+        const formerKeys = [old.key, ...old.formerKeys ?? []].slice(0, formerKeysMax);
+        return old.key === key ? old : { key, formerKeys };
+      },
     });
     // Mark unused certificates too, because their server may only be offline.
     for (const { id } of records) {
