@@ -207,7 +207,7 @@ export interface LinkEngine {
   readonly files: LinkedFiles;
   /** Opens content without checking permissions. Pass only CIDs that a checked link grants. */
   readonly openContent: Pool["openCid"];
-  /** The same for many small files at once. */
+  /** Reads many small files without checking permissions. Pass only CIDs that a link grants. */
   readonly readSmallContent: Pool["smallBlocks"];
 }
 
