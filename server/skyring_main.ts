@@ -92,8 +92,7 @@ async function run(): Promise<number | void> {
   const chain = isServer && rightsOf[name](args).find((flag) => flag.startsWith("--cert="));
   if (chain) process.env.DENO_CERT = chain.slice("--cert=".length);
   if (isNode && (!isSingleFile || chain || readSettings(args).config.disks.length > 1)) {
-    // A checkout's launcher also builds its scripts.
-    return await runNodes(args, { mayExec: isPackage });
+    return await runNodes(args);
   }
   // A single file has all rights of the user, whatever it runs.
   if (isSingleFile && !chain || isDeno && needsAllRights) return await load(quickestOf(file));

@@ -17,9 +17,9 @@ export const parseArguments: readonly string[] = ["cache", "--quiet", "--no-conf
 
 const isDeno = "Deno" in globalThis;
 /** A second signal within this time is the same Ctrl-C, which `deno task` has forwarded. */
-export const echoMs = 700;
+const echoMs = 700;
 /** Exit code of a shell for a program that Ctrl-C ended. */
-export const interruptedCode = 130;
+const interruptedCode = 130;
 
 /** A program that runs in Deno. */
 export interface DenoChild {

@@ -23,7 +23,6 @@ import { memoryVariable, nodeMemory } from "./machine_memory.ts";
 import { namedLine } from "./plain_or_json.ts";
 import { partArguments, programFile } from "../../platform/program/program.ts";
 import { encodeInvite } from "../../../shared/peer/invite.ts";
-import { becomeShellSupervisor, type ShellJob } from "./shell_supervisor.ts";
 import { startOf, startVariable } from "./start_command.ts";
 import { spaceUnitVariables } from "../../platform/work/space_unit.ts";
 import { drillExitCode } from "./drill_mark.ts";
@@ -42,21 +41,11 @@ const busErrorMessage = "the node was stopped by SIGBUS, usually because its dis
   "space, check the system log for disk errors";
 const killedMessage = "the node was stopped by SIGKILL. If you did not kill it, the machine may " +
   "have run out of memory: check the system log";
-const messagesByCode: ReadonlyMap<number, string> = new Map([
-  [128 + constants.signals.SIGBUS, busErrorMessage],
-  [128 + constants.signals.SIGKILL, killedMessage],
-]);
 
 /** What a new node needs to join one that runs. */
 interface Sibling {
   readonly addresses: readonly string[];
   readonly secret: string | undefined;
-}
-
-interface NodeOptions {
-  readonly config: Config;
-  /** Additional environment variables. */
-  readonly more: Record<string, string>;
 }
 
 interface Launch {
@@ -67,14 +56,8 @@ interface Launch {
   readonly running: Set<string>;
 }
 
-/**
- * Runs the nodes until all have ended. Set `mayExec` if this process has nothing else to do, so
- * that a shell may replace it. @returns the worst exit code @throws bad_setting
- */
-export async function runNodes(
-  given: readonly string[],
-  { mayExec = false }: { readonly mayExec?: boolean } = {},
-): Promise<number> {
+/** Runs the nodes until all have ended. @returns the worst exit code @throws bad_setting */
+export async function runNodes(given: readonly string[]): Promise<number> {
   const warnings: string[] = [];
   const args = withImagePorts(given, {
     environment: process.env,
@@ -86,10 +69,6 @@ export async function runNodes(
     warnings.push(`--disk-capacity has no effect on ${folder}, which is not given in --data`);
   }
   for (const line of warnings) say(line, config);
-  if (mayExec && config.disks.length < 2) {
-    const lines = [...messagesByCode].map(([code, text]) => [code, lineOf(text, config)] as const);
-    becomeShellSupervisor({ ...nodeCommand(args, { config, more: {} }), messages: new Map(lines) });
-  }
   const stopping = new AbortController();
   onStopSignals(() => stopping.abort());
   if (config.disks.length < 2) return await runOneNode({ args, config, signal: stopping.signal });
@@ -147,21 +126,10 @@ function hasLeft(disk: string): boolean {
   return existsSync(join(disk, "left"));
 }
 
-function startNode(given: readonly string[], options: NodeOptions): DenoChild {
-  const { args, environment } = nodeCommand(given, options);
-  const child = startDeno(args, { isSupervised: true, environment });
-  const ended = child.ended.then((code) => {
-    const message = messagesByCode.get(code);
-    if (message !== undefined) say(message, options.config);
-    return code;
-  });
-  return { ...child, ended };
-}
-
-function nodeCommand(
+function startNode(
   args: readonly string[],
-  { config, more }: NodeOptions,
-): Pick<ShellJob, "args" | "environment"> {
+  { config, more }: { readonly config: Config; readonly more: Record<string, string> },
+): DenoChild {
   const environment = {
     ...allocatorVariables,
     ...more,
@@ -171,7 +139,13 @@ function nodeCommand(
     [memoryVariable]: String(Math.floor(nodeMemory() / Math.max(1, config.disks.length))),
   };
   const program = partArguments(programFile("node"), rightsOfNode(args));
-  return { args: [...program, ...args], environment };
+  const child = startDeno([...program, ...args], { isSupervised: true, environment });
+  const ended = child.ended.then((code) => {
+    if (code === 128 + constants.signals.SIGBUS) say(busErrorMessage, config);
+    if (code === 128 + constants.signals.SIGKILL) say(killedMessage, config);
+    return code;
+  });
+  return { ...child, ended };
 }
 
 function startDisk(
@@ -261,11 +235,7 @@ function siblingIn(disk: string, pid: number | undefined): Sibling | undefined {
   }
 }
 
-function say(line: string, config: Config): void {
-  console.error(lineOf(line, config));
-}
-
-function lineOf(line: string, { log }: Config): string {
+function say(line: string, { log }: Config): void {
   const text = log === "json" ? namedLine("disks", line, true) : `skyring: ${line}`;
-  return withPriority("warn", text);
+  console.error(withPriority("warn", text));
 }
