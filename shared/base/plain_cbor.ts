@@ -1,6 +1,6 @@
 // Encodes and decodes the CBOR items that records consist of: whole numbers, texts, lists, and maps
-// with ASCII keys. Every change of a name does both several times, and the library allocates a token
-// for each item and a string for each character. It still handles all other items.
+// with ASCII keys. Every change of a name does both several times, and the library allocates a
+// token for each item and a string for each character. It still handles all other items.
 //
 // Invariant: bytes and values are exactly those of the library's encode() and decode().
 // Source: RFC 8949, 3.1 and 4.2.3

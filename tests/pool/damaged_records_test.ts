@@ -158,6 +158,13 @@ simulatedTest("a sole voter takes the same version from the other node's catalog
   assert.equal((await pool.node(0).fetch(account)).status, 503);
 });
 
+/** Leaves the ledger's catalog row intact, beside a copy whose name is damaged. */
+function addMisnamedTwin(node: LocalNode): void {
+  execute(node, "CREATE TABLE intact AS SELECT * FROM catalog WHERE name = 'books/ledger'");
+  flipIn(node, "catalog", ["filebooks/ledger", "filebooks/medger"]);
+  execute(node, "INSERT INTO catalog SELECT * FROM intact; DROP TABLE intact");
+}
+
 simulatedTest("a single node repairs names and promises, and names what it cannot", async () => {
   await using pool = await LocalPool.start({ nodes: 1, flags: inRegisters });
   const node = pool.node(0);
@@ -181,11 +188,7 @@ simulatedTest("a single node repairs names and promises, and names what it canno
     }
   }
   // A read has written the record again, and the node stopped before the scrub.
-  await damage(pool, () => {
-    execute(node, "CREATE TABLE intact AS SELECT * FROM catalog WHERE name = 'books/ledger'");
-    flipIn(node, "catalog", ["filebooks/ledger", "filebooks/medger"]);
-    execute(node, "INSERT INTO catalog SELECT * FROM intact; DROP TABLE intact");
-  });
+  await damage(pool, () => addMisnamedTwin(node));
   await assertServed(node);
   await assertRepaired(pool);
   // The search for a register misses it. That must not look like a missing file.
