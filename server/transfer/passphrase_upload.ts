@@ -50,11 +50,11 @@ export async function preparePassphrase(
   if (opens === true) return;
   if (opens === false) {
     // A mistyped passphrase would make the new files unreadable.
-    const fault = `this passphrase does not decrypt ${printable(sample ?? "")}`;
+    const mismatch = `does not decrypt ${printable(sample ?? "")}`;
     await requireConsent(command, {
-      text: `Encrypt with a second passphrase, although ${fault}?`,
+      text: `Encrypt with a second passphrase, although this one ${mismatch}?`,
       flag: "force",
-      refusal: `Cannot upload: ${fault}`,
+      refusal: `Cannot upload: this passphrase may be mistyped, since it ${mismatch}`,
     });
   }
   confirmPassphrase();
