@@ -14,7 +14,7 @@ export interface Span<Member> {
   readonly members: [Member, ...Member[]];
 }
 
-/** Covers extents with few spans. An extent over `bytesMax` gets its own. @throws never */
+/** Groups nearby byte ranges into few reads. A range over `bytesMax` is read alone. */
 export function spansOf<Member extends Extent>(
   extents: readonly Member[],
   { gapBytesMax, bytesMax }: Readonly<Record<"gapBytesMax" | "bytesMax", number>>,

@@ -14,7 +14,7 @@ interface Handle {
   readonly _nativeTcpHandle?: Handle;
 }
 
-/** Call it after the handshake. It ignores plain sockets, and repeated calls. @throws never */
+/** Makes pausing a connected TLS socket stop its TCP reads. Other sockets stay unchanged. */
 export function addBackpressure(socket: Socket): void {
   const tls: Handle | undefined = Reflect.get(socket, "_handle");
   const tcp = tls?._nativeTcpHandle;

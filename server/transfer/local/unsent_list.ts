@@ -99,7 +99,7 @@ export function whyUnsent({ folder }: UnsentList): string {
 function linesOf({ names, patterns }: Unsent): Set<string> {
   return new Set([
     ...patterns.map((group) => `${patternMark}${JSON.stringify(group)}\n`),
-    // The pool takes no name with a line end.
+    // File names in a pool cannot contain a line break.
     ...names.filter((name) => !/[\r\n]/.test(name)).map((name) => `/${name}\n`),
   ]);
 }

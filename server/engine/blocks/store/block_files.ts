@@ -75,7 +75,7 @@ import { offsetOf, parseHeader, recordHeaderBytes, segmentOf } from "./segment_f
 import { SegmentWriter } from "./segment_writer.ts";
 import { matches } from "./verified_store.ts";
 
-/** A span stays in memory while one of its blocks is in use, so its gaps must be small. */
+/** Blocks that are read together share a buffer, so the unused bytes between them are limited. */
 const smallSpans = { gapBytesMax: 8 * KiB, bytesMax: 512 * KiB };
 
 export interface BlockFilesOptions
