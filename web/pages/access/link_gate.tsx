@@ -15,7 +15,10 @@ const failures = {
   ended: ["This link was revoked.", askAgain],
   paused: ["This folder was deleted.", "The link works again if the folder is restored."],
   noAccess: ["This link is paused.", "Its sender has no access at the moment. Ask them about it."],
-  deleted: ["The shared content was deleted.", "The link works again if it is restored."],
+  deleted: [
+    "The shared content was deleted or replaced.",
+    "Ask the sender to restore it, or for a new link.",
+  ],
   missing: [
     "This item is not in the shared folder.",
     "It may have been renamed or deleted. Go back.",
