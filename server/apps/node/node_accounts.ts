@@ -6,33 +6,34 @@ import type { EngineParts } from "./engine_parts.ts";
 import type { NodeCatalog } from "./node_catalog.ts";
 import { audit } from "../../engine/access/people/audit.ts";
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
-import { waitFor } from "../../../shared/peer/wait.ts";
+import { waitForFirstSync } from "./first_sync_wait.ts";
 import { revocationProgress } from "../../engine/access/revocation/revocation_records.ts";
-
-/** How long after startup account lookups may wait for the catalog's first synchronization. */
-const firstSyncMsMax = 10_000;
-const syncPollMs = 50;
 
 /** The accounts over a node's catalog. */
 export function makeAccounts(
   { config, network, seat, log }: EngineParts,
   { own, catalog, sync }: Pick<NodeCatalog, "catalog" | "sync"> & { readonly own: OwnRecords },
 ): Accounts {
-  const deadline = performance.now() + firstSyncMsMax;
+  const { self, netmap } = network;
+  const startedAt = performance.now();
   return new Accounts({
     own,
     catalog,
     isInStep: () => sync.canAuthenticate,
-    waitUntilInStep: async () => {
-      while (!sync.canAuthenticate && performance.now() < deadline) await waitFor(syncPollMs);
-    },
+    waitUntilInStep: () =>
+      waitForFirstSync({
+        isSynced: () => sync.canAuthenticate,
+        reachesOthers: () =>
+          netmap.roster()?.members.some(({ id }) => id !== self && netmap.isUsable(id)) ?? false,
+        uptimeMs: () => performance.now() - startedAt,
+      }),
     isRevoking() {
       const id = network.consensus.roster()?.revocation?.publicKey;
       return id !== undefined && revocationProgress(own, id) === undefined;
     },
     nodeName: seat.name,
     // Most pools have the default name, so the label includes the start of the pool's ID.
-    poolLabel: () => `${config.group}-${network.netmap.roster()?.lineage.slice(0, 6) ?? ""}`,
+    poolLabel: () => `${config.group}-${netmap.roster()?.lineage.slice(0, 6) ?? ""}`,
     now: Date.now,
     log,
   });
