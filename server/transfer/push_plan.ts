@@ -30,7 +30,7 @@ export type Task =
 export interface PushPlan {
   readonly tasks: readonly Task[];
   /** Files that the pool has already. */
-  readonly same: number;
+  readonly same: readonly Source[];
   /** Files that stay as they are in the pool, although the local ones differ. */
   readonly kept: readonly string[];
   /** The pool's files that the tasks overwrite. */
@@ -66,7 +66,7 @@ export async function planPush(
   const tasks = new Map<Source, Task>();
   const send = (source: Source) => tasks.set(source, { ...taskOf(source), deed: "send" });
   const others: Source[] = [];
-  let same = 0;
+  const same: Source[] = [];
   await forEachConcurrent(sources, hashedAtOnce, async (source) => {
     const file = known.get(source.name);
     const likeness = file && await likenessOf(command, source, file);
@@ -75,14 +75,14 @@ export async function planPush(
     else if (
       likeness === "same" && sources.length > 1 && !flags.has("replicas") && !flags.has("code") &&
       !await mayBeDamaged(file)
-    ) same++;
+    ) same.push(source);
     else if (flags.has("encrypt")) {
       // Nobody can see for whom a file is encrypted, and "pushed" must mean: for these keys.
       if (flags.has("skip-existing")) others.push(source);
       else send(source);
     } else tasks.set(source, { ...taskOf(source), deed: "name", cid: file.cid });
   });
-  if (same > 0 && unreadable.has("offline")) {
+  if (same.length > 0 && unreadable.has("offline")) {
     command.terminal.warn(
       "some files in the pool cannot be read while nodes are offline; keep your local files " +
         "until `skyring health` no longer reports this",

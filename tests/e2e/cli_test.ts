@@ -116,7 +116,7 @@ Deno.test("cli push -r and pull -r bring a folder back, with links and empty fol
     await Deno.mkdir(join(folder, "tree/nothing"));
     const pushed = await cli("push", "-r", "tree");
     assert.equal(pushed.code, 0, pushed.err);
-    assert.match(pushed.out, /^pushed 34 files, /);
+    assert.match(pushed.out, /^pushed 33 files, /);
     assert.match((await cli("stat", "tree")).out, /^size +33 files/m);
     for (const verb of ["pull", "rm"]) {
       const { code, err } = await cli(verb, "tree");

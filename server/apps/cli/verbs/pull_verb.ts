@@ -17,6 +17,7 @@ import {
   transferEach,
   type Verb,
 } from "../../../command/command.ts";
+import { countedFiles, isFile } from "../../../command/file_counts.ts";
 import { localPath } from "../../../transfer/local/local_name.ts";
 import type { Claims } from "../../../transfer/local/part_file.ts";
 import { guardPatterns } from "../../../transfer/local/pattern_changes.ts";
@@ -136,7 +137,9 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
   const total = targets.reduce((sum, { file: { size } }) => sum + size, 0);
   const pulled: Pulled[] = [];
   const claims: Claims = new Set();
-  const label = () => `${pulled.length} of ${targets.length} files`;
+  const fileCount = targets.filter(({ file }) => isFile(file)).length;
+  let done = 0;
+  const label = () => `${done} of ${fileCount} files`;
   const shown = { ...terminal, quiet: terminal.quiet || targets.length === 0 };
   const progress = startProgress({ label: label(), total, now: command.now, terminal: shown });
   // Only a read by name can confirm the versions in a doubtful list.
@@ -150,6 +153,7 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
     pulled.push(
       await small.pull(wanted.file, (fetched) => pullFile(context, { ...options, fetched })),
     );
+    if (isFile(wanted.file)) done++;
     progress.label(label());
   };
   let failed: readonly FailedFile[] = [...placed.refused, ...plan.failed];
@@ -168,12 +172,11 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
     progress.end();
   }
   const bytes = pulled.reduce((sum, { size }) => sum + size, 0);
-  const others = same.length > 0
-    ? `; the other ${same.length} ${agreeing(same.length, "was")} up to date`
+  const unchanged = same.filter(({ file }) => isFile(file)).length;
+  const others = unchanged > 0
+    ? `; the other ${unchanged} ${agreeing(unchanged, "was")} up to date`
     : "";
-  const said = `${args.verb}ed ${counted(pulled.length, "file")}, ${
-    formatSize(bytes)
-  }, to ${root}${others}`;
+  const said = `${args.verb}ed ${countedFiles(pulled)}, ${formatSize(bytes)}, to ${root}${others}`;
   const kept = plan.kept.map(({ name }) => name);
   terminal.report(said, { items: pulled, same: same.length, kept });
   tellUnchanged(command, pulled);

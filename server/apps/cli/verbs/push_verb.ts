@@ -18,6 +18,7 @@ import {
   transferEach,
   type Verb,
 } from "../../../command/command.ts";
+import { countedFiles, isFile } from "../../../command/file_counts.ts";
 import { formOfFlags, holdersText } from "../../../command/file_form.ts";
 import {
   excludesOf,
@@ -75,8 +76,9 @@ async function push(command: Command<PushFlags>): Promise<void> {
   const total = sources.some(({ local }) => local === undefined)
     ? undefined
     : tasks.reduce((sum, { source }) => sum + sizeOf(source), 0);
+  const fileCount = tasks.filter(isFile).length;
   const label = (done: number) =>
-    tasks.length === 1 ? printable(tasks[0]?.name ?? "") : `${done} of ${tasks.length} files`;
+    tasks.length === 1 ? printable(tasks[0]?.name ?? "") : `${done} of ${fileCount} files`;
   const quiet = terminal.quiet || tasks.length === 0;
   const progress = startProgress({
     label: label(0),
@@ -86,7 +88,7 @@ async function push(command: Command<PushFlags>): Promise<void> {
   });
   const pushed: FileInfo[] = [];
   let failed: readonly FailedFile[] = [];
-  let [unsent, keptBytes] = [0, 0];
+  let [done, unsent, keptBytes] = [0, 0, 0];
   const grown = new Set<string>();
   // Files that each wait for a key derivation are never ready at the same time.
   const derivesEach = encrypt !== undefined && "passphrase" in encrypt && !encrypt.keyPair;
@@ -108,7 +110,7 @@ async function push(command: Command<PushFlags>): Promise<void> {
     };
     const file = await pushLatest(context, options);
     pushed.push(file);
-    progress.label(label(pushed.length));
+    if (isFile(task)) progress.label(label(++done));
     if (!terminal.quiet && sources.length === 1) tell(command, progress, file);
   };
   try {
@@ -136,7 +138,12 @@ async function push(command: Command<PushFlags>): Promise<void> {
   }
   terminal.give(
     args.flags.has("recursive") || sources.length > 1
-      ? { items: pushed, same: plan.same, kept: plan.kept, skipped: skipped.length + bins.length }
+      ? {
+        items: pushed,
+        same: plan.same.length,
+        kept: plan.kept,
+        skipped: skipped.length + bins.length,
+      }
       : pushed[0] ?? { kept: plan.kept },
   );
   const count = tasks.length + refused.length;
@@ -149,7 +156,7 @@ function sizeOf({ local }: Source): number {
 
 function tellAll(
   { terminal, args: { flags, verb } }: Command<PushFlags>,
-  { pushed, unsent, keptBytes, plan: { same, kept }, isOne }: {
+  { pushed, unsent, keptBytes, plan: { same: unchanged, kept }, isOne }: {
     readonly pushed: readonly FileInfo[];
     readonly unsent: number;
     readonly keptBytes: number;
@@ -158,9 +165,10 @@ function tellAll(
   },
 ): void {
   const bytes = pushed.reduce((sum, { size }) => sum + size, 0);
+  const same = unchanged.filter(isFile).length;
   if (!isOne) {
     const others = same > 0 ? `; the pool already has the other ${same}` : "";
-    terminal.say(`${verb}ed ${counted(pushed.length, "file")}, ${formatSize(bytes)}${others}`);
+    terminal.say(`${verb}ed ${countedFiles(pushed)}, ${formatSize(bytes)}${others}`);
   }
   if (keptBytes > 0) terminal.remark(unchangedWords({ keptBytes, bytes }));
   if (unsent > 0) {

@@ -3,7 +3,6 @@
 
 import { hasCode, isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
-import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { foldersOf } from "../../../../shared/files/lineage.ts";
 import {
   attachedWithin,
@@ -19,6 +18,7 @@ import { newOperationId } from "../../../engine/jobs/bulk/job_ids.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { changesAtOnce, type Command, operandsMax, type Verb } from "../../../command/command.ts";
+import { countedFiles, isFile } from "../../../command/file_counts.ts";
 import { warnOfStayed, withJobProgress } from "../../../command/job_progress.ts";
 import { agrees, someOf } from "../../../command/question.ts";
 import { checkedName, filesBelow, orFolder } from "../../../command/remote_file.ts";
@@ -66,11 +66,12 @@ async function rm(command: Command<RmFlags>): Promise<ExitCode | void> {
   }
   const listed = new Map<string, KnownFile[]>();
   for (const folder of folders) listed.set(folder, await filesToRemove(command, folder));
-  const names = folders.length === 0
-    ? operands.map(checkedName)
-    : [...listed.values()].flat().map(({ name }) => name);
+  const entries = folders.length === 0
+    ? operands.map((name) => ({ name: checkedName(name) }))
+    : [...listed.values()].flat();
+  const names = entries.map(({ name }) => name);
   if (names.length > askedFrom && !flags.has("force")) {
-    const question = `Move ${names.length} files to the trash: ${someOf(names)}?`;
+    const question = `Move ${countedFiles(entries)} to the trash: ${someOf(names)}?`;
     if (await agrees(command, question) === false) {
       throw new CliFailure(exitCodes.failed, "Nothing was removed");
     }
@@ -201,10 +202,6 @@ async function removeFolder(
     failed: (deleted.failed ?? deleted.stayed.length) + moved.size,
     removed: gone.filter((name) => !moved.has(name)),
   };
-}
-
-function isFile(file: KnownFile): boolean {
-  return !file.name.endsWith("/") && kindOf(file) !== "folder";
 }
 
 function removeEach(

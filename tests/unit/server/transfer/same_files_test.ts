@@ -64,26 +64,26 @@ Deno.test("dates, modes, links, and empty and private folders come back", async 
     await write(join(folder, "dir/photo"), "pixels");
     await Deno.chmod(join(folder, "dir/photo"), 0o750);
     await Deno.symlink("../photo", join(folder, "dir/sub/link"));
-    await run("push", "-r", "dir");
+    assert.match((await run("push", "-r", "dir")).said, /^pushed 2 files,/);
     assert.deepEqual([...pool.files().keys()].sort(), [
       "dir/photo",
       "dir/sub/empty/",
       "dir/sub/link",
     ]);
-    await run("pull", "-r", "dir", "back");
+    assert.match((await run("pull", "-r", "dir", "back")).said, /^pulled 2 files,/);
     const { mtime, mode } = await Deno.stat(join(folder, "back/photo"));
     assert.deepEqual([mtime, (mode ?? 0) & 0o777], [summer, 0o750]);
     assert.equal(await Deno.readTextFile(join(folder, "back/sub/link")), "pixels");
     assert.ok((await Deno.stat(join(folder, "back/sub/empty"))).isDirectory);
     await Deno.chmod(join(folder, "dir/photo"), 0o600);
     await Deno.chmod(join(folder, "dir/sub"), 0o700);
-    assert.match((await run("push", "-r", "dir")).said, /^pushed 2 files/);
-    await run("pull", "-r", "dir", "back");
+    assert.match((await run("push", "-r", "dir")).said, /^pushed 1 file,.*the other 1$/);
+    assert.match((await run("pull", "-r", "dir", "back")).said, /other 2 were up to date$/);
     for (const [path, expected] of [["back/photo", 0o600], ["back/sub", 0o700]] as const) {
       assert.equal(((await Deno.stat(join(folder, path))).mode ?? 0) & 0o777, expected);
     }
     await run("rm", "-r", "dir");
-    await run("push", "-r", "dir/sub/empty", "void");
+    assert.match((await run("push", "-r", "dir/sub/empty", "void")).said, /^pushed void\//);
     await run("pull", "-r", "void");
     assert.ok((await Deno.stat(join(folder, "void"))).isDirectory);
   });
