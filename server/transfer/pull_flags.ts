@@ -8,7 +8,7 @@ import { staleFlags } from "../command/remote_file.ts";
 export const pullFlags = {
   "-r, --recursive":
     "downloads a folder; FOLDER/@TIME, such as Pictures/@2h, is its state at that time",
-  "--force": "overwrites differing local files without asking",
+  "--force": "compares hashes instead of dates, and overwrites local files without asking",
   "--skip-existing": "keeps existing local files that differ",
   "--decrypt": "decrypts with a passphrase (SKYRING_PASSPHRASE or a prompt)",
   "--identity KEYS": "decrypts with the age private keys in this file",

@@ -17,7 +17,8 @@ export const partSizeFlags = {
 export const pushFlags = {
   "-r, --recursive": "uploads folders",
   "--as NAME": "stores the file or folder under this name",
-  "--force": "overwrites differing files, and encrypts, without asking",
+  "--force": "compares hashes instead of dates, overwrites without asking, and with --encrypt " +
+    "encrypts unchanged files again",
   "--skip-existing": "skips files that already exist in the pool with different content",
   "--replicas N": "keeps this many copies instead of the pool's default",
   "--code K+M": "overrides the storage policy with this erasure code; `none` stores copies",
@@ -26,7 +27,7 @@ export const pushFlags = {
   ...partSizeFlags,
   "--encrypt": "encrypts with a passphrase before the upload",
   "--key-pair": "with --encrypt: uses a key pair that the passphrase protects; fast for many files",
-  "--to KEYS": "encrypts to these age public keys instead of a passphrase",
+  "--to KEYS": "with --encrypt: uses age public keys, separated by commas or listed in a file",
   ...excludeFlags,
   "--include-trash": "also uploads recycle bins and snapshots, such as #recycle/",
 };

@@ -67,7 +67,7 @@ ${helpList(commonFlags)}
 ## In scripts
 
 - A command that asks at a terminal needs \`--force\` or \`--yes\` in a script.
-  Only \`upload\` and \`rm\` go ahead, because they keep the old files.
+  \`upload\` overwrites and \`rm\` deletes without them, because the old files are kept.
 - A pipe gets the same words as a terminal, except that \`nodes\` prints \`alive\` for \`online\`,
   and a link has the node's address instead of the pool's \`.local\` name.
 - A size below 100,000 bytes needs a unit, such as \`50B\`.

@@ -91,7 +91,7 @@ function readDiskCapacities(text: string): ReadonlyMap<string, number> | undefin
 const groupSetting = setting<string>("group", "NAME", {
   allowed: `1 to ${labelBytesMax} characters (A-Z, a-z, 0-9, '.', '_' or '-'), with a letter ` +
     "or digit at both ends",
-  help: "name of the pool to join",
+  help: `name of the pool to create or join (default ${groupDefault})`,
   read: (text) => /^[\w.-]+$/.test(text) ? readLabel(text) : undefined,
   fallback: groupDefault,
 });
@@ -341,7 +341,7 @@ export const settingTable = {
     read: (text) => within(parseDuration(text), 1_000),
     doubt: durationDoubt,
   }),
-  awayMs: duration("away", "time until a cleanly stopped node is replaced (default 7d)", {
+  awayMs: duration("away", "time until a cleanly stopped node is removed (default 7d)", {
     minMs: 1_000,
     fallback: 7 * 86_400_000,
   }),
@@ -426,7 +426,7 @@ export const settingTable = {
   control: oneOf(
     "control",
     ["any", "self"],
-    "who may stop, restart, configure or remove this node",
+    "who may stop, restart, configure, resize or remove this node",
   ),
   noMdns: toggle("no-mdns", "do not use mDNS to find nodes or answer the pool's name"),
   noRelay: toggle("no-relay", "do not relay traffic between nodes, e.g. on a metered link"),
@@ -440,7 +440,7 @@ export const settingTable = {
   ),
   stayDown: toggle(
     "stay-down",
-    "after stop or leave, idle instead of exiting (for auto-restarted containers)",
+    "after stop, kill or leave, idle instead of exiting (for auto-restarted containers)",
   ),
   edge: toggle("edge", "run as an in-memory cache; see `deno task edge`"),
   log: oneOf("log", ["text", "json"], "log format"),

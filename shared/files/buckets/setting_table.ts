@@ -135,7 +135,7 @@ export const settingTable = [
         store: (versioning) => ({ versioning }),
         flag: {
           usage: "--versioning on|off",
-          help: "keeps every version of each file",
+          help: "keeps every version of each file; off keeps the existing versions",
           read: (text) => readSwitch(text, { on: "Enabled", off: "Suspended" }),
         },
         form: {
@@ -178,7 +178,7 @@ export const settingTable = [
         store: (bytes) => ({ quota: bytes ?? undefined }),
         flag: {
           usage: "--quota SIZE",
-          help: "size limit; earlier versions and trash beyond the same size are purged",
+          help: "size limit; earlier versions and trash may use as much again, then are purged",
           read: readQuota,
         },
         form: {

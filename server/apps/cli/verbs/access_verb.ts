@@ -44,7 +44,8 @@ export const accessVerb: Verb<typeof accessFlags> = {
     "[--label TEXT] [--expires TIME] [--id ID --secret-file FILE] " +
     "[BUCKET...] | access --list | access --revoke ID | access --import FILE.zip [--root NAME]",
   help: "creates an access key for S3 clients (restic, rclone, aws)",
-  details: "BUCKET may also be a prefix such as media/uploads/, or a pattern such as 'logs-*'.",
+  details: "BUCKET may also be a prefix such as media/uploads/, or a pattern such as 'logs-*'. " +
+    "Without BUCKET, the key covers all buckets, unless --allow is its only permission.",
   examples: [
     "access backups",
     "access --append-only backups --allow delete:backups/restic/locks/",

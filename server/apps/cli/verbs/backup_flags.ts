@@ -62,7 +62,7 @@ export const backupFlags = {
   },
   "--check": "verifies the whole backup before the run and recopies corrupt blocks",
   "--sample SHARE": {
-    help: "verifies only a random sample, such as 5%",
+    help: "like --check, but verifies only a random sample, such as 5%",
     read: parseShare,
     expected: "a value such as 5%",
   },
@@ -74,7 +74,7 @@ export const backupFlags = {
     "are damaged or the pool has shrunk",
   "--forget": "stops the pool from warning about this backup",
   "--restore": "restores the pool, or the file or folder NAME; keeps changes made since the backup",
-  "--replace": "also restores changed and deleted files, as new versions",
+  "--replace": "with --restore: also restores changed and deleted files, as new versions",
   "--at TIME":
     "restores the last run at or before this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
 };

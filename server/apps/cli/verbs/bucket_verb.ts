@@ -23,7 +23,8 @@ const settingFlags = settingOptions.map(({ flag }) => flag);
 
 const bucketFlags = {
   "--create": "creates the bucket",
-  "--delete": "deletes an empty bucket, with its settings, permissions and links",
+  "--delete": "deletes an empty bucket, with its settings, permissions and links, and pauses " +
+    "its access keys",
   "--force": "confirms a quota or a period that would delete existing data",
   "--former-access keep|end":
     "keeps or revokes the keys of a deleted bucket that had the same name",

@@ -23,6 +23,9 @@ export const certificateVerb: Verb<typeof certificateFlags> = {
   group: "Pool",
   usage: "certificate [renew | upgrade-ca | replace-ca --yes]",
   help: "shows or replaces HTTPS certificates and the pool CA",
+  details: "`renew` replaces the certificates of --https and the ACME account key. " +
+    "`replace-ca` creates a new pool CA for --https-lan, as after a leak. `upgrade-ca` updates " +
+    "a CA that this command reports as outdated.",
   examples: ["certificate", "certificate renew"],
   operands: [0, 1],
   flags: certificateFlags,

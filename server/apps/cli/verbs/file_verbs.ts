@@ -306,6 +306,7 @@ export const linkVerb: Verb<typeof linkFlags> = {
   group: "Data for programs",
   usage: "link [--force] CID NAME",
   help: "assigns a name to a CID",
+  details: "To create a share link, use `share`.",
   examples: ["link bafkrei... restored.txt"],
   operands: [2, 2],
   flags: linkFlags,

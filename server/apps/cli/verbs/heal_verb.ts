@@ -20,7 +20,7 @@ const healLine = v.variant("kind", [healProgressShape, healReportShape]);
 /** The count of copies follows the last repair within this time. */
 const countMsMax = 10_000;
 
-const healFlags = { "--read": "first verifies all blocks on all nodes and replaces corrupt ones" };
+const healFlags = { "--read": "first verifies every block and record, and replaces corrupt ones" };
 type HealFlags = FlagsOf<typeof healFlags>;
 
 /** The verb `heal`. */

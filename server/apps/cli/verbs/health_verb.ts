@@ -20,7 +20,7 @@ export type Health = Shaped<typeof healthAnswer>;
 const askEveryMs = 300;
 
 const healthFlags = {
-  "--accept": "dismisses current warnings about too few copies, a single zone or a removed node",
+  "--accept": "dismisses the warnings about the pool's layout and about removed nodes",
   "--unaccept": "undoes --accept",
 };
 type HealthFlags = FlagsOf<typeof healthFlags>;

@@ -59,6 +59,7 @@ export const collectVerb: Verb<typeof collectFlags> = {
   group: "Pool",
   usage: "collect [--force]",
   help: "deletes unused blocks now",
+  details: "Every node must be online.",
   examples: ["collect"],
   flags: collectFlags,
   run: collect,

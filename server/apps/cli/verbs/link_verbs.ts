@@ -34,7 +34,7 @@ const rightFlags = ["with", "with-group", "write", "end"] as const;
 const shareFlags = {
   "--for TIME": "lifetime of the link (default 1d)",
   "--expires TIME": "alias for --for",
-  "--follow": "shows later changes to one file, or to a folder of any size",
+  "--follow": "serves the current content of one file, or of a folder of any size",
   "--upload SIZE": "accepts uploads to a folder, up to this total size",
   "--crowd": "lets browsers in the same network pass files to each other",
   "--password": "prompts for a password to protect the link",
@@ -54,6 +54,7 @@ export const shareVerb: Verb<typeof shareFlags> = {
     "[--follow | --upload SIZE] NAME... | " +
     "share --with USER | --with-group GROUP [--write | --end] FOLDER | share --resume FOLDER",
   help: "creates a link to files or folders (FOLDER/), or shares a folder with users",
+  details: "Without --follow, a link serves up to 1,000 files as they are now.",
   examples: [
     "share --for 7d photo.jpg",
     "share a.txt b.txt photos/",
@@ -79,7 +80,7 @@ type LinksFlags = FlagsOf<typeof linksFlags>;
 export const linksVerb: Verb<typeof linksFlags> = {
   group: "Sharing and access",
   usage: "links | links end LINK... | links renew --for TIME LINK...",
-  help: "lists active links, or revokes or renews one by ID or URL",
+  help: "lists links, or revokes or renews them by ID or URL",
   examples: ["links", "links end t5x2k0-9f41c07be2d3", "links renew --for 30d t5x2k0-9f41c07be2d3"],
   operands: [0, operandsMax],
   flags: linksFlags,

@@ -136,15 +136,14 @@ async function walk({ client, terminal }: Command<RingFlags>): Promise<ExitCode 
   return missing.some(({ state }) => state === "alive") ? exitCodes.failed : undefined;
 }
 
-const ringFlags = { "--walk": "follows the ring from node to node, and checks that it is closed" };
+const ringFlags = { "--walk": "follows the ring from node to node, and reports any break" };
 type RingFlags = FlagsOf<typeof ringFlags>;
 
 /** The verb `ring`. */
 export const ringVerb: Verb<typeof ringFlags> = {
   group: "Pool",
   usage: "ring [--walk]",
-  help: "shows each node's share of the ring",
-  details: "--walk follows the ring node by node and reports any break.",
+  help: "shows each node's position and successor on the ring",
   examples: ["ring", "ring --walk"],
   flags: ringFlags,
   run: ring,
@@ -194,6 +193,7 @@ export const inviteVerb: Verb<typeof inviteFlags> = {
   group: "Nodes",
   usage: "invite [--folder DIR]",
   help: "prints an invitation for a new node",
+  details: "Pass it to `node --join`. It contains the pool secret, so keep it private.",
   examples: ["invite"],
   flags: inviteFlags,
   run: invite,

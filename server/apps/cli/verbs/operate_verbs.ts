@@ -47,7 +47,9 @@ const handOverFlags = {
 };
 type HandOverFlags = FlagsOf<typeof handOverFlags>;
 
-const yesFlags = { "--yes": "confirms that the node's backups end; skips no safety check" };
+const yesFlags = {
+  "--yes": "confirms that the backups which this node runs will stop; skips no safety check",
+};
 
 const leaveFlags = {
   ...handOverFlags,
@@ -126,7 +128,7 @@ type KillFlags = FlagsOf<typeof killFlags>;
 export const killVerb: Verb<typeof killFlags> = {
   ...stopVerb,
   usage: "kill [--dry-run] [--force] [--for TIME] NODE",
-  help: "ends a node as if it had crashed, as a failure drill",
+  help: "stops a node as if it had crashed, as a failure drill",
   examples: ["kill --dry-run node-3", "kill --dry-run --for 15m node-3"],
   flags: killFlags,
   async run(command) {
@@ -199,6 +201,7 @@ export const forgetVerb: Verb<typeof forgetFlags> = {
   group: "Nodes",
   usage: "forget [--dry-run] [--force] [--yes] NODE",
   help: "removes a permanently lost node",
+  details: "Its credentials stay valid, so use `revoke` if someone else may have its disk.",
   examples: ["forget --dry-run node-3"],
   operands: [1, 1],
   flags: forgetFlags,

@@ -33,9 +33,9 @@ const namesPerRequest = 200;
 
 const rmFlags = {
   "-r, --recursive": "deletes folders",
-  "--force": "does not ask before it deletes many files",
+  "--force": `does not ask before it deletes more than ${askedFrom} files`,
   "--keep-access": "keeps the folders' links, permissions, keys and public access working",
-  "--detach": "also removes the folders' permissions, keys, links, settings",
+  "--detach": "permanently removes the folders' permissions, keys, links and settings",
 };
 type RmFlags = FlagsOf<typeof rmFlags>;
 

@@ -27,7 +27,9 @@ const orders: Orders<SettingsFlags> = {
   unset: { takes: "SETTING", flags: ["force"], run: change },
 };
 
-const settingsFlags = { "--force": "confirms lower retention or fewer copies" };
+const settingsFlags = {
+  "--force": "confirms a risky value, such as a lower retention or fewer copies",
+};
 type SettingsFlags = FlagsOf<typeof settingsFlags>;
 
 /** The verb `settings`. */

@@ -21,7 +21,7 @@ const ssoFlags = {
   "--everybody": "allows every account at the provider to log in",
   "--passwords on|off": "whether password login is also allowed (default on)",
   "--key-days N": {
-    help: "days without a login until keys are suspended; 0: never (default 30)",
+    help: "days without single sign-on until a user's keys pause; 0: never (default 30)",
     read: (text: string) => /^\d{1,4}$/.test(text) ? Number(text) : undefined,
     expected: "a number of days",
   },

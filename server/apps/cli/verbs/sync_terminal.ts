@@ -19,9 +19,10 @@ import { partSizeFlags } from "../../../transfer/push_flags.ts";
 export const syncFlags = {
   "--all": "syncs your home folder and the folders shared with you into DIR",
   "--once": "exits once both sides are in sync",
-  "--force": "skips the confirmation when most of a folder was deleted",
+  "--force": "confirms mass deletions, uploads of suspected ransomware files, and shares that " +
+    "do not fit on the disk",
   "--reset": "merges both sides anew, even with another pool, user or FOLDER; deletes nothing",
-  "--after-undo replace|upload": "what to do with local changes held back after a restore",
+  "--after-undo replace|upload": "discards or uploads the local changes held back after a restore",
   "--folders FOLDER": "shows the size and selection of a pool folder's subfolders",
   "--deselect FOLDER...": "stops syncing a pool folder here; repeatable, implies --once",
   "--free FOLDER...": "like --deselect, and removes the local files that the pool has",
