@@ -67,7 +67,7 @@ export async function leave(browser: Browser, base: string): Promise<void> {
     await page.getByRole("button", { name: "Leave the pool" }).click();
     await seen(page, "the job", ".jobs", /[Rr]emove n1 from the pool/);
     await seen(page, "its end", ".jobs", /[Rr]emove n1 from the pool[^]*done/);
-    await page.goto(`${base}/ui/nodes`);
+    await follow(page.getByRole("link", { name: "Nodes", exact: true }).first());
     await seen(page, "the rest", "h1", /^All 2 nodes are (up to date|online)/);
     assert.equal(await page.locator(".card").count(), 2);
     assert.deepEqual(errors, []);
