@@ -1,7 +1,6 @@
-// Modification times over S3 and through upload links, and modes and folders in ZIP archives.
+// Modification times over S3 and through upload links, and permission bits in ZIP archives.
 
 import assert from "node:assert/strict";
-import { readdir } from "node:fs/promises";
 import * as sdk from "../packages/aws_s3.ts";
 import { mtimeInMetadata } from "../../shared/files/buckets/metadata_dates.ts";
 import { needing } from "../gate/needs.ts";
@@ -138,40 +137,5 @@ Deno.test(
           assert.equal((await Deno.lstat(`${folder.path}/${name}`)).mode.toString(8), expected);
         }
       }
-    }),
-);
-
-Deno.test(
-  needing(["unzip"], "a link's ZIP archive has the empty folders, which do not count as files"),
-  () =>
-    withTeam(async ({ admin, endpoint }) => {
-      for (const name of ["one", "two"]) await admin(`PUT /api/files/docs/${name}`, { body: name });
-      for (const name of ["empty/", "gone/"]) {
-        await admin(`PUT /api/files/docs/${name}?mode=40755`, { body: "" });
-      }
-      const share = async (kind: string) => {
-        const body = { kind, names: ["docs/"], expires: inAnHour() };
-        return (await admin("POST /api/links", { body })).json;
-      };
-      const namesIn = async (url: string) => {
-        await using folder = await scratchFolder();
-        await Deno.writeFile(`${folder.path}/a.zip`, await (await fetch(endpoint + url)).bytes());
-        await folder.run("unzip", "a.zip", "-d", "out");
-        const names = await readdir(`${folder.path}/out`, { recursive: true });
-        return names.sort();
-      };
-      const [fixed, live] = [await share("files"), await share("folder")];
-      assert.equal(fixed.files, 2);
-      await admin("DELETE /api/files/docs/gone/");
-      assert.deepEqual(await namesIn(fixed.url), ["docs", "docs/empty", "docs/one", "docs/two"]);
-      assert.deepEqual(await namesIn(live.url), ["empty", "one", "two"]);
-      const page = await fetch(endpoint + fixed.url, { headers: { accept: "text/html" } });
-      const html = await page.text();
-      assert.deepEqual([html.includes("docs/one"), html.includes("docs/empty")], [true, false]);
-
-      for (const name of ["one", "two"]) await admin(`DELETE /api/files/docs/${name}`);
-      assert.equal((await fetch(endpoint + fixed.url, { method: "HEAD" })).status, 404);
-      const { json: { items } } = await admin("GET /api/links");
-      assert.equal(items.find(({ id }: { id: string }) => id === fixed.id)?.isFileDeleted, true);
     }),
 );

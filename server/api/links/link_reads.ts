@@ -23,7 +23,7 @@ import {
   listLinkedFolder,
   openLinkedFile,
 } from "../../engine/access/links/linked_folder.ts";
-import { isFile, lastPart, type PickedFile } from "../../engine/access/links/picked_files.ts";
+import { lastPart, type PickedFile } from "../../engine/access/links/picked_files.ts";
 import { contentHeaders, typeOfFile } from "../../../shared/files/media_types.ts";
 import { parseParameters } from "../http/parameter_values.ts";
 import { urlOf } from "../http/plain_request.ts";
@@ -47,9 +47,9 @@ const sortedRows = 250;
 export async function answerRead(visit: LinkVisit): Promise<Response> {
   const { request: { signal }, ports, link, name } = visit;
   const { record, maker } = link;
-  const isSingle = name !== "" && isFile(visit) && record?.kind !== "upload";
-  if (!isSingle && isCrowdRequest(visit.request)) throw noCrowd("it is not a single file");
-  if (!isSingle && queryOf(visit.request).view === "info") {
+  const isFile = name !== "" && !name.endsWith("/") && record?.kind !== "upload";
+  if (!isFile && isCrowdRequest(visit.request)) throw noCrowd("it is not a single file");
+  if (!isFile && queryOf(visit.request).view === "info") {
     throw new SkyringError("bad_request", "Cannot describe this item: it is not a single file");
   }
   if (record?.kind !== "folder") {
@@ -119,7 +119,7 @@ async function answerList(visit: LinkVisit): Promise<Response> {
     return answerArchive(visit, { files, title });
   }
   const key = await ports.keyOf(link.id);
-  const links = files.filter(isFile).map(({ cid, name, size }) => (
+  const links = files.map(({ cid, name, size }) => (
     { name, size, href: linkPath({ subject: cid, id: link.id, name }, key) }
   ));
   return listPage(visit, { title, links, above: [], next: null, isWhole: true });
@@ -173,9 +173,9 @@ function listPage(
   >,
 ): Response {
   const { request, link } = visit;
-  const hasSize = ({ size }: SharedRow) => Number(size !== null);
+  const isFile = ({ size }: SharedRow) => Number(size !== null);
   const links = view.links.filter((row) => !isFinderFile(row));
-  const files = links.filter(hasSize);
+  const files = links.filter(isFile);
   const look = lookOf(queryOf(request).look ?? null);
   const isGrid = look === "" ? isAlbum(files, links.length - files.length) : look === "grid";
   const html = SharedListPage({
@@ -185,7 +185,7 @@ function listPage(
     next: view.next && `${view.next}&look=${isGrid ? "grid" : "list"}`,
     isGrid,
     links: links.toSorted((one, other) =>
-      hasSize(one) - hasSize(other) || compareNames(one.name, other.name)
+      isFile(one) - isFile(other) || compareNames(one.name, other.name)
     ),
     expiresAt: link.expiresAt,
     download: `${new URL(request.url).pathname}?download=1`,

@@ -23,7 +23,6 @@ import {
   type LinkRecord,
   linkRecords,
 } from "./link_records.ts";
-import { isFile } from "./picked_files.ts";
 import { dropUnfinished } from "./link_uploads.ts";
 import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { type OwnRecord, sortedById } from "../../files/own/record_index.ts";
@@ -307,7 +306,7 @@ async function fixedContentsOf(
     await own.files.open(linkLists.folder + id, { stale: true }),
     signal,
   );
-  return files.filter(isFile).map(({ cid }) => cid);
+  return files.map(({ cid }) => cid);
 }
 
 function unknownLink(): SkyringError {

@@ -7,7 +7,7 @@ import { within } from "../../../platform/work/until_aborted.ts";
 import type { SoughtContent } from "./kept_contents.ts";
 import { linkLists, type LinkPorts, type LinkRecord, makerOfLink } from "./link_records.ts";
 import { lacksAccess, mayFollow, readLinkList, soughtFiles } from "./open_link.ts";
-import { isFile, type PickedFile } from "./picked_files.ts";
+import type { PickedFile } from "./picked_files.ts";
 
 /** The reasons why a link is paused, except a deleted folder, which the link's record stores. */
 export interface LinkState {
@@ -43,8 +43,7 @@ async function stateOf(ports: LinkPorts, link: Link): Promise<LinkState | undefi
     return await mayFollow(ports, { ...link, rights }, name) ? {} : { lacksAccess: true };
   }
   const mayRead = (name: string): boolean => rights.may("read", name);
-  const sought = soughtFiles(await filesOf(ports, link), { id: link.id, record: link, mayRead })
-    .filter(isFile);
+  const sought = soughtFiles(await filesOf(ports, link), { id: link.id, record: link, mayRead });
   // While the file index is being built, a file's state may be unknown. Its link stays in the list,
   // so that it can be revoked.
   return sought.length === 0 ? {} : await stateOfFiles(ports, sought).catch(unknownIfNotReady);

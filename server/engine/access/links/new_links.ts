@@ -22,15 +22,7 @@ import {
   linkRecords,
   type MakerRights,
 } from "./link_records.ts";
-import {
-  currentFiles,
-  isFile,
-  lastPart,
-  type Picked,
-  pickedAs,
-  titleOf,
-  withoutFilledFolders,
-} from "./picked_files.ts";
+import { currentFiles, lastPart, type Picked, pickedAs, titleOf } from "./picked_files.ts";
 import { restoredSecretRecords } from "../auth/restored_secrets.ts";
 import { assertStorable } from "../../../../shared/names/unreadable_record.ts";
 import { linkListShape } from "./open_link.ts";
@@ -148,7 +140,7 @@ async function sharedFiles(
       "of a folder (--follow) has no such limit";
     throw new SkyringError("too_large", text, { data: error.data });
   });
-  const files = all.filter(isFile);
+  const files = all.filter((file) => !file.name.endsWith("/"));
   const record = picked.picks.find(isOwnRecord);
   if (record !== undefined) throw ownNameRefused(record);
   const unread = files.find(({ name }) => !maker.may("read", picked.folder + name));
@@ -158,9 +150,7 @@ async function sharedFiles(
   const [only] = files;
   if (only === undefined) throw new SkyringError("bad_request", "Cannot share an empty folder");
   const sum = { files: files.length, bytes: files.reduce((sum, { size }) => sum + size, 0) };
-  // Only an archive can contain empty folders, and a link to one file serves that file itself.
-  const entries = files.length === 1 ? files : withoutFilledFolders(all);
-  const versions = entries.flatMap(({ fileId, cid }) => fileId ? versionKey(fileId, cid) : []);
+  const versions = files.flatMap(({ fileId, cid }) => fileId ? versionKey(fileId, cid) : []);
   if (files.length === 1) {
     const name = lastPart(only.name);
     const folder = (picked.folder + only.name).slice(0, -name.length);
@@ -169,7 +159,7 @@ async function sharedFiles(
       : { subject: only.cid, versions };
     return { ...what, name, folder, ...sum };
   }
-  const json = JSON.stringify(entries.map(({ fileId: _, ...file }) => file));
+  const json = JSON.stringify(files.map(({ fileId: _, ...file }) => file));
   assertStorable(linkListShape, JSON.parse(json));
   const list = new Blob([json]);
   const { info } = await own.files.push(list.stream(), {
@@ -177,7 +167,7 @@ async function sharedFiles(
     contentLength: list.size,
   });
   const name = `${titleOf(picked) ?? counted(files.length, "file")}/`;
-  const tops = picked.folder === "" ? entries.map((file) => file.name.replace(/\/.*/s, "/")) : [];
+  const tops = picked.folder === "" ? files.map((file) => file.name.replace(/\/.*/s, "/")) : [];
   const topFolders = [...new Set(tops)].filter((top) => top.endsWith("/"));
   const spread = topFolders.length > 0 && { topFolders };
   return { subject: info.cid, name, folder: picked.folder, ...spread, ...sum, versions };

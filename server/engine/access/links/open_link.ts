@@ -21,7 +21,7 @@ import {
   type MakerRights,
 } from "./link_records.ts";
 import type { SoughtContent } from "./kept_contents.ts";
-import { isFile, type PickedFile } from "./picked_files.ts";
+import type { PickedFile } from "./picked_files.ts";
 import { folderIsSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 
 /** A link that has not ended. Its password is not checked yet. */
@@ -32,7 +32,7 @@ export interface OpenLink extends Grant {
   readonly expiresAt: number;
 }
 
-/** The stored list of a link to several files. A name that ends in a slash is an empty folder. */
+/** The stored list of a link to several files. */
 export const linkListShape = v.array(v.object({
   name: v.string(),
   cid: v.pipe(v.string(), v.transform(asCid)),
@@ -189,8 +189,7 @@ async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(
     const split = await findSplit(name);
     if (split !== undefined && mayRead(name) && !mayRead(split.other)) throw folderIsSplit();
   }
-  // Empty folders do not keep a link working once its files are deleted.
-  if (kept.keys().some(({ file }) => isFile(file))) {
+  if (kept.size > 0) {
     return Array.from(kept, ([{ file }, labels]) => ({ ...file, type: storedTypeOf(labels) }));
   }
   throw linkRefused(sought.some(({ name }) => mayRead(name)) ? "deleted" : "noAccess");

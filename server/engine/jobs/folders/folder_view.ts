@@ -21,7 +21,6 @@ import { JobRecords } from "../bulk/job_records.ts";
 import { sign } from "../../access/auth/signing.ts";
 import { linkLists, linkNamesMax } from "../../access/links/link_records.ts";
 import { readLinkList } from "../../access/links/open_link.ts";
-import { isFile } from "../../access/links/picked_files.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
 import { otherNamesOf, presentName } from "./rename_records.ts";
@@ -166,8 +165,7 @@ async function readLinkedNames(
       readLinkList(file, stop.signal)
     );
     const files = await undefinedIf(isSkyringError, list);
-    if (files === undefined) return;
-    linked.set(link, files.filter(isFile).map(({ name }) => link.folder + name));
+    if (files !== undefined) linked.set(link, files.map(({ name }) => link.folder + name));
   });
   await within(reading, listsMsMax).finally(() => stop.abort());
   return linked;
