@@ -87,7 +87,12 @@ async function startSkyring(drives: readonly Drive[], program: Program): Promise
   const pool = await NodePool.start({
     nodes: drives.length,
     program,
-    flags: [`--access-key=${siteKey.id}`, `--secret-key=${siteKey.secret}`],
+    // Each drive is a home of its own, so the nodes cannot read each other's pool secret.
+    flags: [
+      `--secret=${randomBytes(32).toString("hex")}`,
+      `--access-key=${siteKey.id}`,
+      `--secret-key=${siteKey.secret}`,
+    ],
     place: (index) => ({ folder: drives[index]?.path ?? assert.fail() }),
   });
   const door = { ...siteKey, port: pool.node(0).options.port };
