@@ -6,12 +6,12 @@ import { type FileAttributes, kindOf } from "../../shared/files/file_attributes.
 
 type Entry = FileAttributes & { readonly name: string };
 
-/** Whether an entry is a file or a symbolic link, and not the marker of a folder. */
+/** Whether users would call a stored entry a file. A symbolic link is one; a folder is not. */
 export function isFile(entry: Entry): boolean {
   return !entry.name.endsWith("/") && kindOf(entry) !== "folder";
 }
 
-/** `3 files`, or `2 folders` if the entries are all folders. */
+/** Words such as "3 files" for a message. Folders are counted only if there is no file. */
 export function countedFiles(entries: readonly Entry[]): string {
   const files = entries.filter(isFile).length;
   return files === 0 && entries.length > 0

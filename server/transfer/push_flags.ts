@@ -17,8 +17,8 @@ export const partSizeFlags = {
 export const pushFlags = {
   "-r, --recursive": "uploads folders",
   "--as NAME": "stores the file or folder under this name",
-  "--force": "compares hashes instead of dates, overwrites without asking, and with --encrypt " +
-    "encrypts unchanged files again",
+  "--force": "overwrites and encrypts without asking, compares hashes instead of dates, and " +
+    "with --encrypt encrypts unchanged files again",
   "--skip-existing": "skips files that already exist in the pool with different content",
   "--replicas N": "keeps this many copies instead of the pool's default",
   "--code K+M": "overrides the storage policy with this erasure code; `none` stores copies",

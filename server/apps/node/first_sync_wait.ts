@@ -3,20 +3,19 @@
 
 import { waitFor } from "../../../shared/peer/wait.ts";
 
-/** After this time, a node that reaches no other member shows the form, so an admin can get in. */
+/** A node that is cut off cannot synchronize, so it soon offers a login that needs no pool. */
 const aloneMsMax = 10_000;
-/** On a slow or busy machine, the synchronization itself can take longer than `aloneMsMax`. */
+/** A node that reaches its pool waits longer, since a slow machine synchronizes slowly. */
 const connectedMsMax = 45_000;
 const pollMs = 50;
 
 export interface FirstSyncPorts {
   readonly isSynced: () => boolean;
   readonly reachesOthers: () => boolean;
-  /** Milliseconds since the node's start. */
   readonly uptimeMs: () => number;
 }
 
-/** Resolves when the catalog has synchronized, or the node has run too long without that. */
+/** Delays a request until the node can check its login, but only soon after the node's start. */
 export async function waitForFirstSync(ports: FirstSyncPorts): Promise<void> {
   const { isSynced, reachesOthers, uptimeMs } = ports;
   while (!isSynced() && uptimeMs() < (reachesOthers() ? connectedMsMax : aloneMsMax)) {

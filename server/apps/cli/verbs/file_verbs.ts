@@ -5,11 +5,12 @@
 import { hasCode, type SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatBinarySize, formatSize } from "../../../../shared/base/units.ts";
 import { counted } from "../../../../shared/base/words.ts";
-import { dateOf, type FileAttributes, kindOf } from "../../../../shared/files/file_attributes.ts";
+import { dateOf, type FileAttributes } from "../../../../shared/files/file_attributes.ts";
 import type { Doubts, FileInfo } from "../../../../web/client/file_info.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { holdersOfFile } from "../../../../shared/upkeep/policies/form.ts";
+import { isFile } from "../../../command/file_counts.ts";
 import { codeOf, formIn, holdersText } from "../../../command/file_form.ts";
 import { folderRows, ifKnown, withConfirmation } from "../../../command/folder_reports.ts";
 import { copyFolder, folderExistsText } from "./folder_copy.ts";
@@ -143,8 +144,7 @@ async function stat(command: Command<StaleFlags>): Promise<void> {
   const { args, client, terminal } = command;
   const [name = ""] = args.operands;
   const found = await ifKnown(client.files.info(name, countingFor(command)));
-  const isFile = found !== undefined && kindOf(found) !== "folder" && !name.endsWith("/");
-  const folder = isFile ? undefined : await ifKnown(client.folders.info(name));
+  const folder = found && isFile(found) ? undefined : await ifKnown(client.folders.info(name));
   // Programs may read the fields of the folder's marker.
   if (folder !== undefined) return terminal.table(folderRows(folder), { ...found, ...folder });
   const { stale, copiesUnknown, ...file } = found ?? await statFile(client, name);
@@ -212,14 +212,14 @@ async function mv(command: Command<MvFlags>): Promise<ExitCode | void> {
   const file = old.endsWith("/")
     ? undefined
     : await undefinedIf("not_found", client.files.info(from, { copies: false }));
-  const isFile = file !== undefined && kindOf(file) !== "folder";
+  const movesFile = file !== undefined && isFile(file);
   const bare = checkedNewName(given.replace(/\/+$/, ""));
-  const to = isFile && given.endsWith("/")
+  const to = movesFile && given.endsWith("/")
     ? checkedNewName(`${bare}/${from.split("/").at(-1)}`)
     : bare;
   if (from === to || file?.name === to) throw misuse(`Cannot move ${from} onto itself`);
   const replace = flags.has("force");
-  if (!isFile) return await moveFolder(command, { from, to, replace });
+  if (!movesFile) return await moveFolder(command, { from, to, replace });
   await client.files.move(from, to, { replace }).catch((error) => {
     if (!isRefused(error)) throw error;
     const message = error.data["name"] === file.name

@@ -180,9 +180,11 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
   const kept = plan.kept.map(({ name }) => name);
   terminal.report(said, { items: pulled, same: same.length, kept });
   tellUnchanged(command, pulled);
-  const ignored = files.length - placed.targets.length - placed.refused.length;
+  const count =
+    [...placed.targets.map(({ file }) => file), ...placed.refused].filter(isFile).length;
+  const ignored = files.filter(isFile).length - count;
   if (ignored > 0) terminal.remark(`skipped by ignore patterns: ${counted(ignored, "file")}`);
-  requireNoneFailed(command, { verb: "download", failed, count: files.length - ignored });
+  requireNoneFailed(command, { verb: "download", failed, count });
   requireNoneKept(plan);
   requireSure(command, { root, doubted, gap: holeWords(holes) });
 }

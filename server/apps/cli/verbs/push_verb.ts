@@ -146,7 +146,7 @@ async function push(command: Command<PushFlags>): Promise<void> {
       }
       : pushed[0] ?? { kept: plan.kept },
   );
-  const count = tasks.length + refused.length;
+  const count = fileCount + refused.length;
   requireNoneFailed(command, { verb: "upload", failed: [...refused, ...failed], count });
 }
 

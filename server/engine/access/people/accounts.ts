@@ -85,7 +85,7 @@ export interface AccountsOptions extends ChallengeContext {
   readonly catalog: Pick<Catalog, "onChange" | "cleared">;
   /** Whether this node's catalog is recent enough to check logins and keys. */
   readonly isInStep: () => boolean;
-  /** Waits briefly after startup for the catalog to become recent enough to check logins. */
+  /** Waits, soon after startup, for the catalog to become recent enough to check logins. */
   readonly waitUntilInStep?: () => Promise<void>;
   /** Whether a revocation has yet to invalidate the sessions and keys that it exposes. */
   readonly isRevoking?: () => boolean;

@@ -49,3 +49,13 @@ Deno.test("push -r and sync store the others when a name cannot be stored", asyn
     assert.deepEqual([...pool.files().keys()], ["dir/good", "other/good"]);
   });
 });
+
+Deno.test("failures and skipped names of a transfer count no empty folder as a file", async () => {
+  await withVerbs(async ({ folder, run }) => {
+    const script = `mkdir -p dir/cache/empty && touch dir/cache/a dir/b "dir/$(printf 'line\\r')"`;
+    await new Deno.Command("sh", { args: ["-c", script], cwd: folder }).output();
+    await assert.rejects(run("push", "-r", "dir"), /Cannot upload 1 of 3 files/);
+    const { complaints } = await run("pull", "-r", "--exclude", "cache/", "dir", "back");
+    assert.equal(complaints, "skipped by ignore patterns: 1 file");
+  });
+});
