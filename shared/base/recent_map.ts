@@ -41,10 +41,11 @@ export class RecentMap<Key, Item> {
 
   /** Keeps an entry, and drops others until all fit. */
   set(key: Key, item: Item, size = 1): void {
-    this.delete(key);
+    const old = this.#kept.get(key);
+    if (old !== undefined && key !== this.#newest) this.#kept.delete(key);
     this.#kept.set(key, { item, size });
     this.#newest = key;
-    this.#size += size;
+    this.#size += size - (old?.size ?? 0);
     this.#noteUse();
     while (this.#size > this.#sizeMax) {
       this.#uses = 0;

@@ -21,6 +21,7 @@ const ownTypes: ReadonlyMap<string, string> = new Map([
 
 const sources = "default-src 'none'; style-src 'unsafe-inline'; " +
   "img-src 'self' data:; media-src 'self'";
+const policies = { still: `sandbox; ${sources}`, played: `sandbox allow-same-origin; ${sources}` };
 
 /** The Content-Type of a file: the stored one, or else that of its name. @throws never */
 export function typeOfFile({ name, type }: {
@@ -81,7 +82,7 @@ export function contentHeaders(
     "content-disposition": dispositionOf(attach ? "attachment" : "inline", name),
     // In a tab of its own, the browser's player asks for the file again. That request needs the
     // login, which counts only with our origin and, over plain HTTP, with a Referer.
-    "content-security-policy": `sandbox${isPlayed ? " allow-same-origin" : ""}; ${sources}`,
+    "content-security-policy": isPlayed ? policies.played : policies.still,
     ...isPlayed && { "referrer-policy": "same-origin" },
     "x-content-type-options": "nosniff",
     "cross-origin-resource-policy": "same-origin",

@@ -90,7 +90,8 @@ async function answer(
   const request: UncheckedRequest = { ...withQueryHeaders(raw), bucket, key, query, settings };
   if (hosted !== "site" && isSigned(raw.target, headerOf(raw, "authorization"))) {
     const signer = await signerOf(raw, { place, ports });
-    await takeS3Share(raw, requesterOf(signer.caller));
+    const waiting = takeS3Share(raw, requesterOf(signer.caller));
+    if (waiting !== undefined) await waiting;
     return await runIfAllowed(request, { signer, ports });
   }
   await takeS3Share(raw, strangerAt(raw.peer ?? "", bucket));

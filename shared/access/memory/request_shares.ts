@@ -10,7 +10,7 @@ import type { Caller } from "../people/rights.ts";
 import type { BudgetLimits, Requester } from "./memory_budget.ts";
 
 /** A block on its way to the client, or one page of a listing. */
-export const responseShareBytes = 1.5 * MiB;
+export const responseShareBytes = 1_536 * KiB;
 /** Blocks that are being filled, hashed and sent to their owners. */
 export const uploadShareBytes = 4 * MiB;
 /** A body that is read whole exists as pieces, as one array, as text, and parsed. */

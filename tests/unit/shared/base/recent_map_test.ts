@@ -21,6 +21,18 @@ Deno.test("RecentMap keeps what was used last, up to its size", () => {
   assert.equal(map.get("e"), undefined);
 });
 
+Deno.test("RecentMap counts a replaced entry once, and as the newest", () => {
+  const map = new RecentMap<string, number>(10);
+  map.set("a", 1, 4);
+  map.set("b", 2, 4);
+  map.set("b", 3, 6);
+  assert.deepEqual(map.entries(), [["a", 1], ["b", 3]]);
+  map.set("a", 4, 2);
+  assert.deepEqual(map.entries(), [["b", 3], ["a", 4]]);
+  map.set("a", 5, 5);
+  assert.deepEqual(map.entries(), [["a", 5]]);
+});
+
 Deno.test("RecentMap drops the eldest entries in any mix of uses", () => {
   const map = new RecentMap<number, number>(50);
   let expected: number[] = [];
