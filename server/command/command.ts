@@ -63,12 +63,10 @@ export function sharedLinkIn(
     terminal.remark(`if a device cannot find ${new URL(link).host}, use ${fallback}`);
   }
   const reach = reachOf(link);
-  if (reach !== "anyone") {
-    terminal.remark(
-      `this link works on this ${reach} only; an admin can change that in the dashboard, under ` +
-        "Settings > Network access",
-    );
-  }
+  const remedy = poolAddress !== undefined && reach === "machine" && reachOf(poolAddress) !== reach
+    ? `for other devices, begin it with ${new URL(poolAddress).origin}`
+    : "an admin can change that in the dashboard, under Settings > Network access";
+  if (reach !== "anyone") terminal.remark(`this link works on this ${reach} only; ${remedy}`);
   return link;
 }
 

@@ -113,6 +113,11 @@ Deno.test("people get the pool's mDNS name and a fallback, and scripts get the n
   const pipe = { ...terminal, outputIsTerminal: false };
   assert.equal(sharedLinkIn(invitation, { client, terminal: pipe }), client.url + invitation.url);
   assert.deepEqual(remarks.slice(2), [remarks[1]]);
+  sharedLinkIn(invitation, { client: { url: "http://127.0.0.1:8080" }, terminal: pipe });
+  assert.match(
+    remarks[3],
+    RegExp(`this machine only; for other devices, begin it with ${poolUrl}$`),
+  );
   const proxied = await start({ ...lan, poolOrigin }, { host, "x-forwarded-for": "192.168.1.9" });
   assert.equal((await proxied.post("/api/users/anna/invitation")).poolAddress, undefined);
 });
