@@ -45,6 +45,8 @@ export function documentOf(name: string, inner: string, namespace?: string): Uin
 }
 
 function escaped(value: string): string {
+  // Most values are dates, numbers and plain names, for which one test is far cheaper.
+  if (/^[\w ./:-]*$/.test(value)) return value;
   return xmlCharacters(value).replace(
     /[&<>"\r]/g,
     (character) => `&#${character.charCodeAt(0)};`,

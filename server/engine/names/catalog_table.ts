@@ -27,7 +27,9 @@ import { nextTurn } from "../../platform/work/clock.ts";
 import {
   entrySumOf,
   isIntactEntry,
+  isIntactLiveEntry,
   type StoredEntry,
+  summedBytes,
   sumOf,
 } from "../cluster/consensus/row_sums.ts";
 import { assertIntact, damageError, standInOf } from "./catalog_damage.ts";
@@ -136,7 +138,10 @@ const liveNames = "FROM catalog INDEXED BY catalog_names WHERE deleted = 0";
  * damaged internal record, so that one gets a stand-in, which its readers treat as unreadable.
  */
 export function readNames(database: Tables, kind: RecordKind, page: NamePage): CatalogEntry[] {
-  if (kind !== "file") return readListed(database, kind, { ...page, delimiter: "" }).map(entryOf);
+  if (kind !== "file") {
+    const level = { ...page, delimiter: "" };
+    return readListed<Row>(database, { kind, page: level, queries: wholeRows }).map(entryOf);
+  }
   const rows = visibleRows(`SELECT ${columns} ${liveNames}`);
   return database.read<Row>(`${rows} LIMIT ?7`, ...pageParams(kind, page)).map((row) =>
     isOwnName(row.name) && !isIntactEntry(row) ? standInOf(row) : entryOf(row)
@@ -190,8 +195,9 @@ export interface LevelRow {
 
 /** A plain join would skip a name that is damaged in the index or in the table. */
 const withRows = "LEFT JOIN catalog ON kind = ?1 AND name = listed";
-const allNames = `WITH found (listed) AS (${visibleRows(`SELECT name ${liveNames}`)} LIMIT ?7)
-  SELECT ${columns}, listed, NULL AS common FROM found ${withRows}`;
+const allNames = (selected: string) =>
+  `WITH found (listed) AS (${visibleRows(`SELECT name ${liveNames}`)} LIMIT ?7)
+  SELECT ${selected}, listed, NULL AS common FROM found ${withRows}`;
 
 /** `name` up to and with the first delimiter after the prefix; NULL without one. */
 const commonOf = (name: string) =>
@@ -202,15 +208,18 @@ const endOf = (name: string) => `ifnull(${commonOf(name)} || ?9, ${name})`;
 const nameAfter = (name: string) =>
   `${visibleRows(`SELECT name ${liveNames}`, endOf(name))} LIMIT 1`;
 /** Each entry costs one search in the index, however many names are below it. */
-const oneLevel = `
+const oneLevel = (selected: string) => `
   WITH RECURSIVE found (listed) AS (
     SELECT (${nameAfter("?4")})
     UNION ALL
     SELECT (${nameAfter("listed")})
       FROM found WHERE listed IS NOT NULL LIMIT ?7
   )
-  SELECT ${columns}, listed, ${commonOf("name")} AS common
+  SELECT ${selected}, listed, ${commonOf("name")} AS common
   FROM found ${withRows} WHERE listed IS NOT NULL`;
+const queriesOf = (selected: string) => ({ all: allNames(selected), level: oneLevel(selected) });
+const wholeRows = queriesOf(columns);
+const packedRows = queriesOf(`stamp_ms, sum, ${summedBytes} AS summed, length(body) AS bodyBytes`);
 /** The index entry that follows a key, if the table has no row for it. */
 const strayAfter = `SELECT name AS listed FROM (SELECT kind, name ${liveNames}
     AND (kind, name) > (?, ?) ORDER BY kind, name LIMIT 1) AS next
@@ -218,23 +227,28 @@ const strayAfter = `SELECT name AS listed FROM (SELECT kind, name ${liveNames}
 
 /** Live names and common prefixes below a prefix, in byte order. */
 export function readLevel(database: Tables, kind: RecordKind, page: LevelPage): LevelRow[] {
-  return readListed(database, kind, page).map((row) => {
-    assertIntact(row);
-    return { name: row.name, common: row.common, changedAt: row.stamp_ms, body: row.body };
+  type Packed = Pick<Row, "stamp_ms" | "sum"> & { summed: Uint8Array; bodyBytes: number };
+  return readListed<Packed>(database, { kind, page, queries: packedRows }).map((row) => {
+    const { listed: name, common, stamp_ms: changedAt, summed, sum, bodyBytes } = row;
+    if (!isIntactLiveEntry(summed, sum)) throw damageError({ kind, name });
+    return { name, common, changedAt, body: summed.subarray(summed.length - bodyBytes) };
   });
 }
 
 /** The rows of a page, unchecked. @throws {SkyringError} record_damaged if a name is misplaced */
-function readListed(database: Tables, kind: RecordKind, page: LevelPage) {
+function readListed<Selected extends Pick<Row, "stamp_ms">>(
+  database: Tables,
+  { kind, page, queries }: { kind: RecordKind; page: LevelPage; queries: typeof wholeRows },
+) {
   const [{ delimiter, prefix, after = prefix }, params] = [page, pageParams(kind, page)];
-  type Found = Row & Pick<LevelRow, "common"> & { readonly listed: string };
+  type Found = Selected & Pick<LevelRow, "common"> & { readonly listed: string };
   const rows = delimiter === ""
-    ? database.read<Found>(allNames, ...params)
-    : database.read<Found>(oneLevel, ...params, delimiter, afterPrefix(""));
+    ? database.read<Found>(queries.all, ...params)
+    : database.read<Found>(queries.level, ...params, delimiter, afterPrefix(""));
   const last = rows.at(-1);
-  const end = last?.common ? afterPrefix(last.common) : last?.name ?? after;
+  const end = last?.common ? afterPrefix(last.common) : last?.listed ?? after;
   // A damaged name that sorts after the prefix ends the scan, and hides all names behind it.
-  const stray = rows.find((row) => row.kind === null) ??
+  const stray = rows.find((row) => row.stamp_ms === null) ??
     (rows.length < page.limit ? database.readOne<Found>(strayAfter, kind, end) : undefined);
   if (stray !== undefined) throw damageError({ kind, name: stray.listed });
   return rows;

@@ -8,7 +8,7 @@
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
-import { codecOf, isCid, parseCidBytes } from "../../../../shared/blocks/cid.ts";
+import { codecOf, parseCidBytes } from "../../../../shared/blocks/cid.ts";
 import { readDagNode } from "../../../../shared/blocks/dag_node.ts";
 import { blocksOf } from "../../blocks/dag_blocks.ts";
 import type { Pool } from "../../files/pool.ts";
@@ -21,7 +21,7 @@ const rememberedMax = 4_096;
 /** The content of one member. */
 export class ReadableContent {
   readonly #pool: Pick<Pool, "filesByContent" | "block">;
-  readonly #known = new RecentMap<Cid, true>(rememberedMax);
+  readonly #known = new RecentMap<string, true>(rememberedMax);
 
   /**
    * @param pool `pool.filesByContent` must return only files that the user may read, whereas
@@ -35,7 +35,7 @@ export class ReadableContent {
   note(items: readonly object[]): void {
     for (const item of items) {
       const cid: unknown = Reflect.get(item, "cid");
-      if (typeof cid === "string" && isCid(cid)) this.#known.set(cid, true);
+      if (typeof cid === "string") this.#known.set(cid, true);
     }
   }
 

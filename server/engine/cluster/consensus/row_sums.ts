@@ -70,6 +70,18 @@ export function entrySumOf(row: CatalogColumns): number {
   return 2 * sumOf(text, version, recent, body) + Number(isKept);
 }
 
+/**
+ * SQL for the bytes that entrySumOf() covers, which end with the body. A listing reads them as one
+ * column, because each column and each call of crc32() costs more than the bytes themselves.
+ */
+export const summedBytes = `CAST(concat(kind, x'00', name, x'00', n, ' ', stamp_ms, ' ',
+  stamp_counter, ' ', deleted, version, recent, body) AS BLOB)`;
+
+/** Whether the `summedBytes` of a row that is not deleted match its checksum, if it has one. */
+export function isIntactLiveEntry(summed: Uint8Array, sum: number | null): boolean {
+  return sum === null || sum === 2 * crc32(summed) + 1;
+}
+
 /** Whether a catalog row matches the checksums that it has. */
 export function isIntactEntry(row: StoredEntry): boolean {
   const { kind, name, sum, content = null, content_sum = null } = row;

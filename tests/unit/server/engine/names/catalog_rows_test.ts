@@ -2,7 +2,11 @@
 
 import assert from "node:assert/strict";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
-import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
+import {
+  catalogMigrations,
+  putEntry,
+  readLevel,
+} from "../../../../../server/engine/names/catalog_table.ts";
 import type { Database } from "../../../../../server/platform/disk/database.ts";
 import { tablesInMemory } from "../../../../../server/platform/disk/memory_tables.ts";
 import { hasCode, SkyringError } from "../../../../../shared/base/errors.ts";
@@ -79,6 +83,32 @@ Deno.test("Catalog answers the same whether its disk is full or not, and saves a
     await full.audit();
     assert.equal(full.isSaved, true);
     assert.deepEqual(answersOf(await disk.open(), names), answersOf(roomy, names));
+  }
+});
+
+Deno.test("a listing returns each body, and fails if any summed column is damaged", async () => {
+  const page = { prefix: "", after: undefined, limit: 10 };
+  const entries = ["a", "b/1", "größe \u{1f600}"].map((name) => entry(name, 1)).map((one) => (
+    { ...one, value: { ...one.value, body: Uint8Array.of(0xa0, 0, 0xff, one.key.name.length) } }
+  ));
+  const damages = [
+    ...["n", "stamp_ms", "stamp_counter", "sum"].map((column) => `${column} = ${column} + 1`),
+    ...["version", "recent", "body"].map((column) => `${column} = unhex(hex(${column}) || '00')`),
+  ];
+  for (const damage of damages) {
+    const tables = tablesInMemory(catalogMigrations);
+    await tables.write(
+      entries.map((one, at) => putEntry(one, { point: at, id: Uint8Array.of(at) }, true)),
+    );
+    const list = (delimiter) => readLevel(tables, "file", { ...page, delimiter });
+    for (const delimiter of ["", "/"]) {
+      const bodies = list(delimiter).map(({ body }) => [...body]);
+      assert.deepEqual(bodies, entries.map(({ value }) => [...value.body]));
+    }
+    await tables.write([{ sql: `UPDATE catalog SET ${damage} WHERE name = 'b/1'`, params: [] }]);
+    for (const delimiter of ["", "/"]) {
+      assert.throws(() => list(delimiter), { code: "record_damaged" }, damage);
+    }
   }
 });
 
