@@ -219,7 +219,10 @@ const oneLevel = (selected: string) => `
   FROM found ${withRows} WHERE listed IS NOT NULL`;
 const queriesOf = (selected: string) => ({ all: allNames(selected), level: oneLevel(selected) });
 const wholeRows = queriesOf(columns);
-const packedRows = queriesOf(`stamp_ms, sum, ${summedBytes} AS summed, length(body) AS bodyBytes`);
+/** One flipped bit can turn a blob into text, of which length() would count characters. */
+const packedRows = queriesOf(
+  `stamp_ms, sum, ${summedBytes} AS summed, octet_length(body) AS bodyBytes`,
+);
 /** The index entry that follows a key, if the table has no row for it. */
 const strayAfter = `SELECT name AS listed FROM (SELECT kind, name ${liveNames}
     AND (kind, name) > (?, ?) ORDER BY kind, name LIMIT 1) AS next
@@ -247,7 +250,8 @@ function readListed<Selected extends Pick<Row, "stamp_ms">>(
     : database.read<Found>(queries.level, ...params, delimiter, afterPrefix(""));
   const last = rows.at(-1);
   const end = last?.common ? afterPrefix(last.common) : last?.listed ?? after;
-  // A damaged name that sorts after the prefix ends the scan, and hides all names behind it.
+  // An indexed name without a row has NULL in every column. A damaged name that sorts after the
+  // prefix ends the scan, and hides all names behind it.
   const stray = rows.find((row) => row.stamp_ms === null) ??
     (rows.length < page.limit ? database.readOne<Found>(strayAfter, kind, end) : undefined);
   if (stray !== undefined) throw damageError({ kind, name: stray.listed });

@@ -101,6 +101,8 @@ Deno.test("a listing returns each body, and fails if any summed column is damage
       entries.map((one, at) => putEntry(one, { point: at, id: Uint8Array.of(at) }, true)),
     );
     const list = (delimiter) => readLevel(tables, "file", { ...page, delimiter });
+    const retype = "UPDATE catalog SET body = CAST(body AS TEXT) WHERE name = 'a'";
+    await tables.write([{ sql: retype, params: [] }]);
     for (const delimiter of ["", "/"]) {
       const bodies = list(delimiter).map(({ body }) => [...body]);
       assert.deepEqual(bodies, entries.map(({ value }) => [...value.body]));
