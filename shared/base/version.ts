@@ -2,13 +2,13 @@
 // docs/upgrade.md has the rules, and tests/release/ holds the program to them.
 
 /** It rises once for each release, and never falls. */
-export const version = "0.11.0";
+export const version = "0.12.0";
 
 /**
  * The oldest release that a peer may run, which is the previous release. Older nodes are refused
  * because they ignore newer rules, such as the holds that protect earlier versions from purging.
  */
-export const oldestPeerVersion = "0.10.0";
+export const oldestPeerVersion = "0.11.0";
 
 /** The newest protocol of this program. Add one when nodes of the last release need to be told. */
 export const protocolVersion = 9;

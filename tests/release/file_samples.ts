@@ -80,12 +80,10 @@ export const fileEntries = {
   }),
   "with an ID and fates": entry({
     current: { ...plain, fileId: "0123456789abcdef01234567" },
-    expiring: [{ ...replaced, fate: "replaced", linkedUntil: at }, {
-      ...replaced,
-      cid: emptyLeaf,
-      fate: "moved",
-      headers: { "skyring-trace": "2000" },
-    }],
+    expiring: [
+      { ...replaced, fate: "replaced", linkedUntil: at },
+      { ...replaced, cid: emptyLeaf, fate: "moved", headers: { "skyring-trace": "2000" } },
+    ],
     timeline: [{ from: 1_000, content: "nopqrstuvwxy", fileId: "76543210fedcba9876543210" }],
   }),
   "with a displaced file and an audience": entry({

@@ -447,10 +447,10 @@ export const samples = {
     { kind: "swept", step: { next: `4294967296 ${leaf}`, read: 1, held: 2, damaged: [leaf] } },
     { kind: "pushing", oldestMs: 1, quietMs: 2 },
   ]),
-  "set request": byKind([{ kind: "enter", name: "a", page: bytes(3) }, {
-    kind: "finish",
-    id: "a",
-  }]),
+  "set request": byKind([
+    { kind: "enter", name: "a", page: bytes(3) },
+    { kind: "finish", id: "a" },
+  ]),
   "block frame": byKind(
     "want have put cancel credit seek relay part block absent busy held stored".split(" ")
       .map((kind) => ({ kind, id: 70_000, payload: bytes(2) })),

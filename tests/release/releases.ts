@@ -71,10 +71,17 @@ export const seventhRelease: Release = {
   cli: "server/apps/cli/main.ts",
 };
 
-/** The release before this one, with which nodes must work in one pool. */
-export const lastRelease: Release = {
+/** The last release whose pools can lack a secret, and whose records have no checksums. */
+export const eighthRelease: Release = {
   commit: "9e497119c2523f988f9c1819075acfa97ecf9efd",
   version: "0.10.0",
+  cli: "server/apps/cli/main.ts",
+};
+
+/** The release before this one, with which nodes must work in one pool. */
+export const lastRelease: Release = {
+  commit: "b312aca636e15334f20f137d11c7043d0a805460",
+  version: "0.11.0",
   cli: "server/apps/cli/main.ts",
 };
 
@@ -87,6 +94,7 @@ export const releases: readonly Release[] = [
   fifthRelease,
   sixthRelease,
   seventhRelease,
+  eighthRelease,
   lastRelease,
 ];
 

@@ -44,8 +44,8 @@ const stallingNode = `
     counts.set(name, (counts.get(name) ?? 0) + 1);
     const write = name + " " + counts.get(name);
     if (!${
-  JSON.stringify(Object.values(stalls))
-}.includes(write)) return change.call(this, name, options);
+      JSON.stringify(Object.values(stalls))
+    }.includes(write)) return change.call(this, name, options);
     return new Promise(() => console.log("stalled: " + write));
   };
   await import("./server/main.ts");`;
