@@ -3,8 +3,7 @@
 
 import { isRefusal, messageOf } from "../../shared/base/errors.ts";
 import { attachedWithin, attachmentLine } from "../../shared/jobs/folders/attachment.ts";
-import { foldersOf } from "../../shared/sync/folder_renames.ts";
-import { foldersAbove, topOf } from "../../shared/sync/sides.ts";
+import { foldersAbove, foldersOfAll, outermostIn } from "../../shared/base/paths.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { someOf } from "../command/question.ts";
@@ -25,9 +24,9 @@ export async function recordAbsentFolders(
   { here, there, common, held }: Survey,
 ): Promise<void> {
   const { context, state, remarks } = pass;
-  const gone = [...foldersOf([...common.keys()].filter((name) => there.has(name)))]
+  const gone = [...foldersOfAll([...common.keys()].filter((name) => there.has(name)))]
     .filter((name) => !here.has(name) && foldersAbove(name).every((above) => here.has(above)))
-    .filter((name) => topOf(name, held) === undefined);
+    .filter((name) => outermostIn(name, held) === undefined);
   if (gone.length === 0) return;
   const root = `${pass.folder}/`;
   const asked = gone.length === 1 ? root + gone[0] : root;

@@ -6,10 +6,8 @@
 // or a selection takes it out of that folder. Its absence therefore never counts as a deletion.
 
 import { counted } from "../../shared/base/words.ts";
-import { renamed } from "../../shared/jobs/folders/attachment.ts";
+import { bare, isInAny, movedName, outermostIn } from "../../shared/base/paths.ts";
 import type { FolderRename } from "../../shared/sync/folder_renames.ts";
-import { isInAny } from "../../shared/sync/folder_selection.ts";
-import { bare, topOf } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
 import { serverFoldersIn } from "../transfer/local/ignore_rules.ts";
 import { sampleFolders } from "./folder_samples.ts";
@@ -62,8 +60,8 @@ export function renameDeselected(
     : before.filter((name) =>
       state.database.local.has(name) && !isTakenByOther(state, { name, place: name })
     );
-  state.deselected = [...new Set([...before.map((name) => renamed(name, rename)), ...left])];
-  state.spared = state.spared.map((name) => renamed(name, rename));
+  state.deselected = [...new Set([...before.map((name) => movedName(name, rename)), ...left])];
+  state.spared = state.spared.map((name) => movedName(name, rename));
   if (before.some((one) => one.startsWith(rename.from)) || isInAny(rename.from, before)) {
     for (const folder of [rename.from, rename.to]) state.database.markAllDirty(folder);
   }
@@ -71,7 +69,8 @@ export function renameDeselected(
 
 /** Whether an unfinished rename involves a folder, a parent or a subfolder. */
 export function isBeingRenamed(folder: string, held: Survey["held"]): boolean {
-  return topOf(folder, held) !== undefined || held.keys().some((name) => name.startsWith(folder));
+  return outermostIn(folder, held) !== undefined ||
+    held.keys().some((name) => name.startsWith(folder));
 }
 
 /**

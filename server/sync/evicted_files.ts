@@ -2,14 +2,8 @@
 // Reading one would download it, or fail in a background service.
 
 import { join } from "node:path";
-import { lastSegment } from "../../shared/base/name.ts";
-import {
-  isFolder,
-  isSameIdentity,
-  isSameStamp,
-  parentFolder,
-  topOf,
-} from "../../shared/sync/sides.ts";
+import { isFolder, lastSegment, outermostIn, parentOf } from "../../shared/base/paths.ts";
+import { isSameIdentity, isSameStamp } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
 import { realPathOf } from "../transfer/local/local_entry.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -46,11 +40,13 @@ export function holdEvicted(
 ): string[] {
   const [realRoot, unsynced] = [realPathOf(root), new Set<string>()];
   for (const name of scope) {
-    if (isFolder(name) || !isInCloudFolder(join(realRoot, name)) || topOf(name, held)) continue;
+    if (isFolder(name) || !isInCloudFolder(join(realRoot, name)) || outermostIn(name, held)) {
+      continue;
+    }
     const [entry, base] = [here.get(name), common.get(name)];
     const isCurrent = base !== undefined && there.get(name)?.cid === base.cid;
     if (entry === undefined) {
-      if (!local.has(`${parentFolder(name)}.${lastSegment(name)}.icloud`)) continue;
+      if (!local.has(`${parentOf(name)}.${lastSegment(name)}.icloud`)) continue;
       held.set(name, {});
       if (!isCurrent) unsynced.add(name);
     } else if (stubPattern.test(name)) {

@@ -1,6 +1,7 @@
 // Applies the user's requests to select, deselect or free a subfolder during a sync pass.
 
-import { deselectFolder, isInAny, selectFolder } from "../../shared/sync/folder_selection.ts";
+import { isInAny } from "../../shared/base/paths.ts";
+import { deselectFolder, selectFolder } from "../../shared/sync/folder_selection.ts";
 import {
   flagMissingFiles,
   innerName,

@@ -4,7 +4,7 @@
 // Invariant: a sample is renewed only while it still matches the pool's folder. It therefore never
 // describes another folder that has taken the name.
 
-import { foldersAround, parentFolder } from "../../shared/sync/sides.ts";
+import { foldersAboveAll, parentOf } from "../../shared/base/paths.ts";
 import { conditions, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { SyncState } from "./sync_state.ts";
 
@@ -55,7 +55,7 @@ export function isSampleGone({ database, folderSamples }: SyncState, folder: str
 export function sampleFolders(state: SyncState, deselected: string): void {
   const { database, database: { local, synced } } = state;
   const changedFolders = (condition: string) =>
-    foldersAround(database.names(
+    foldersAboveAll(database.names(
       `SELECT min(name) || '.' AS name FROM dirty WHERE ${isInside} AND ${condition}
       GROUP BY rtrim(name, replace(name, '/', ''))`,
       ...rangeOf(deselected),
@@ -105,7 +105,7 @@ export function addMissingSamples(state: SyncState): void {
 
 /** Whether a folder is inside a new local folder, whose sample also covers its subfolders. */
 function isCovered({ deselected, database }: SyncState, name: string): boolean {
-  return !deselected.includes(name) && !database.remote.hasWithin(parentFolder(name));
+  return !deselected.includes(name) && !database.remote.hasWithin(parentOf(name));
 }
 
 function takeSample(

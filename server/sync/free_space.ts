@@ -6,10 +6,10 @@
 // both sides, which deletes nothing.
 
 import { undefinedIf } from "../../shared/base/errors.ts";
-import { lastSegment } from "../../shared/base/name.ts";
+import { foldersAbove, isFolder, lastSegment } from "../../shared/base/paths.ts";
 import { counted } from "../../shared/base/words.ts";
 import { formatSize } from "../../shared/base/units.ts";
-import { type Content, foldersAbove, isFolder } from "../../shared/sync/sides.ts";
+import type { Content } from "../../shared/sync/sides.ts";
 import { changesAtOnce, isFailureOfPool } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";

@@ -10,10 +10,10 @@
 
 import * as v from "valibot";
 import { kindOf } from "../../shared/files/file_attributes.ts";
+import { isFolder } from "../../shared/base/paths.ts";
 import {
   type CommonFile,
   type Content,
-  isFolder,
   isSameIdentity,
   type Step,
 } from "../../shared/sync/sides.ts";

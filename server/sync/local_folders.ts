@@ -1,7 +1,8 @@
 // Locates local folders by their identity, which survives a rename, and changes them on disk.
 
 import { conflictName } from "../../shared/sync/conflict_name.ts";
-import { bare, type FileIdentity, parentFolder } from "../../shared/sync/sides.ts";
+import { bare, parentOf } from "../../shared/base/paths.ts";
+import type { FileIdentity } from "../../shared/sync/sides.ts";
 import { timeText } from "../command/terminal.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
 import { infoAt } from "../transfer/local/local_entry.ts";
@@ -30,7 +31,7 @@ export function locateFolder(state: SyncState, name: string): string {
   if (name === "") return "";
   const names = namesOfFolder(state.database, state.database.folders.get(name));
   if (names.includes(name)) return name;
-  const parent = parentFolder(name);
+  const parent = parentOf(name);
   return names[0] ?? locateFolder(state, parent) + name.slice(parent.length);
 }
 

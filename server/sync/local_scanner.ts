@@ -7,17 +7,17 @@
 // whose timestamps have changed. It repeats this until it finds no further move.
 
 import { dirname, join, relative, resolve } from "node:path";
-import { lastSegment } from "../../shared/base/name.ts";
-import { kindOf } from "../../shared/files/file_attributes.ts";
-import { foldCase } from "../../shared/sync/name_clashes.ts";
 import {
   bare,
   foldersAbove,
   isFolder,
-  isSameStamp,
-  parentFolder,
-  topOf,
-} from "../../shared/sync/sides.ts";
+  lastSegment,
+  outermostIn,
+  parentOf,
+} from "../../shared/base/paths.ts";
+import { kindOf } from "../../shared/files/file_attributes.ts";
+import { foldCase } from "../../shared/sync/name_clashes.ts";
+import { isSameStamp } from "../../shared/sync/sides.ts";
 import { isOwnerFile } from "../../shared/sync/owner_files.ts";
 import { readStart } from "../platform/disk/text_file.ts";
 import { sha256, toHex } from "../../shared/base/hash.ts";
@@ -194,7 +194,8 @@ export class LocalScanner {
   withholdsNow(entry: LocalEntry): boolean {
     return parentsOf(entry).some(({ folder, above }) => {
       const names = this.#currentList(join(folder, unsentListName));
-      return names !== undefined && topOf(entry.inner.slice(above.length), names) !== undefined;
+      return names !== undefined &&
+        outermostIn(entry.inner.slice(above.length), names) !== undefined;
     });
   }
 
@@ -271,8 +272,8 @@ export class LocalScanner {
     if (names?.length === 0) return false;
     const [targets, children] = [new Set(names), new Map<string, Set<string>>()];
     for (let name of targets) {
-      for (; name !== ""; name = bare(parentFolder(name))) {
-        const folder = parentFolder(name);
+      for (; name !== ""; name = bare(parentOf(name))) {
+        const folder = parentOf(name);
         children.set(folder, (children.get(folder) ?? new Set<string>()).add(lastSegment(name)));
       }
     }

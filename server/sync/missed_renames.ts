@@ -2,16 +2,21 @@
 // the state is from 0.8.0, the checkpoint is invalid, or the records have expired. Inference can
 // miss a rename, so replaced_folders.ts checks the folders that seem to have stayed.
 
-import { renamed } from "../../shared/jobs/folders/attachment.ts";
+import {
+  bare,
+  foldersAbove,
+  isInAny,
+  movedName,
+  outermostIn,
+  parentOf,
+} from "../../shared/base/paths.ts";
 import { type FolderRename, inSequence } from "../../shared/sync/folder_renames.ts";
-import { bare, foldersAbove, parentFolder, topOf } from "../../shared/sync/sides.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { takenInPool } from "./local_folders.ts";
 import { conditions, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import { isStalled } from "./sync_state.ts";
-import { isInAny } from "../../shared/sync/folder_selection.ts";
 import { doubtFolders } from "./replaced_folders.ts";
 
 const askedAtOnce = 8;
@@ -26,10 +31,10 @@ export async function queueMissedRenames(pass: Pass): Promise<boolean> {
   // Check whether the cached pool listing shows synced files at new paths. If so, refresh it below
   // even if no rename is found: the folder may have been renamed back since it was listed.
   const hasMovedFiles = !state.hidesNames && state.database.number(
-        `SELECT 1 FROM dirty CROSS JOIN synced USING (name) WHERE size > 0 AND wasIgnored IS NULL
+    `SELECT 1 FROM dirty CROSS JOIN synced USING (name) WHERE size > 0 AND wasIgnored IS NULL
     AND NOT EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND cid = synced.cid)
     AND EXISTS (SELECT 1 FROM remote WHERE cid = synced.cid) LIMIT 1`,
-      ) > 0;
+  ) > 0;
   let moves = await lookUpMoves(pass);
   // Folders are looked up separately, so a concurrent rename can make the results inconsistent.
   // Refresh the pool's file list and look them up again, until two results in a row agree.
@@ -92,7 +97,9 @@ async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
     WHERE wasMoved IS NULL AND NOT EXISTS (
       SELECT 1 FROM remote WHERE remote.name = synced.name AND remote.cid = synced.cid
       AND coalesce(remote.modifiedAt = synced.modifiedAt, 1))`,
-  ).filter(({ name, wasIgnored }) => !wasIgnored || topOf(String(name), skipped) === undefined);
+  ).filter(({ name, wasIgnored }) =>
+    !wasIgnored || outermostIn(String(name), skipped) === undefined
+  );
   for (const { name, modifiedAt } of filesBeforeGap) {
     if (database.remote.get(name)?.modifiedAt !== modifiedAt) changed.push({ name, modifiedAt });
   }
@@ -113,8 +120,8 @@ async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
     else if (move?.isMoved === false) current.set(from, asked);
   });
   const moves = [...current].filter(([from, to]) => {
-    const parent = parentFolder(from);
-    return to !== renamed(from, { from: parent, to: current.get(parent) ?? parent });
+    const parent = parentOf(from);
+    return to !== movedName(from, { from: parent, to: current.get(parent) ?? parent });
   });
   return moves.sort().map(([from, to]) => ({ from, to }));
 }

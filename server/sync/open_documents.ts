@@ -2,9 +2,8 @@
 // file behind, so it counts only while the program that created it can still be running.
 
 import { basename, dirname, join } from "node:path";
-import { lastSegment } from "../../shared/base/name.ts";
+import { lastSegment, parentOf } from "../../shared/base/paths.ts";
 import { documentsOf } from "../../shared/sync/owner_files.ts";
-import { parentFolder } from "../../shared/sync/sides.ts";
 import { namesIn } from "../platform/disk/durable_file.ts";
 import { infoAt } from "../transfer/local/local_entry.ts";
 import type { SyncSession } from "./sync_pass.ts";
@@ -30,7 +29,7 @@ export function findOpenDocuments(
     }
     return documentsOf(lastSegment(name), owner.siblings)
       .filter((one) => owner.ageMs < trustedMs || isHeld(one))
-      .map((one) => parentFolder(name) + one);
+      .map((one) => parentOf(name) + one);
   });
 }
 

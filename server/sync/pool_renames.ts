@@ -6,9 +6,15 @@
 // steps, sync finds the renamed folder by its inode, and only updates the state.
 
 import { dirname, join } from "node:path";
-import { renamed } from "../../shared/jobs/folders/attachment.ts";
+import {
+  bare,
+  foldersAbove,
+  movedName,
+  outermostIn,
+  overlaps,
+  parentOf,
+} from "../../shared/base/paths.ts";
 import { type FolderRename, temporaryName } from "../../shared/sync/folder_renames.ts";
-import { bare, foldersAbove, parentFolder, topOf } from "../../shared/sync/sides.ts";
 import { flushNames } from "../platform/disk/flush.ts";
 import { ignoreRulesOf } from "../transfer/local/ignore_rules.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
@@ -105,12 +111,12 @@ async function applyQueuedRenames(pass: Pass): Promise<boolean> {
  */
 function hasBothNames(database: StateDatabase, { from, to }: PoolRename): boolean {
   return from !== null && to !== null && database.number(
-        `SELECT 1 FROM remote AS old CROSS JOIN remote AS new
+    `SELECT 1 FROM remote AS old CROSS JOIN remote AS new
         ON new.name = ?3 || substr(old.name, length(?1) + 1) AND new.id = old.id
         WHERE old.name >= ?1 AND old.name < ?2 LIMIT 1`,
-        ...rangeOf(from),
-        to,
-      ) > 0;
+    ...rangeOf(from),
+    to,
+  ) > 0;
 }
 
 async function applyRename(
@@ -122,8 +128,8 @@ async function applyRename(
   // Map a pool path to a local path, allowing for a parent folder that the user has renamed
   // locally. For example, `a/x/` maps to `b/x/` after a local rename of `a/` to `b/`.
   const placeOf = (name: string) =>
-    locateFolder(state, parentFolder(name)) + name.slice(parentFolder(name).length);
-  if (from !== null && !isOwn && parentFolder(from) !== parentFolder(to)) {
+    locateFolder(state, parentOf(name)) + name.slice(parentOf(name).length);
+  if (from !== null && !isOwn && parentOf(from) !== parentOf(to)) {
     detachMovedFolders(pass, { from, places: [placeOf(from), placeOf(to)] });
   }
   const source = from === null ? "" : locateFolder(state, from);
@@ -135,7 +141,7 @@ async function applyRename(
     if (!source.startsWith(target) && !await makeWay(pass, { ...rename, target })) return "blocked";
     if (from === null || !isSamePoolFolder(state, { from, to })) return;
     if (!local.has(source) || isTakenByOther(state, { name: from, place: source })) return;
-    const isCycle = target.startsWith(source) || source.startsWith(target);
+    const isCycle = overlaps(target, source);
     if (!isCycle && !renameOnDisk(pass, { from: source, to: target })) return;
   }
   if (from === null) return;
@@ -183,12 +189,12 @@ function isStillInPool({ synced }: StateDatabase, folder: string): boolean {
  */
 function hasSameFiles(database: StateDatabase, { from, to }: FolderRename): boolean {
   return !database.folders.get(from)?.born && database.number(
-        `SELECT 1 FROM synced CROSS JOIN local ON local.size = synced.size
+    `SELECT 1 FROM synced CROSS JOIN local ON local.size = synced.size
         AND local.name = ?3 || substr(synced.name, length(?1) + 1)
         WHERE synced.name >= ?1 AND synced.name < ?2 LIMIT 1`,
-        ...rangeOf(from),
-        to,
-      ) > 0;
+    ...rangeOf(from),
+    to,
+  ) > 0;
 }
 
 /**
@@ -199,7 +205,7 @@ function isSamePoolFolder(state: SyncState, { from, to }: FolderRename): boolean
   const { database } = state;
   if (!database.synced.hasWithin(from)) {
     // Another parent may have other readers, so such a move needs evidence.
-    if (parentFolder(from) !== parentFolder(to) && isSampleGone(state, from)) return false;
+    if (parentOf(from) !== parentOf(to) && isSampleGone(state, from)) return false;
     return database.folders.get(from)?.isInPool === true;
   }
   return database.synced.names(
@@ -238,7 +244,7 @@ async function makeWay(
   }
   renameInState(pass, { from: to, to: place });
   if (isReplacement) {
-    const moved = state.deselected.map((name) => renamed(name, { from: to, to: place }));
+    const moved = state.deselected.map((name) => movedName(name, { from: to, to: place }));
     state.deselected = [...new Set([...state.deselected, ...moved])];
   }
   // The folder got its conflict name only on this computer. Clear `formerAt` for it and its
@@ -256,7 +262,7 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
   const { from, to } = rename;
   const { here, held, mounts, away } = loadSides(pass, [from, to]);
   const source = here.get(from);
-  const isBlocked = [from, to].some((name) => topOf(name, held) !== undefined) ||
+  const isBlocked = [from, to].some((name) => outermostIn(name, held) !== undefined) ||
     mounts.has(from) || scanner.rules.ignores(to) ||
     [...foldersAbove(to), to].some((name) => here.has(bare(name)));
   const skipped = database.local.where(
@@ -266,7 +272,7 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
     .map(([name, { isDirectory }]) => isDirectory ? `${name}/` : name);
   const excluded = ignoreRulesOf(scanner.excludes, { hasLitter: false });
   const losesExclusion = skipped
-    .some((name) => excluded.ignores(name) && !excluded.ignores(renamed(name, rename)));
+    .some((name) => excluded.ignores(name) && !excluded.ignores(movedName(name, rename)));
   if (source === undefined || isBlocked || losesExclusion) return false;
   scanner.report([from, to]);
   try {
@@ -337,11 +343,11 @@ function renameInState({ state }: Pass, rename: FolderRename): void {
     ...values,
   );
   database.run(`UPDATE OR REPLACE folders SET name = ${newName} WHERE ${isInside}`, ...values);
-  state.mounts = state.mounts.map(([name, disk]) => [renamed(name, rename), disk]);
+  state.mounts = state.mounts.map(([name, disk]) => [movedName(name, rename), disk]);
   // The rename can leave such a file behind, so list both names. The unused one is dropped later.
-  state.vanished = [...new Set(state.vanished.flatMap((name) => [name, renamed(name, rename)]))];
+  state.vanished = [...new Set(state.vanished.flatMap((name) => [name, movedName(name, rename)]))];
   for (const list of ["unconfirmed", "doubtedFolders", "refilledFolders", "suspects"] as const) {
-    state[list] = state[list].map((name) => renamed(name, rename));
+    state[list] = state[list].map((name) => movedName(name, rename));
   }
-  for (const sample of state.folderSamples) sample.name = renamed(sample.name, rename);
+  for (const sample of state.folderSamples) sample.name = movedName(sample.name, rename);
 }

@@ -7,7 +7,7 @@
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { kindOf, modeOf } from "../../shared/files/file_attributes.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import { bare, isFolder } from "../../shared/sync/sides.ts";
+import { bare, isFolder } from "../../shared/base/paths.ts";
 import type { ChangeOptions, ChangePage, RenameCondition } from "../../web/client/changes.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import type { SyncState } from "./sync_state.ts";

@@ -4,8 +4,7 @@
 // The synced folder itself cannot be renamed, so sync asks the user instead (upload_question.ts).
 
 import { opensFolder } from "../../shared/jobs/folders/attachment.ts";
-import { isInAny } from "../../shared/sync/folder_selection.ts";
-import { foldersAbove, foldersAround } from "../../shared/sync/sides.ts";
+import { foldersAbove, foldersAboveAll, isInAny } from "../../shared/base/paths.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { unsentFilesIn } from "./deselected_folders.ts";
 import { hasSyncedFile, isRecognized } from "./folder_samples.ts";
@@ -48,7 +47,7 @@ export async function doubtRefilledFolders(
   const hasLostFiles = deleted.length + selected.length > 0;
   await doubtSyncedFolder(pass, { access, hasLostFiles });
   if (!hasLostFiles) return;
-  const emptied = [...foldersAround(deleted)]
+  const emptied = [...foldersAboveAll(deleted)]
     .filter((name) => !isInAny(name, renaming) && !renaming.some((one) => one.startsWith(name)));
   const refilled = new Set(state.refilledFolders);
   for (const name of new Set([...emptied, ...selected])) {
@@ -132,7 +131,7 @@ export async function checkRefilledFolders(pass: Pass): Promise<void> {
  */
 export async function holdForNewReaders(pass: Pass, names: readonly string[]): Promise<void> {
   const { state } = pass;
-  const affected = foldersAround(names.map((name) => `${name}.`));
+  const affected = foldersAboveAll(names.map((name) => `${name}.`));
   for (const name of state.refilledFolders.filter((one) => affected.has(one))) {
     if (!addNew(state.knownAccess, await readAccess(pass, name))) continue;
     state.unapprovedFolder = state.isUnapproved ? undefined : name;

@@ -8,14 +8,8 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
 import { independentSteps } from "../../shared/sync/independent_steps.ts";
-import {
-  bare,
-  type Hold,
-  isFolder,
-  isSameIdentity,
-  isSameStamp,
-  type Step,
-} from "../../shared/sync/sides.ts";
+import { bare, isFolder } from "../../shared/base/paths.ts";
+import { type Hold, isSameIdentity, isSameStamp, type Step } from "../../shared/sync/sides.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { RemoteTree } from "./remote_tree.ts";
 import type { StateDatabase } from "./state_database.ts";
@@ -108,9 +102,8 @@ export class SaveLane {
       const patterns = planned.filter((one) => bringsPatterns(one, survey)).map(({ name }) => name);
       const allowed = (patterns.length > 0 ? patterns : names).filter((name) =>
         (attempts.get(name) ?? 0) < attemptsMax && !suspects.includes(name) &&
-        !isRenamedFile(database, name) && !busyFiles.some((file) =>
-          isSameIdentity(file, survey.here.get(name))
-        )
+        !isRenamedFile(database, name) &&
+        !busyFiles.some((file) => isSameIdentity(file, survey.here.get(name)))
       );
       const steps = independentSteps(planned, { names: allowed, common });
       if (steps.length === 0) this.#drop(names);

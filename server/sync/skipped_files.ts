@@ -5,7 +5,8 @@
 //   failed    the error gives a remedy, and `--once` exits with an error
 
 import { dirname, join } from "node:path";
-import { bare, type Hold, isFolder } from "../../shared/sync/sides.ts";
+import { bare, isFolder } from "../../shared/base/paths.ts";
+import type { Hold } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
 import { infoAt } from "../transfer/local/local_entry.ts";
 import type { LeftOut } from "../transfer/local/local_tree.ts";

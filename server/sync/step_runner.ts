@@ -5,7 +5,8 @@ import { backoffMs } from "../../shared/base/backoff.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { counted } from "../../shared/base/words.ts";
-import { bare, foldersAbove, foldersAround, isFolder, type Step } from "../../shared/sync/sides.ts";
+import { bare, foldersAbove, foldersAboveAll, isFolder } from "../../shared/base/paths.ts";
+import type { Step } from "../../shared/sync/sides.ts";
 import { CliFailure } from "../command/cli_failure.ts";
 import { isFailureOfPool, transferEach } from "../command/command.ts";
 import type { Progress } from "../command/progress.ts";
@@ -165,7 +166,7 @@ function createFolders(round: Round, steps: readonly Step[]): void {
   const { survey: { here }, created, state: { database } } = round;
   const incoming = steps.filter(({ deed }) => deed === "pull" || deed === "move here");
   const exists = (name: string) => here.has(name) || created.has(name);
-  for (const name of foldersAround(incoming.map((step) => `${step.name}.`))) {
+  for (const name of foldersAboveAll(incoming.map((step) => `${step.name}.`))) {
     if (exists(name) || !foldersAbove(name).every(exists)) continue;
     round.scanner.report([name]);
     try {

@@ -2,7 +2,7 @@
 
 import { agreeing } from "../../shared/base/plurals.ts";
 import { counted } from "../../shared/base/words.ts";
-import { isInAny } from "../../shared/sync/folder_selection.ts";
+import { isInAny } from "../../shared/base/paths.ts";
 import {
   type Loss,
   lossesIn,

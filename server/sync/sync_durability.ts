@@ -7,13 +7,12 @@ import { sha256 } from "../../shared/base/hash.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { lostWriteOf } from "../../shared/sync/lost_writes.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
+import { bare, outermostIn } from "../../shared/base/paths.ts";
 import {
-  bare,
   type CommonFile,
   type FileIdentity,
   isSameIdentity,
   isSameStamp,
-  topOf,
 } from "../../shared/sync/sides.ts";
 import { commonOf } from "../../shared/sync/sync_plan.ts";
 import { flushContents, flushesAtOnce, flushNames } from "../platform/disk/flush.ts";
@@ -192,7 +191,7 @@ function findLostWrites({ here, there, held, common }: Listing) {
   return [...here].flatMap(([name, local]) => {
     const [remote, base] = [there.get(name), common.get(name)];
     const damage = remote && lostWriteOf({ local, remote, base });
-    if (!remote || damage === undefined || topOf(name, held) !== undefined) return [];
+    if (!remote || damage === undefined || outermostIn(name, held) !== undefined) return [];
     // The user has renamed an empty file over one with the same mtime, as from the same archive.
     const wasEmpty = (one: CommonFile) => isSameIdentity(one, local) && one.mtime === local.mtime;
     if (empty.get(local.inode)?.some(wasEmpty)) return [];

@@ -5,13 +5,19 @@
 import { hasCode, isRefusal, messageOf, SkyringError } from "../../shared/base/errors.ts";
 import { shellCommand } from "../../shared/base/shell.ts";
 import {
+  bare,
+  foldersAbove,
+  foldersOfAll,
+  isFolder,
+  outermostIn,
+} from "../../shared/base/paths.ts";
+import {
   type FolderRename,
-  foldersOf,
   nextRenames,
   renamesByContent,
   temporaryName,
 } from "../../shared/sync/folder_renames.ts";
-import { bare, foldersAbove, type Hold, isFolder, topOf } from "../../shared/sync/sides.ts";
+import type { Hold } from "../../shared/sync/sides.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
 import { ifKnown } from "../command/folder_reports.ts";
@@ -51,7 +57,8 @@ export async function sendLocalRenames(
   let open = isPaused || state.hidesNames ? [] : findLocalRenames(state.database);
   if (open.length === 0) return held;
   const sides = loadSides(pass, open.flatMap(({ from, to }) => [from, to]));
-  const isFree = (name: string) => (topOf(name, held) ?? topOf(name, sides.held)) === undefined;
+  const isFree = (name: string) =>
+    (outermostIn(name, held) ?? outermostIn(name, sides.held)) === undefined;
   // A rename that waits blocks those that involve its names, and these may block others.
   for (let count = -1; count !== open.length;) {
     count = open.length;
@@ -77,7 +84,7 @@ export async function sendLocalRenames(
  */
 export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
   const { folders, remote } = pass.state.database;
-  const isFree = (name: string) => topOf(name, survey.held) === undefined;
+  const isFree = (name: string) => outermostIn(name, survey.held) === undefined;
   await recordAbsentFolders(pass, survey);
   for (const name of survey.scope) {
     if (!isFolder(name) || !isFree(name)) continue;
@@ -104,7 +111,7 @@ export function renamedFolders({ database, renames }: Pass["state"]): string[] {
  */
 function findLocalRenames(database: StateDatabase): FolderRename[] {
   const { local, remote, synced, folders } = database;
-  const candidates = foldersOf(database.names(
+  const candidates = foldersOfAll(database.names(
     `SELECT name FROM dirty WHERE ${conditions.isFolder} OR
     name IN (SELECT name FROM synced) AND name NOT IN (SELECT name FROM local)`,
   ));

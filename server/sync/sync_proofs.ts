@@ -10,7 +10,8 @@ import {
   doubtedVersions,
   rolledBackSince,
 } from "../../shared/sync/lost_versions.ts";
-import { isFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
+import { isFolder, outermostIn } from "../../shared/base/paths.ts";
+import type { Sides } from "../../shared/sync/sides.ts";
 import { callApi, pathFor } from "../../web/client/api_call.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { someOf } from "../command/question.ts";
@@ -39,14 +40,14 @@ export async function forgetForeignFiles(
   const { common } = state;
   if (state.isUnproven && !isMostlyHere(here, common)) common.clear();
   state.isUnproven = false;
-  const watched = [...common].filter(([name]) => topOf(name, held) === undefined);
+  const watched = [...common].filter(([name]) => outermostIn(name, held) === undefined);
   for (const [name] of state.isCopy ? watched : []) if (!here.has(name)) common.delete(name);
   state.isCopy = false;
   // The pool's folder may have been renamed, or --hide-names has got another passphrase.
   const isAllGone = !state.wereRefused &&
     state.database.number(
-        `SELECT 1 FROM synced CROSS JOIN remote USING (name) WHERE ${conditions.isTracked} LIMIT 1`,
-      ) === 0;
+      `SELECT 1 FROM synced CROSS JOIN remote USING (name) WHERE ${conditions.isTracked} LIMIT 1`,
+    ) === 0;
   if (!state.isUnbound && !isAllGone) return;
   const cids = new Set([...there.values()].map(({ cid }) => cid));
   const doubted = [...common].filter(([name, { cid, wasIgnored }]) =>

@@ -2,7 +2,7 @@
 // would delete them here, or upload the old folder again. So it follows a rename within the same
 // parent folder. After a move to another parent it stops, because other people may read there.
 
-import { parentOf } from "../../shared/jobs/folders/attachment.ts";
+import { parentOf } from "../../shared/base/paths.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { conditions, freedValue } from "./state_database.ts";

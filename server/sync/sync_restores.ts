@@ -4,8 +4,8 @@
 
 import { dirname, join } from "node:path";
 import { counted } from "../../shared/base/words.ts";
-import { foldersOf } from "../../shared/sync/folder_renames.ts";
-import { bare, foldersAbove, isFolder, type Step } from "../../shared/sync/sides.ts";
+import { bare, foldersAbove, foldersOfAll, isFolder } from "../../shared/base/paths.ts";
+import type { Step } from "../../shared/sync/sides.ts";
 import { utcText } from "../../shared/jobs/undo/hold.ts";
 import type { RestoreList } from "../../shared/api/undo_answers.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
@@ -82,7 +82,7 @@ export class RestoreGuard {
   ): Promise<{ readonly allowed: readonly Step[]; readonly refusal?: CliFailure } | undefined> {
     const restore = this.#open().at(-1);
     if (restore === undefined) return { allowed: steps };
-    const inPool = foldersOf(survey.there.keys());
+    const inPool = foldersOfAll(survey.there.keys());
     const sending = new Set(steps.filter(({ deed }) => sendingDeeds.has(deed)));
     // The permissions of a folder that both sides have are no reason to ask.
     const changes = [...sending].filter(({ name }) => !inPool.has(name) || !survey.here.has(name));

@@ -5,9 +5,9 @@
 
 import { basename } from "node:path";
 import { hasCode } from "../../shared/base/errors.ts";
-import { lastSegment } from "../../shared/base/name.ts";
+import { isFolder, lastSegment, outermostIn, parentOf } from "../../shared/base/paths.ts";
 import { isConflictName } from "../../shared/sync/conflict_name.ts";
-import { isFolder, parentFolder, type Step, topOf } from "../../shared/sync/sides.ts";
+import type { Step } from "../../shared/sync/sides.ts";
 import { planRound, type SyncPlan } from "../../shared/sync/sync_plan.ts";
 import type { CliFailure } from "../command/cli_failure.ts";
 import type { FailedFile } from "../command/command.ts";
@@ -182,7 +182,7 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
     }
     if (await applyChoices(rounds, { held, isHolding: restores.isHolding })) continue;
     for (const name of namesMovedInto(state.database, held.keys())) {
-      if (!isFolder(name) && topOf(name, held) === undefined) held.set(name, {});
+      if (!isFolder(name) && outermostIn(name, held) === undefined) held.set(name, {});
     }
     const needsProof = state.isCopy || state.isUnbound || state.isUnproven;
     batch = needsProof || restores.isHolding
@@ -199,7 +199,7 @@ function namesToPlan(
 ): string[] {
   const unsent = scanner.unsent.flatMap(({ above, names }) => names.map((name) => above + name));
   return [
-    ...namesOfBatch(database, batch).filter((name) => topOf(name, held) === undefined),
+    ...namesOfBatch(database, batch).filter((name) => outermostIn(name, held) === undefined),
     ...namesOfChains(database, held),
     ...(needsProof ? [""] : unsent).flatMap((name) => namesWithin(database, name)),
     ...scanner.controlFiles,
@@ -375,7 +375,7 @@ function withoutUncheckedUploads(
     .filter((name) => !names.has(name) && !(failed.get(name) instanceof OutwardLink));
   return ready.filter(({ deed, name }) => {
     const source = (deed === "push" || deed === "move edited") &&
-      missing.find((one) => name.startsWith(parentFolder(one)));
+      missing.find((one) => name.startsWith(parentOf(one)));
     if (source) failed.set(name, new Error(`${source} must be downloaded first`));
     return !source;
   });
@@ -388,8 +388,8 @@ function withoutUncheckedUploads(
 function markIgnored({ common, held, rules, left }: Listing): void {
   const nested = new Set(left.flatMap(({ inner, kind }) => kind === "nested" ? [inner] : []));
   for (const [name, base] of common) {
-    if (!rules.ignores(name) && topOf(name, nested) === undefined) continue;
-    if (topOf(name, held) === undefined) common.delete(name);
+    if (!rules.ignores(name) && outermostIn(name, nested) === undefined) continue;
+    if (outermostIn(name, held) === undefined) common.delete(name);
     else if (!base.wasIgnored || base.isFreed) {
       common.set(name, { ...base, wasIgnored: true, isFreed: false });
     }

@@ -8,7 +8,8 @@
 //   - for each folder, one more entry, so that the folder does not look empty
 
 import { foldCase } from "../../shared/sync/name_clashes.ts";
-import { bare, isFolder, parentFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
+import { bare, isFolder, outermostIn, parentOf } from "../../shared/base/paths.ts";
+import type { Sides } from "../../shared/sync/sides.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
 
@@ -92,7 +93,7 @@ export function namesOfChains(database: StateDatabase, held: Sides["held"]): str
       AND NOT EXISTS (SELECT 1 FROM local WHERE name = old.name AND inode = old.inode)
       AND (old.name IN (SELECT name FROM local) OR new.name IN (SELECT name FROM synced))`,
   ).map((row) => Object.values(row).map(String))
-    .filter((names) => names.some((name) => topOf(name, held) === undefined)).flat();
+    .filter((names) => names.some((name) => outermostIn(name, held) === undefined)).flat();
 }
 
 /** Returns the old paths of synced files that look deleted but were moved into one of `folders`. */
@@ -126,7 +127,7 @@ export function withContext(database: StateDatabase, names: Iterable<string>): S
   const hasFolded = database.local.names("folded IS NOT NULL LIMIT 1").length > 0;
   // Names added to `scope` inside this loop are visited too, so all ancestors are included.
   for (const name of scope) {
-    if (parentFolder(name) !== "") scope.add(parentFolder(name));
+    if (parentOf(name) !== "") scope.add(parentOf(name));
     const spellings = hasFolded ? database.local.names("folded = ?", foldCase(bare(name))) : [];
     for (const other of spellings) scope.add(other);
     if (!isFolder(name)) {

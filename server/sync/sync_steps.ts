@@ -7,14 +7,8 @@ import { undefinedIf } from "../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { renameKeys } from "../../shared/sync/folder_renames.ts";
-import {
-  bare,
-  foldersAbove,
-  isFolder,
-  isSameIdentity,
-  isSameStamp,
-  type Step,
-} from "../../shared/sync/sides.ts";
+import { bare, foldersAbove, isFolder } from "../../shared/base/paths.ts";
+import { isSameIdentity, isSameStamp, type Step } from "../../shared/sync/sides.ts";
 import { commonOf } from "../../shared/sync/sync_plan.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import {

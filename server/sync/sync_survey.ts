@@ -12,12 +12,11 @@ import { missingDisks, type Mounts } from "../../shared/sync/inner_disks.ts";
 import {
   bare,
   foldersAbove,
-  foldersAround,
-  type Hold,
+  foldersAboveAll,
   isFolder,
-  isSameIdentity,
-  topOf,
-} from "../../shared/sync/sides.ts";
+  outermostIn,
+} from "../../shared/base/paths.ts";
+import { type Hold, isSameIdentity } from "../../shared/sync/sides.ts";
 import { type CheckedSides, contentChecks } from "../../shared/sync/sync_plan.ts";
 import { callApi } from "../../web/client/api_call.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
@@ -138,7 +137,7 @@ function loadLocal(
   }
   const entry = Object.assign(row, place, { isRecent, device });
   here.set(name, entry);
-  if (topOf(name, held) !== undefined) return;
+  if (outermostIn(name, held) !== undefined) return;
   const check = (isFolder(name) ? checkMark : checkName)(`${folder}/${name}`);
   if (!check.ok) held.set(bare(name), { why: check.message, isFault: true });
   else if (isFolder(name) && local.has(`${name}skyring.db`) && local.has(`${name}identity`)) {
@@ -208,16 +207,19 @@ function holdAbsentDisks(
   const noted = new Map(state.mounts);
   const changed = [...new Set([...noted.keys(), ...mounts.keys()])]
     .filter((name) => noted.get(name) !== mounts.get(name)).map(within);
-  const disks = missingDisks({
-    here: new Map(changed.flatMap((range) => database.local.where(...range))),
-    there: new Map(changed.flatMap((range) => database.remote.where(...range))),
-    common: new Map(changed.flatMap((range) => database.synced.where(...range))),
-  }, { noted, found: mounts });
+  const disks = missingDisks(
+    {
+      here: new Map(changed.flatMap((range) => database.local.where(...range))),
+      there: new Map(changed.flatMap((range) => database.remote.where(...range))),
+      common: new Map(changed.flatMap((range) => database.synced.where(...range))),
+    },
+    { noted, found: mounts },
+  );
   for (const folder of disks.missing) {
     const isSkipped = foldersAbove(`${folder}.`).some((name) =>
       database.local.get(bare(name))?.skipped
     );
-    if (isSkipped || topOf(folder, held) !== undefined) continue;
+    if (isSkipped || outermostIn(folder, held) !== undefined) continue;
     const why =
       `the disk that was at ${join(root, folder)} is not mounted; mount it, or start over ` +
       "with --reset, which downloads the files again";
@@ -233,7 +235,7 @@ function holdAbsentDisks(
 function holdLinkedFolders({ here, there, common, held }: Loading, root: string): void {
   const links = [...here].filter(([, entry]) => kindOf(entry) === "link");
   if (links.length === 0) return;
-  const known = foldersAround([...common.keys()].filter((name) => there.has(name)));
+  const known = foldersAboveAll([...common.keys()].filter((name) => there.has(name)));
   for (const [name, { path }] of links) {
     if (!known.has(`${name}/`)) continue;
     if (leadsInside(Deno.readLinkSync(path), { folder: dirname(path), root })) continue;

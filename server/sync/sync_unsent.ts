@@ -1,8 +1,8 @@
 // Keeps `sync` from sending what the lists of unsent_list.ts name. It still brings what the pool
 // has under such a name.
 
-import { lastSegment } from "../../shared/base/name.ts";
-import { bare, foldersAbove, type Hold, type Step, topOf } from "../../shared/sync/sides.ts";
+import { bare, foldersAbove, lastSegment, outermostIn } from "../../shared/base/paths.ts";
+import type { Hold, Step } from "../../shared/sync/sides.ts";
 import { type SyncPlan, unknownToPool } from "../../shared/sync/sync_plan.ts";
 import { someOf } from "../command/question.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
@@ -82,11 +82,11 @@ export function holdUnsent(survey: Survey): Pick<Survey, "held" | "remarks"> {
   const findPattern = formerPatternFinder(unsent);
   const shown = new Map<string, UnsentList>();
   for (const name of unknown) {
-    const named = topOf(name, listed) ?? "";
+    const named = outermostIn(name, listed) ?? "";
     // An edit of a synced file is not new, and must reach the pool although a pattern matches it.
     const matched = listed.has(named) || survey.common.has(name) ? undefined : findPattern(name);
     const { top, list } = matched ?? { top: named, list: listed.get(named) };
-    if (list === undefined || topOf(name, withheld) !== undefined) continue;
+    if (list === undefined || outermostIn(name, withheld) !== undefined) continue;
     const why = `the pool has different content, and the local file was ${whyUnsent(list)}`;
     withheld.set(bare(name), { why });
     shown.set(top, list);
@@ -96,11 +96,11 @@ export function holdUnsent(survey: Survey): Pick<Survey, "held" | "remarks"> {
   }
   // What was synced before it was ignored, and has not changed, has nothing to hide.
   const topsOf = (names: readonly string[]) =>
-    new Set(names.flatMap((name) => topOf(name, listed) ?? []));
+    new Set(names.flatMap((name) => outermostIn(name, listed) ?? []));
   const formerly = [...survey.common].flatMap(([name, { wasIgnored }]) => wasIgnored ? [name] : []);
   const released = topsOf(formerly).difference(topsOf([...unknown, ...survey.held.keys()]));
   const inPool = topsOf([...survey.there.keys()]);
   remarks.push(...shortenLists({ ...survey, released, inPool }));
-  const others = [...survey.held].filter(([name]) => topOf(name, withheld) === undefined);
+  const others = [...survey.held].filter(([name]) => outermostIn(name, withheld) === undefined);
   return { held: new Map([...others, ...withheld]), remarks };
 }

@@ -6,7 +6,7 @@ import { basename, join, relative, sep } from "node:path";
 import { changeWaitSecondsMax } from "../../shared/api/change_answers.ts";
 import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
 import { isOwnerFile } from "../../shared/sync/owner_files.ts";
-import { parentFolder } from "../../shared/sync/sides.ts";
+import { parentOf } from "../../shared/base/paths.ts";
 import { type WatchListener, WatchThread } from "../platform/disk/watch_thread.ts";
 import { untilAborted } from "../platform/work/until_aborted.ts";
 import { type IgnoreRules, ignoreRulesOf } from "../transfer/local/ignore_rules.ts";
@@ -220,7 +220,7 @@ export class SyncWatch implements WatchListener {
       this.#note();
     }
     const isIgnored = (one: string) => one !== "" && this.#last?.rules.ignores(one);
-    if (isIgnored(parentFolder(name))) return;
+    if (isIgnored(parentOf(name))) return;
     if (kind === "modify") this.#synced.scanner?.report([name]);
     else this.#synced.scanner?.reportMoved(name);
     if (isOwnerFile(name)) return this.#note();

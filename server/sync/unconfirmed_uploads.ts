@@ -6,7 +6,7 @@ import { versionsShape } from "../../shared/api/file_answers.ts";
 import { hasCode, isRefusal } from "../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../shared/base/limits.ts";
 import { parseDuration } from "../../shared/base/units.ts";
-import { renamed } from "../../shared/jobs/folders/attachment.ts";
+import { movedName } from "../../shared/base/paths.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import { callApi } from "../../web/client/api_call.ts";
 import type { PastVersions } from "../../web/client/past_files.ts";
@@ -103,7 +103,7 @@ function pathsOf({ folder, state }: Recovery, step: InterruptedStep): Set<string
   const names = [step.name];
   for (const { from, to, isCommitted } of state.renames) {
     if (!isCommitted || from === null || to === null) continue;
-    names.push(renamed(names.at(-1) ?? step.name, { from, to }));
+    names.push(movedName(names.at(-1) ?? step.name, { from, to }));
   }
   const roots = [folder, step.folder ?? folder];
   return new Set(roots.flatMap((root) => names.map((name) => `${root}/${name}`)));

@@ -5,8 +5,8 @@
 // starts. An upload calls isExcluded() again before it is committed. A refusal changes nothing, and
 // makes sync scan the name and plan it again.
 
-import { isInAny } from "../../shared/sync/folder_selection.ts";
-import { foldersAbove, isFolder, type Step } from "../../shared/sync/sides.ts";
+import { foldersAbove, isFolder, isInAny } from "../../shared/base/paths.ts";
+import type { Step } from "../../shared/sync/sides.ts";
 import { changedMeanwhile } from "../transfer/local/local_entry.ts";
 import { pendingDeselections } from "./deselected_folders.ts";
 import { isReplaced } from "./local_folders.ts";

@@ -4,7 +4,7 @@
 
 import { messageOf } from "../../shared/base/errors.ts";
 import { counted } from "../../shared/base/words.ts";
-import { bare, foldersAbove } from "../../shared/sync/sides.ts";
+import { bare, foldersAbove } from "../../shared/base/paths.ts";
 import type { SyncPlan } from "../../shared/sync/sync_plan.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";

@@ -3,7 +3,7 @@
 import { hasCode } from "../../shared/base/errors.ts";
 import { formatDuration } from "../../shared/base/units.ts";
 import { printable } from "../../shared/base/visible.ts";
-import { foldersAbove, parentFolder } from "../../shared/sync/sides.ts";
+import { foldersAbove, parentOf } from "../../shared/base/paths.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import type { EncryptFor } from "../../web/client/skyring_client.ts";
 import type { Command } from "../command/command.ts";
@@ -89,7 +89,7 @@ async function listSome(
   let count = 0;
   try {
     for await (const file of client.files.list(folder, { copies: false })) {
-      if (isDeep || parentFolder(file.name) === folder) files.push(file);
+      if (isDeep || parentOf(file.name) === folder) files.push(file);
       if (++count === listedMax) break;
     }
   } catch (error) {

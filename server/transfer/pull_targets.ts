@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { messageOf } from "../../shared/base/errors.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { clashWith, foldCase } from "../../shared/sync/name_clashes.ts";
-import { bare, foldersAround } from "../../shared/sync/sides.ts";
+import { bare, foldersAboveAll } from "../../shared/base/paths.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { type Command, type FailedFile, isFailureOfPool } from "../command/command.ts";
 import { ignoreBytesMax } from "./local/ignore_file.ts";
@@ -40,7 +40,7 @@ export async function targetsOf(
   const pathOf = pathFinder(root);
   const innerOf = ({ name }: KnownFile) => name.slice(folder.length + 1);
   const wanted = files.filter((file) => innerOf(file) === "" || !rules.ignores(innerOf(file)));
-  const folders = foldersAround(wanted.map(innerOf));
+  const folders = foldersAboveAll(wanted.map(innerOf));
   const taken = new Map<string, string>();
   const targets: Target[] = [];
   const refused: FailedFile[] = [];
@@ -96,7 +96,7 @@ async function rulesOf(
     });
     rules.add(above.normalize("NFC"), await content.bytes(), join(root, above));
   };
-  for (const above of ["", ...foldersAround(byInner.keys())].sort()) {
+  for (const above of ["", ...foldersAboveAll(byInner.keys())].sort()) {
     await add(above).catch((error) => {
       if (isFailureOfPool(error) || command.signal.aborted) throw error;
       command.terminal.warn(`${above}${ignoreFileName} is not used: ${messageOf(error)}`);

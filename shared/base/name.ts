@@ -109,37 +109,6 @@ export function foldName(name: string): string {
     .replace(/[æ-ς]/g, (letter) => baseLetters[letter] ?? letter);
 }
 
-/** The part of a name up to and including its last slash. @throws never */
-export function folderOf(name: string): string {
-  return name.slice(0, name.lastIndexOf("/") + 1);
-}
-
-/** The top folder of a name, without its slash; undefined for a name outside of folders. */
-export function topFolderOf(name: string): string | undefined {
-  const end = name.indexOf("/");
-  return end > 0 ? name.slice(0, end) : undefined;
-}
-
-/** Stands for the files outside any folder, where a folder is expected. No name begins with it. */
-export const topLevel = "/";
-
-/** Whether a name is in a folder or its subfolders, or for `topLevel`, in no folder. */
-export function isWithin(name: string, folder: string): boolean {
-  return folder === topLevel ? !name.includes("/") : name.startsWith(folder);
-}
-
-/** The part of a name after its last slash. @throws never */
-export function lastSegment(name: string): string {
-  return name.slice(name.lastIndexOf("/") + 1);
-}
-
-/** A name such as "a (2).jpg", for a file whose own name is taken. @throws never */
-export function numberedName(name: string, number: number | string): string {
-  const dot = name.lastIndexOf(".");
-  const cut = dot > name.lastIndexOf("/") + 1 ? dot : name.length;
-  return `${name.slice(0, cut)} (${number})${name.slice(cut)}`;
-}
-
 /** A name as a URL path: each segment percent-encoded, `/` kept. @throws never */
 export function encodeName(name: string): string {
   return name.split("/").map(encodeURIComponent).join("/");

@@ -3,7 +3,7 @@
 // only under the name that needs that content longest.
 
 import type { Cid } from "../base/ids.ts";
-import { topFolderOf } from "../base/name.ts";
+import { topFolderOf } from "../base/paths.ts";
 import type { FileEntry } from "./file_entry.ts";
 import type { FileContent } from "./file_record.ts";
 import { spareVersions } from "./file_versions.ts";

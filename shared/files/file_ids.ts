@@ -22,7 +22,7 @@ import type { Lineage } from "./lineage.ts";
 import { saveMsMax, staysInFolder } from "./renames.ts";
 import type { Cause } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
-import { folderOf } from "../base/name.ts";
+import { folderOf } from "../base/paths.ts";
 
 /** Where the content of a write comes from. This decides which ID the file gets. */
 export type Provenance =

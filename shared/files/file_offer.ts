@@ -6,6 +6,7 @@
 import { fromString } from "uint8arrays/from-string";
 import type { Cid } from "../base/ids.ts";
 import { nameBytesMax } from "../base/limits.ts";
+import { splitExtension } from "../base/paths.ts";
 import type { Change } from "../cluster/consensus/consensus_port.ts";
 import { offeredOver, type OfferedValue } from "../cluster/consensus/offer.ts";
 import { hasVersions, type Value } from "../cluster/consensus/value.ts";
@@ -79,10 +80,9 @@ export function secondName(
   const from = ` (from ${writer === "" ? "another pool" : writer}${
     number > 1 ? ` ${number}` : ""
   })`;
-  const dot = name.lastIndexOf(".");
-  const cut = dot > name.lastIndexOf("/") + 1 ? dot : name.length;
-  const stem = [...name.slice(0, cut)];
-  const make = () => `${stem.join("")}${from}${name.slice(cut)}`;
+  const [start, extension] = splitExtension(name);
+  const stem = [...start];
+  const make = () => `${stem.join("")}${from}${extension}`;
   while (fromString(make(), "utf8").length > nameBytesMax && stem.length > 1) stem.pop();
   return make();
 }

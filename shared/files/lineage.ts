@@ -5,8 +5,8 @@
 //   Tuesday    draft/ becomes final/
 //   Wednesday  a new draft/a is deleted    it belongs to the new draft/
 
-import { assert } from "../base/assert.ts";
 import { RecentMap } from "../base/recent_map.ts";
+import { foldersOf, movedName } from "../base/paths.ts";
 import type { Ending } from "../access/people/past_rights.ts";
 
 /** The rename of a folder. Both names end with a slash. */
@@ -195,21 +195,6 @@ export class Lineage {
       below: (prefix, since) => this.#index.below(prefix, since).filter(keeps),
     });
   }
-}
-
-/** The name that a rename gives to a name in its folder. */
-export function movedName(name: string, { from, to }: FolderMove): string {
-  assert(name.startsWith(from), "a rename applies only to the names in its folder");
-  return to + name.slice(from.length);
-}
-
-/** The folders that contain a name, the outermost first. A folder contains itself. */
-export function foldersOf(name: string): string[] {
-  const folders: string[] = [];
-  for (let end = name.indexOf("/"); end !== -1; end = name.indexOf("/", end + 1)) {
-    folders.push(name.slice(0, end + 1));
-  }
-  return folders;
 }
 
 /** Sorts renames, the oldest first. */

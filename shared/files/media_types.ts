@@ -4,6 +4,7 @@
 
 import mime from "mime";
 import { urlComponent } from "../base/well_formed.ts";
+import { lastSegment } from "../base/paths.ts";
 
 /** Where `mime` has no type, or not the registered one; and `ts`, which it takes for a video. */
 const ownTypes: ReadonlyMap<string, string> = new Map([
@@ -33,7 +34,7 @@ export function typeOfFile({ name, type }: {
 
 /** Content-Type by the ending of a name, else application/octet-stream. @throws never */
 export function typeOfName(name: string): string {
-  const base = name.slice(name.lastIndexOf("/") + 1);
+  const base = lastSegment(name);
   const dot = base.lastIndexOf(".");
   const ending = dot < 0 ? "" : base.slice(dot + 1).toLowerCase();
   return withCharset(ownTypes.get(ending) ?? mime.getType(ending) ?? "application/octet-stream");
@@ -58,7 +59,7 @@ export function isPlayedType(type: string): boolean {
 
 /** Content-Disposition of a file: its last segment, in both forms. @throws never */
 export function dispositionOf(kind: "inline" | "attachment", name: string): string {
-  const base = name.slice(name.lastIndexOf("/") + 1);
+  const base = lastSegment(name);
   const plain = base.replace(/[^\x20-\x7e]|["\\%]/g, "_");
   const simple = `${kind}; filename="${plain}"`;
   if (plain === base) return simple;

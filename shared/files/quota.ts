@@ -3,7 +3,7 @@
 // those that it frees, are left. Earlier versions and the trash do not count; they have a limit of
 // the same size, and the oldest make room (engine/files/spare_versions.ts).
 
-import { topFolderOf } from "../base/name.ts";
+import { topFolderOf } from "../base/paths.ts";
 import { isOwnName, ownFolders } from "../names/own_names.ts";
 import { type FileEntry, historyOf } from "./file_entry.ts";
 import type { FileRecord } from "./file_record.ts";

@@ -5,6 +5,7 @@
 // its earlier versions. It never gets a content that its name did not have.
 
 import type { Cid } from "../base/ids.ts";
+import { folderOf } from "../base/paths.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { movedHeader, movedVersionsHeader } from "./file_labels.ts";
 import type { ExpiringVersion, FileLabels } from "./file_record.ts";
@@ -76,7 +77,7 @@ export function versionsThatLeft(
 
 /** Whether the new name is in the same folder, or below it: editors use temporary subfolders. */
 export function staysInFolder(from: string, to: string): boolean {
-  return to.startsWith(from.slice(0, from.lastIndexOf("/") + 1));
+  return to.startsWith(folderOf(from));
 }
 
 /** The end of a CID, by which a record names a content that it does not keep itself. */

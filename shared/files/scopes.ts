@@ -6,7 +6,8 @@
 
 import type { FileEntry } from "./file_entry.ts";
 import type { ExpiringVersion } from "./file_record.ts";
-import { foldersOf, type Lineage, type MayRead } from "./lineage.ts";
+import { foldersOf } from "../base/paths.ts";
+import type { Lineage, MayRead } from "./lineage.ts";
 
 /** The earlier versions of `name` that one of its readers sees. */
 export function visibleVersions(

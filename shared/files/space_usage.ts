@@ -1,6 +1,6 @@
 // Divides the bytes of file records into the categories of the "Space" page.
 
-import { folderOf } from "../base/name.ts";
+import { folderOf } from "../base/paths.ts";
 import { isOwnName, ownFolder } from "../names/own_names.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { spareVersions } from "./file_versions.ts";

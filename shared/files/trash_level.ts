@@ -1,7 +1,7 @@
 // The trash by folder, and the selection of some of its files.
 
 import { createMatcher, type SearchWord } from "../names/search_words.ts";
-import { foldersOf } from "./lineage.ts";
+import { foldersOf } from "../base/paths.ts";
 
 /** What this file needs to know of a deleted file. A name with a last slash marks a folder. */
 interface Deleted {

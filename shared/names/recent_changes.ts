@@ -1,7 +1,7 @@
 // What people have stored or deleted lately. Related files form one change, so that a thousand
 // photos do not hide everything else.
 
-import { folderOf } from "../base/name.ts";
+import { folderOf } from "../base/paths.ts";
 
 /** How a file got a new name: "renamed" within its folder, or "moved" from another one. */
 export type Arrival = "renamed" | "moved";
@@ -78,7 +78,7 @@ export class RecentChanges {
 
   add(file: FileChange): void {
     const { name, at, by } = file;
-    const folder = name.slice(0, name.lastIndexOf("/") + 1);
+    const folder = folderOf(name);
     const key = changeKey({ folder, by, at });
     const { files = 0, latest = [], at: last = at } = this.#changes.get(key) ?? {};
     const named = newestFirst([...latest, file]).slice(0, namedMax);

@@ -1,6 +1,6 @@
 // Matches names against the words of a search, ignoring case, accents and typography.
 
-import { lastSegment } from "../base/name.ts";
+import { lastSegment } from "../base/paths.ts";
 import { foldForSearch, foldPunctuation } from "./search_fold.ts";
 
 /**

@@ -3,6 +3,7 @@
 
 import * as v from "valibot";
 import { SkyringError } from "../base/errors.ts";
+import { folderOf } from "../base/paths.ts";
 import { isUnlistedName } from "./own_names.ts";
 
 /** A record that its schema rejects. Times are in ms since the epoch. */
@@ -81,7 +82,7 @@ export function storedField(stored: unknown, field: string): unknown {
 
 /** The error of every operation that depends on an unreadable record. It hides a secret ID. */
 export function unreadableError(name: string): SkyringError {
-  const shown = isUnlistedName(name) ? `in ${name.slice(0, name.lastIndexOf("/") + 1)}` : name;
+  const shown = isUnlistedName(name) ? `in ${folderOf(name)}` : name;
   const text = `Cannot read internal record ${shown}: it has an unknown format. ` +
     "An admin can reset it with `skyring records`";
   return new SkyringError("corrupt", text);

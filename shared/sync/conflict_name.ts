@@ -1,7 +1,7 @@
 // The name of a conflict copy: `notes (conflict on desk 2026-12-26).txt`.
 
 import { fromString } from "uint8arrays/from-string";
-import { bare, isFolder } from "./sides.ts";
+import { bare, isFolder } from "../base/paths.ts";
 
 /** What most disks allow for one name. */
 const segmentBytesMax = 255;

@@ -2,18 +2,17 @@
 // because its shares and links would not follow single files. A wrong guess would open other files
 // to those people, so the folder's inode and creation time decide wherever the disk has them.
 
-import { renamed } from "../jobs/folders/attachment.ts";
 import {
   bare,
-  type CommonFile,
-  type DiskFile,
-  type FileIdentity,
   foldersAbove,
-  foldersAround,
+  foldersAboveAll,
+  foldersOfAll,
   isFolder,
-  type Sides,
-  topOf,
-} from "./sides.ts";
+  lastSegment,
+  movedName,
+  outermostIn,
+} from "../base/paths.ts";
+import type { CommonFile, DiskFile, FileIdentity, Sides } from "./sides.ts";
 
 /** Both names end with a slash. */
 export interface FolderRename {
@@ -31,12 +30,6 @@ type IsTaken = (folder: string) => boolean;
 /** A tree may have thousands of files with the same name, size and date. */
 const twinsMax = 16;
 
-/** The folders that contain these names or are among them. */
-export function foldersOf(names: Iterable<string>): Set<string> {
-  const all = [...names];
-  return foldersAround(all).union(new Set(all.filter(isFolder)));
-}
-
 /** The temporary name of a folder that is moved aside so that another folder can take its name. */
 export function temporaryName(folder: string, isTaken: IsTaken): string {
   let name = `${bare(folder)} (renaming)/`;
@@ -50,7 +43,7 @@ export function temporaryName(folder: string, isTaken: IsTaken): string {
  */
 export function inSequence(renames: readonly FolderRename[], isTaken: IsTaken): FolderRename[] {
   const names = renames.flatMap(({ from, to }) => [from, to]);
-  const [uses, parents] = [Map.groupBy(names, (name) => name), foldersAround(names)];
+  const [uses, parents] = [Map.groupBy(names, (name) => name), foldersAboveAll(names)];
   const overlaps = (name: string) =>
     uses.get(name)?.length !== 1 || parents.has(name) ||
     foldersAbove(name).some((above) => uses.has(above));
@@ -73,15 +66,15 @@ export function nextRenames(renames: readonly FolderRename[], isTaken: IsTaken):
   const next: FolderRename[] = [];
   const [used, aboveUsed] = [new Set<string>(), new Set<string>()];
   for (const { from, to } of renames) {
-    if (topOf(to, sources) !== undefined) continue;
-    const isFree = (name: string) => topOf(name, used) === undefined && !aboveUsed.has(name);
+    if (outermostIn(to, sources) !== undefined) continue;
+    const isFree = (name: string) => outermostIn(name, used) === undefined && !aboveUsed.has(name);
     if (isFree(from) && isFree(to)) next.push({ from, to });
     for (const name of [from, to]) {
       used.add(bare(name));
       foldersAbove(name).forEach((folder) => aboveUsed.add(folder));
     }
   }
-  const blocker = next.length === 0 && renames[0] && topOf(renames[0].to, sources);
+  const blocker = next.length === 0 && renames[0] && outermostIn(renames[0].to, sources);
   return blocker ? [{ from: `${blocker}/`, to: temporaryName(blocker, isTaken) }] : next;
 }
 
@@ -89,7 +82,7 @@ export function nextRenames(renames: readonly FolderRename[], isTaken: IsTaken):
 export function renameKeys<Value>(entries: Map<string, Value>, rename: FolderRename): void {
   const moved = [...entries].filter(([name]) => name.startsWith(rename.from));
   for (const [name] of moved) entries.delete(name);
-  for (const [name, value] of moved) entries.set(renamed(name, rename), value);
+  for (const [name, value] of moved) entries.set(movedName(name, rename), value);
 }
 
 /**
@@ -105,7 +98,7 @@ export function renamesByContent(
   // Inodes are reused, so without a creation time the size must match as well.
   const keysOf = (name: string, { size, mtime, inode, born }: DiskFile | CommonFile) =>
     [`${size} at ${mtime}`, inode && `${size} in ${inode}`, inode && born && `${inode} of ${born}`]
-      .flatMap((key) => key ? [`${name.slice(name.lastIndexOf("/") + 1)}/${key}`] : []);
+      .flatMap((key) => key ? [`${lastSegment(name)}/${key}`] : []);
   const arrived = Map.groupBy(
     [...here].filter(([name]) => !isFolder(name) && !common.has(name))
       .flatMap(([name, file]) => keysOf(name, file).map((key) => ({ key, name }))),
@@ -129,7 +122,7 @@ export function renamesByContent(
       }
     }
   }
-  const old = foldersOf(common.keys());
+  const old = foldersOfAll(common.keys());
   return [...tallies].flatMap(([from, { files, votes }]) => {
     const [to, ...copies] = [...votes].flatMap(([name, count]) => count > files / 2 ? [name] : []);
     if (to === undefined || copies.length > 0 || old.has(to)) return [];

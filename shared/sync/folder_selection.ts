@@ -1,11 +1,6 @@
 // Computes which subfolders a computer does not sync. Every folder name ends in a slash.
 
-import { foldersAbove } from "./sides.ts";
-
-/** Whether a file or folder is one of `folders`, or is inside one. */
-export function isInAny(name: string, folders: readonly string[]): boolean {
-  return folders.some((folder) => name.startsWith(folder));
-}
+import { foldersAbove, isInAny } from "../base/paths.ts";
 
 /** Adds a folder to the deselected ones, replacing those inside it. */
 export function deselectFolder(deselected: readonly string[], folder: string): string[] {

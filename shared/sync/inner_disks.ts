@@ -3,7 +3,8 @@
 // while its disk is away. Device numbers change when a system starts, so a changed number alone
 // proves nothing.
 
-import { isFolder, type Sides } from "./sides.ts";
+import { isFolder } from "../base/paths.ts";
+import type { Sides } from "./sides.ts";
 
 /** Folders at which a disk is mounted, each with an id of that disk. */
 export type Mounts = ReadonlyMap<string, string>;

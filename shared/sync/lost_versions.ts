@@ -2,7 +2,8 @@
 // somebody had deleted the newest files and undone the newest edits. The synced folder may then
 // have the only copy of them.
 
-import { type CommonFile, type Content, isFolder, type Sides } from "./sides.ts";
+import { isFolder } from "../base/paths.ts";
+import type { CommonFile, Content, Sides } from "./sides.ts";
 
 /** Writes that lie closer together may reach a snapshot in another order. */
 const orderSlackMs = 60_000;

@@ -4,14 +4,8 @@
 // A running `sync` sees a slow deletion in many small rounds, so it also counts over time windows.
 
 import * as v from "valibot";
-import { lastSegment } from "../base/name.ts";
-import {
-  type CommonFile,
-  foldersAround,
-  isFolder,
-  type Step,
-  type UnplannedFiles,
-} from "./sides.ts";
+import { foldersAboveAll, isFolder, lastSegment } from "../base/paths.ts";
+import type { CommonFile, Step, UnplannedFiles } from "./sides.ts";
 
 /** More deletions than this, and than half of all files, need consent. */
 const deletionsMax = 20;
@@ -162,7 +156,7 @@ export function replacementsOf(
 /** The steps without these deletions, and without those of the folders around them. */
 export function withoutDeletions(steps: readonly Step[], gone: readonly Step[]): Step[] {
   const [names, held] = [gone.map(oldNameOf), new Set(gone)];
-  const spared = new Set(names).union(foldersAround(names));
+  const spared = new Set(names).union(foldersAboveAll(names));
   return steps.filter((step) => !held.has(step)).filter(({ deed, name }) =>
     !spared.has(name) || (deed !== "delete here" && deed !== "delete there")
   );

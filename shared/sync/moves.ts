@@ -4,16 +4,8 @@
 
 import { isPrivate, kindOf } from "../files/file_attributes.ts";
 import { isMass } from "./mass_deletion.ts";
-import {
-  bare,
-  type Deed,
-  type FileIdentity,
-  foldersAbove,
-  isFolder,
-  isSameIdentity,
-  type Sides,
-  type Step,
-} from "./sides.ts";
+import { bare, foldersAbove, isFolder, lastSegment } from "../base/paths.ts";
+import { type Deed, type FileIdentity, isSameIdentity, type Sides, type Step } from "./sides.ts";
 
 type SidesWithCids = Sides & { readonly cids: ReadonlyMap<string, readonly string[]> };
 
@@ -125,7 +117,7 @@ interface Candidates {
 /** What two files must have in common besides their content; undefined if it does not apply. */
 type Criterion = (offer: Offer) => string | undefined;
 
-const baseNameOf: Criterion = ({ step: { name } }) => name.slice(name.lastIndexOf("/") + 1);
+const baseNameOf: Criterion = ({ step: { name } }) => lastSegment(name);
 
 /** Hard links share an identity, so their names break the tie. */
 const byIdentity: readonly Criterion[] = [

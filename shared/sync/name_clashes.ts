@@ -2,7 +2,8 @@
 // one side has only changed the capitals of a name, the other follows. Two names that are really
 // different are left alone, because each would replace or swallow the other.
 
-import { bare, foldersAround, type Hold, type Sides, type Step, topOf } from "./sides.ts";
+import { bare, foldersAboveAll, outermostIn } from "../base/paths.ts";
+import type { Hold, Sides, Step } from "./sides.ts";
 
 /** Names to leave alone in this round, and local names that get the pool's capitals. */
 export interface CaseClashes {
@@ -30,13 +31,14 @@ export function findCaseClashes(
 ): CaseClashes {
   const spellingsOf = (side: ReadonlyMap<string, unknown>) => {
     const names = [...side.keys()].filter(sides.ignoresCase);
-    const all = new Set([...names, ...foldersAround(names)].map(bare));
+    const all = new Set([...names, ...foldersAboveAll(names)].map(bare));
     return Map.groupBy([...all].sort(), foldCase);
   };
   const [onDisk, inCommon] = [spellingsOf(sides.here), spellingsOf(sides.common)];
   const held = new Map<string, Hold>();
   const steps: Step[] = [];
-  const isFree = (name: string) => (topOf(name, held) ?? topOf(name, sides.held)) === undefined;
+  const isFree = (name: string) =>
+    (outermostIn(name, held) ?? outermostIn(name, sides.held)) === undefined;
   // A folder comes before what lies in it.
   const groups = [...spellingsOf(sides.there)].sort(([one], [other]) => one.length - other.length);
   for (const [folded, spellings] of groups) {

@@ -1,6 +1,6 @@
 // Owner files: Microsoft Office and LibreOffice create one beside each document that is open.
 
-import { lastSegment } from "../base/name.ts";
+import { lastSegment } from "../base/paths.ts";
 
 /** Word replaces the first characters of a longer name with `~$`. */
 const wordStemMax = 6;

@@ -7,14 +7,8 @@
 //   swap a and b                  a -> a temporary name, which leaves a chain for the next round
 
 import { isEditorBackup } from "../files/file_ids.ts";
-import {
-  type Deed,
-  isFolder,
-  isSameIdentity,
-  parentFolder,
-  type Sides,
-  type Step,
-} from "./sides.ts";
+import { isFolder, parentOf } from "../base/paths.ts";
+import { type Deed, isSameIdentity, type Sides, type Step } from "./sides.ts";
 
 /** What comparing each name has decided. A name that must be skipped has no entry. */
 type Deeds = ReadonlyMap<string, Deed | "nothing">;
@@ -116,5 +110,5 @@ function isParked(name: string, sides: Sides): boolean {
 /** The name is the same after a crash, and keeps the extension, which ignore patterns may need. */
 function temporaryNameOf(name: string, { common }: Sides): string {
   const extension = /\.\w{1,16}$/.exec(name)?.[0] ?? "";
-  return `${parentFolder(name)}renaming-${common.get(name)?.inode}${extension}`;
+  return `${parentOf(name)}renaming-${common.get(name)?.inode}${extension}`;
 }

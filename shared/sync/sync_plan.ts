@@ -16,19 +16,15 @@ import { chunkBytesOf } from "../blocks/file_layout.ts";
 import { pairMoves } from "./moves.ts";
 import { findCaseClashes } from "./name_clashes.ts";
 import { planEarlyMoves } from "./reused_names.ts";
+import { bare, foldersAbove, foldersAboveAll, isFolder, outermostIn } from "../base/paths.ts";
 import {
-  bare,
   type CommonFile,
   type Content,
   type Deed,
   type Fault,
-  foldersAbove,
-  foldersAround,
-  isFolder,
   isSameStamp,
   type Sides,
   type Step,
-  topOf,
 } from "./sides.ts";
 
 /** What has to be read from one local file before a round can be planned. */
@@ -66,7 +62,7 @@ export function contentChecks({ here, there, common, held }: Sides): ContentChec
     if (!here.has(name)) goneSizes.set(size, (goneSizes.get(size) ?? new Set()).add(chunkBytes));
   }
   return [...here].flatMap(([name, local]) => {
-    if (isFolder(name) || topOf(name, held) !== undefined) return [];
+    if (isFolder(name) || outermostIn(name, held) !== undefined) return [];
     const [base, remote] = [common.get(name), there.get(name)];
     const isUntouched = base !== undefined && isSameStamp(local, base);
     const contents = [
@@ -87,7 +83,7 @@ export function planRound(given: CheckedSides, { isPaused = false } = {}): SyncP
   const { here, there, common, held } = sides;
   const deeds: Deeds = new Map();
   const names = [...new Set([...common.keys(), ...here.keys(), ...there.keys()])];
-  const free = names.filter((name) => topOf(name, held) === undefined);
+  const free = names.filter((name) => outermostIn(name, held) === undefined);
   for (const name of free) if (!isFolder(name)) deeds.set(name, fileDeed(name, sides));
   planFolders(free.filter(isFolder), { sides, deeds });
   const faults = [...heldFaults(sides), ...separateFilesFromFolders(sides, deeds)];
@@ -116,7 +112,7 @@ export function unknownToPool(sides: CheckedSides): Set<string> {
     ...sides.there.keys(),
     ...names.filter((one) => !isFolder(one) && !files.has(one)),
   ];
-  const filled = foldersAround(known).union(new Set(known));
+  const filled = foldersAboveAll(known).union(new Set(known));
   return new Set(names.filter((name) => isFolder(name) ? !filled.has(name) : files.has(name)));
 }
 
@@ -196,10 +192,10 @@ function planFolders(
   const planned = new Set(folders);
   const others = (side: ReadonlyMap<string, unknown>) =>
     remaining(side, deeds).filter((name) => !planned.has(name));
-  const filledThere = foldersAround(others(there));
-  const filled = foldersAround(others(here)).union(filledThere);
-  const occupied = foldersAround(held.keys());
-  const wasFilled = foldersAround(here.keys());
+  const filledThere = foldersAboveAll(others(there));
+  const filled = foldersAboveAll(others(here)).union(filledThere);
+  const occupied = foldersAboveAll(held.keys());
+  const wasFilled = foldersAboveAll(here.keys());
   const decide = (name: string): Deed | "nothing" => {
     const [local, mark, base] = [here.get(name), there.get(name), baseOf(name, sides)];
     if (local === undefined) {
@@ -232,16 +228,16 @@ function planFolders(
 /** A pool can have a file and a folder of one name, and a disk cannot. @returns what waits */
 function separateFilesFromFolders({ here, there, held }: Sides, deeds: Deeds): Fault[] {
   const [restHere, restThere] = [remaining(here, deeds), remaining(there, deeds)];
-  const inPool = new Set(restThere).union(foldersAround(restThere));
+  const inPool = new Set(restThere).union(foldersAboveAll(restThere));
   const all = inPool.union(new Set(restHere));
   const files = new Set(
-    [...all].filter((name) => all.has(`${name}/`) && topOf(name, held) === undefined),
+    [...all].filter((name) => all.has(`${name}/`) && outermostIn(name, held) === undefined),
   );
   const faults: Fault[] = [];
   const waitingFolders = new Set<string>();
   const aside: string[] = [];
   for (const name of files) {
-    if (topOf(name, files) !== name && !here.has(name) && !here.has(`${name}/`)) continue;
+    if (outermostIn(name, files) !== name && !here.has(name) && !here.has(`${name}/`)) continue;
     if (inPool.has(name) && inPool.has(`${name}/`)) {
       const isFileHere = here.has(name);
       if (isFileHere) waitingFolders.add(name);
@@ -266,7 +262,7 @@ function separateFilesFromFolders({ here, there, held }: Sides, deeds: Deeds): F
 }
 
 function heldFaults({ there, held }: Sides): Fault[] {
-  const inTheWay = new Set([...there.keys()].map((name) => topOf(name, held)));
+  const inTheWay = new Set([...there.keys()].map((name) => outermostIn(name, held)));
   return [...held].flatMap(([name, { why, isFault = false }]) =>
     why !== undefined && (isFault || inTheWay.has(name)) ? [{ name, why }] : []
   );

@@ -1,6 +1,7 @@
 // How messages name a damaged record.
 
 import { printable } from "../base/visible.ts";
+import { folderOf } from "../base/paths.ts";
 import { recordKeyOf } from "../cluster/consensus/register_key.ts";
 import { isOwnName, isUnlistedName } from "../names/own_names.ts";
 
@@ -10,6 +11,6 @@ export function describeRecord(register: string): string {
   if (key === undefined) return "a record without a readable name";
   const { kind, name } = key;
   if (kind !== "file" || !isOwnName(name)) return printable(`${kind} ${name}`);
-  const shown = isUnlistedName(name) ? `in ${name.slice(0, name.lastIndexOf("/") + 1)}` : name;
+  const shown = isUnlistedName(name) ? `in ${folderOf(name)}` : name;
   return printable(`internal record ${shown}`);
 }

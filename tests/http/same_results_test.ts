@@ -10,7 +10,7 @@ import { statusFor, withOffice } from "./office.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 import { s3Client } from "./s3_client.ts";
 import { postForm } from "./html_forms.ts";
-import { folderOf } from "../../shared/base/name.ts";
+import { folderOf } from "../../shared/base/paths.ts";
 
 /** A name that ends with a slash is a folder. */
 type Step = readonly ["put" | "move", string, string] | readonly ["delete", string];
@@ -38,11 +38,12 @@ const cases: readonly Case[] = [
   },
   {
     name: "a renamed folder keeps dates and versions, and no bucket has its old name",
-    steps: [["put", "old/a", "1"], ["put", "old/a", "2"], ["put", "old/in/b", "3"], [
-      "move",
-      "old/",
-      "new/",
-    ]],
+    steps: [
+      ["put", "old/a", "1"],
+      ["put", "old/a", "2"],
+      ["put", "old/in/b", "3"],
+      ["move", "old/", "new/"],
+    ],
     files: ["new/a=2@2<1", "new/in/b=3@3"],
     buckets: ["new"],
   },

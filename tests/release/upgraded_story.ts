@@ -2,7 +2,7 @@
 // the upgrade, every user must get the same responses, and those renames must finish.
 
 import assert from "node:assert/strict";
-import { foldersOf } from "../../shared/files/lineage.ts";
+import { foldersOf } from "../../shared/base/paths.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";

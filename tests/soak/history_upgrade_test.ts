@@ -11,7 +11,8 @@ import { checkUpgradedStory } from "../release/upgraded_story.ts";
  */
 const patch = `
   import { Lineage as OldLineage } from "./shared/files/lineage.ts";
-  import { foldersOf, Lineage } from "${import.meta.resolve("../../shared/files/lineage.ts")}";
+  import { foldersOf } from "${import.meta.resolve("../../shared/base/paths.ts")}";
+  import { Lineage } from "${import.meta.resolve("../../shared/files/lineage.ts")}";
   import { FormerNames } from "${import.meta.resolve("../../shared/files/past/former_names.ts")}";
   OldLineage.prototype.movesOf = function (folder) {
     const names = this.formerNames(folder);

@@ -1,6 +1,7 @@
 // The client for the change feed, which keeps a file list up to date without listing all files
 // again.
 
+import { folderOf } from "../../shared/base/paths.ts";
 import {
   changesAnswer,
   changeWaitSecondsMax,
@@ -81,7 +82,7 @@ export async function fetchChanges(
     // Names are encrypted per path segment, so the node cannot match part of a segment. For the
     // prefix `a/b`, an encrypting client requests `a/`, and filters the names after decrypting
     // them.
-    prefix: cipher?.hide(prefix.slice(0, prefix.lastIndexOf("/") + 1)) ?? prefix,
+    prefix: cipher?.hide(folderOf(prefix)) ?? prefix,
     ...cursor !== undefined && { cursor, wait },
     limit,
     checkpoint,

@@ -5,6 +5,7 @@ import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
 import { texts } from "../../shared/api/fields.ts";
 import { namesAtOnceMax } from "../../shared/base/limits.ts";
 import { allowed, checkMark, checkName, checkOldName } from "../../shared/base/name.ts";
+import { folderOf } from "../../shared/base/paths.ts";
 import { dateOf, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
 import { foldForSearch } from "../../shared/names/search_fold.ts";
 import { readShape } from "./answer_shape.ts";
@@ -404,7 +405,7 @@ export class Files {
 
 /** Only whole segments can be hidden, so nodes list the whole folder that contains a prefix. */
 function hiddenFolderOf(prefix: string, names: NameCipher): string {
-  return names.hide(prefix.slice(0, prefix.lastIndexOf("/") + 1));
+  return names.hide(folderOf(prefix));
 }
 
 function isFound(

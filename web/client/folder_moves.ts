@@ -5,6 +5,7 @@ import { folderApi } from "../../shared/api/endpoints/folder_endpoints.ts";
 import type { Shaped } from "../../shared/api/fields.ts";
 import type { movedAnswer } from "../../shared/api/file_answers.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
+import { overlaps } from "../../shared/base/paths.ts";
 import { callApi } from "./api_call.ts";
 import { type RenameCondition, renameHeaders } from "./changes.ts";
 import type { CallOptions, Connection } from "./connection.ts";
@@ -59,7 +60,7 @@ export async function moveEach(
   },
   { from, to, replace = false, confirm: _confirm, onProgress, ...call }: FolderMove,
 ): Promise<Moved> {
-  if (to.startsWith(from) || from.startsWith(to)) {
+  if (overlaps(to, from)) {
     throw new SkyringError(
       "bad_request",
       `Cannot move or copy ${from} to ${to}: one folder contains the other`,

@@ -9,11 +9,11 @@ import type {
   folderMoveAnswer,
 } from "../../shared/api/folder_answers.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
+import { parentOf } from "../../shared/base/paths.ts";
 import {
   attachedWithin,
   needsPauseFeature,
   opensFolder,
-  parentOf,
 } from "../../shared/jobs/folders/attachment.ts";
 import { callApi } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";

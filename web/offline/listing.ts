@@ -6,7 +6,7 @@
 import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
-import { folderOf } from "../../shared/base/name.ts";
+import { folderOf } from "../../shared/base/paths.ts";
 import { pathFor } from "../client/api_call.ts";
 import { type ChangeOptions, type ChangePage, fetchChanges } from "../client/changes.ts";
 import type { Connection } from "../client/connection.ts";

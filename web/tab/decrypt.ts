@@ -4,6 +4,7 @@
 
 import { messageOf } from "../../shared/base/errors.ts";
 import { formatSize } from "../../shared/base/units.ts";
+import { lastSegment } from "../../shared/base/paths.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { SkyringClient } from "../client/skyring_client.ts";
 
@@ -37,7 +38,7 @@ async function save(box: HTMLElement, secret: string): Promise<void> {
     const url = URL.createObjectURL(await new Response(bytes).blob());
     const link = document.createElement("a");
     link.href = url;
-    link.download = name.slice(name.lastIndexOf("/") + 1).replace(/\.age$/, "");
+    link.download = lastSegment(name).replace(/\.age$/, "");
     link.click();
     setTimeout(() => URL.revokeObjectURL(url), 60_000);
     say(`Saved ${link.download}, ${formatSize(content.size)}`);

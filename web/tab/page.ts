@@ -1,6 +1,7 @@
 // The script of the tab's page. It shows the states of the worker and sends it orders, both through
 // web/dashboard/seeding.ts, which keeps the worker running on all pages.
 
+import { numberedName } from "../../shared/base/paths.ts";
 import type { TabOrder, TabState, WorkerWord } from "./messages.ts";
 import {
   addedMarkup,
@@ -199,11 +200,9 @@ function chosenQuota(slider: HTMLInputElement): number {
 }
 
 function numbered(name: string): string {
-  const dot = name.lastIndexOf(".");
-  const cut = dot > name.lastIndexOf("/") + 1 ? dot : name.length;
   // Windows allows no colon in a name.
   const time = new Date().toTimeString().slice(0, 8).replaceAll(":", "-");
-  return `${name.slice(0, cut)} (${time})${name.slice(cut)}`;
+  return numberedName(name, time);
 }
 
 function fill(id: string, markup: string): void {

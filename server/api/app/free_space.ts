@@ -1,6 +1,6 @@
 // The free space of a folder, for the file list, the Space page, upload links and drives alike.
 
-import { topFolderOf } from "../../../shared/base/name.ts";
+import { topFolderOf } from "../../../shared/base/paths.ts";
 import type { FreeSpace } from "../../../shared/files/space_usage.ts";
 import type { Services } from "./services.ts";
 

@@ -54,11 +54,6 @@ export function hrefOf({ name, kind }: { name: string; kind: "file" | "folder" }
   return `/dav/${encodeName(name.toWellFormed())}${kind === "folder" && name !== "" ? "/" : ""}`;
 }
 
-/** The folder that has a name in it; "" at the top. @throws never */
-export function parentOf(name: string): string {
-  return name.slice(0, Math.max(0, name.lastIndexOf("/")));
-}
-
 /**
  * The caller of a change that goes on when its client leaves. Some clients, such as rclone, leave
  * when an answer begins. @throws {SkyringError} bad_request

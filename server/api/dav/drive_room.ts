@@ -1,7 +1,7 @@
 // The used and free bytes that a drive shows for a folder: those of its quota, if it has one. A
 // member never sees the bytes of the whole pool. Source: RFC 4331
 
-import { topFolderOf } from "../../../shared/base/name.ts";
+import { topFolderOf } from "../../../shared/base/paths.ts";
 import { may } from "../../../shared/access/people/rights.ts";
 import type { Services } from "../app/services.ts";
 import { freeSpaceIn } from "../app/free_space.ts";

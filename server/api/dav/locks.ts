@@ -10,11 +10,11 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { filePages, openIfThere } from "../../engine/files/pool_reads.ts";
 import { type Lock, locksIn } from "../../../shared/files/drive_locks.ts";
 import { locksHeader } from "../../../shared/files/file_labels.ts";
-import { foldersOf } from "../../../shared/files/lineage.ts";
+import { folderOf, foldersOf } from "../../../shared/base/paths.ts";
 import type { KnownFile } from "../../engine/files/pool.ts";
 import { element, repairedXml, text } from "../http/xml.ts";
 import { DavError, failureOf } from "./dav_answers.ts";
-import { type DavPorts, hrefOf, parentOf } from "./dav_request.ts";
+import { type DavPorts, hrefOf } from "./dav_request.ts";
 
 const locksBytesMax = 8_192;
 
@@ -63,7 +63,7 @@ export async function locksOver(
     if (file === undefined) return [];
     const record = file.info.name;
     const isOwn = record === name || record === `${name}/` ||
-      (isMember && record === `${parentOf(name)}/`);
+      (isMember && record === folderOf(name));
     return locksIn(file.info, now()).filter(({ isDeep }) => isOwn || isDeep);
   });
 }

@@ -5,6 +5,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { typeOfFile } from "../../../shared/files/media_types.ts";
 import { httpDate, isoTime } from "../../../shared/base/times.ts";
+import { lastSegment } from "../../../shared/base/paths.ts";
 import { element, repairedXml, text, type XmlName, xmlOf } from "../http/xml.ts";
 import { isDateProperty } from "./client_dates.ts";
 import { statusText } from "./dav_answers.ts";
@@ -47,7 +48,7 @@ const lockable = ["exclusive", "shared"].map((scope) =>
 /** Properties that follow from the record; undefined where a resource has none. */
 const live: Readonly<Record<string, (resource: Shown) => string | undefined>> = {
   resourcetype: ({ kind }) => element("D:resourcetype", kind === "folder" ? "<D:collection/>" : ""),
-  displayname: ({ name }) => text("D:displayname", name.slice(name.lastIndexOf("/") + 1)),
+  displayname: ({ name }) => text("D:displayname", lastSegment(name)),
   getlastmodified: ({ changedAt }) => dateText("D:getlastmodified", changedAt, httpDate),
   creationdate: ({ changedAt }) => dateText("D:creationdate", changedAt, isoTime),
   getcontentlength: ({ kind, info }) =>

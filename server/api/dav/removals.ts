@@ -7,7 +7,8 @@ import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { guarded } from "../../engine/jobs/bulk/work.ts";
 import type { Operation } from "../../engine/jobs/folders/operations.ts";
 import { failureOf, type Outcome } from "./dav_answers.ts";
-import { type DavPorts, type DavRequest, hrefOf, lastingCaller, parentOf } from "./dav_request.ts";
+import { bare, folderOf } from "../../../shared/base/paths.ts";
+import { type DavPorts, type DavRequest, hrefOf, lastingCaller } from "./dav_request.ts";
 import { lockedBelow } from "./locks.ts";
 import { assertMatches, requireAccess } from "./preconditions.ts";
 import { prefetch } from "./prefetch.ts";
@@ -39,7 +40,7 @@ export async function deleteResource(request: DavRequest, ports: DavPorts): Prom
 
 /** Keeps a folder after its last entry is removed, as a file system does. Buckets always stay. */
 export async function keepParent(name: string, { pool, folders }: DavPorts): Promise<void> {
-  const [{ caller }, parent] = [folders, parentOf(name)];
+  const [{ caller }, parent] = [folders, bare(folderOf(name))];
   // Keeping the parent requires writing a folder marker there. Skip that for a user who has access
   // only to the subfolder, or their deletion or move would be refused.
   if (may(caller, "write", `${name}/`) && !may(caller, "create", `${parent}/`)) return;

@@ -5,7 +5,8 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { entryPages, openIfThere, requireWhole } from "../../engine/files/pool_reads.ts";
 import { dateOf, kindOf } from "../../../shared/files/file_attributes.ts";
 import type { EntryQuery, FileInfo, Pool } from "../../engine/files/pool.ts";
-import { type DavPath, type DavPorts, parentOf } from "./dav_request.ts";
+import { bare, parentOf } from "../../../shared/base/paths.ts";
+import type { DavPath, DavPorts } from "./dav_request.ts";
 import { assertNotSplit } from "../../engine/jobs/folders/split_folders.ts";
 
 /** A file or a folder that is there. */
@@ -83,7 +84,7 @@ async function folderAt(name: string, pool: Pool, fresh: boolean): Promise<Resou
 
 /** @throws {SkyringError} conflict when the folder of a new name is not there */
 export async function requireParent(name: string, ports: DavPorts): Promise<void> {
-  const parent = parentOf(name);
+  const parent = bare(parentOf(name));
   // A folder that a drive has created has a marker, which is found without a listing.
   if (parent === "" || await ports.pool.peek(`${parent}/`) !== undefined) return;
   const path = { name: parent, written: parent, hasSlash: true };

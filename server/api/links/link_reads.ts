@@ -23,7 +23,8 @@ import {
   listLinkedFolder,
   openLinkedFile,
 } from "../../engine/access/links/linked_folder.ts";
-import { lastPart, type PickedFile } from "../../engine/access/links/picked_files.ts";
+import { baseOf } from "../../../shared/base/paths.ts";
+import type { PickedFile } from "../../engine/access/links/picked_files.ts";
 import { contentHeaders, typeOfFile } from "../../../shared/files/media_types.ts";
 import { parseParameters } from "../http/parameter_values.ts";
 import { urlOf } from "../http/plain_request.ts";
@@ -68,7 +69,7 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   if (isCrowdRequest(request)) return await answerCrowd(visit, file.info);
   const { pathname } = urlOf(request);
   const query = queryOf(request);
-  const name = lastPart(link.record?.fileId === undefined ? visit.name : file.info.name);
+  const name = baseOf(link.record?.fileId === undefined ? visit.name : file.info.name);
   if (isThumbnailView(query.view)) {
     return await thumbnailResponse(file, { request, query, thumbnails: visit.services.thumbnails });
   }
@@ -128,7 +129,7 @@ async function answerList(visit: LinkVisit): Promise<Response> {
 async function answerFolder(visit: LinkVisit, path: LinkedPath): Promise<Response> {
   const [{ request, root }, { maker: { pool }, top, name }] = [visit, path];
   const folder = top + name;
-  const title = lastPart(folder);
+  const title = baseOf(folder);
   const { cursor: given, from } = queryOf(request);
   const { after, limit } = pageIn({ limit: pageLimitMax, cursor: given });
   const { rows, next, isSplit } = await listLinkedFolder(path, { after, limit });
@@ -197,7 +198,7 @@ function listPage(
 function foldersAbove({ link, root, name }: LinkVisit): { name: string; href: string }[] {
   if (name === "") return [];
   const parts = name.replace(/\/$/, "").split("/").slice(0, -1);
-  return [lastPart(link.record?.folder ?? ""), ...parts].map((name, depth) => (
+  return [baseOf(link.record?.folder ?? ""), ...parts].map((name, depth) => (
     { name, href: root + parts.slice(0, depth).map((one) => `${encodeName(one)}/`).join("") }
   ));
 }

@@ -5,7 +5,7 @@ import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkUploadPage } from "../../../web/pages/access/link_upload.tsx";
 import type { LinkUploads } from "../../engine/access/links/link_uploads.ts";
 import { openLink } from "../../engine/access/links/open_link.ts";
-import { lastPart } from "../../engine/access/links/picked_files.ts";
+import { baseOf } from "../../../shared/base/paths.ts";
 import { formParts } from "../http/form_parts.ts";
 import { parseParameters } from "../http/parameter_values.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
@@ -65,7 +65,7 @@ async function uploadPage(
   const allowance = (record?.bytesMax ?? 0) - (record?.bytes ?? 0);
   const free = await freeSpaceIn(services, record?.folder ?? "");
   const view = {
-    folder: lastPart(record?.folder ?? ""),
+    folder: baseOf(record?.folder ?? ""),
     maker: record?.maker?.name ?? null,
     bytesLeft: Math.min(allowance, free.bytes),
     expiresAt: link.expiresAt,

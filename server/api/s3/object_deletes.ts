@@ -2,7 +2,7 @@
 // delete the key, which in a bucket with versioning only puts a marker on top.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
-import { folderOf } from "../../../shared/base/name.ts";
+import { folderOf } from "../../../shared/base/paths.ts";
 import { keepEmptiedFolders } from "../../engine/access/links/shared_folders.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";

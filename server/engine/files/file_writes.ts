@@ -29,7 +29,7 @@ import {
 } from "../../../shared/files/file_record.ts";
 import { ancestorAt } from "../../../shared/files/scopes.ts";
 import { arrivingVersions } from "../../../shared/files/version_fates.ts";
-import { topFolderOf } from "../../../shared/base/name.ts";
+import { topFolderOf } from "../../../shared/base/paths.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
 import { isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
 import type { Formed } from "../../../shared/upkeep/policies/form.ts";

@@ -1,7 +1,7 @@
 // Implements the Pool methods that query the file index. They use only this node's catalog.
 
 import type { Cid } from "../../../shared/base/ids.ts";
-import { folderOf } from "../../../shared/base/name.ts";
+import { folderOf } from "../../../shared/base/paths.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import type { FolderRow, LevelPage, LevelQuery } from "../../../shared/names/folder_level.ts";

@@ -9,7 +9,7 @@ import { expireVersions } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
 import { spareVersions } from "../../../shared/files/file_versions.ts";
-import { topFolderOf } from "../../../shared/base/name.ts";
+import { topFolderOf } from "../../../shared/base/paths.ts";
 import { VersionAges } from "../../../shared/files/version_ages.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import type { FilePorts } from "./history_changes.ts";

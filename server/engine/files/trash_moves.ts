@@ -7,7 +7,8 @@ import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/error
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { moveHeader } from "../../../shared/files/file_labels.ts";
 import { type ExpiringVersion, fileKey } from "../../../shared/files/file_record.ts";
-import { type FolderMove, movedName } from "../../../shared/files/lineage.ts";
+import { movedName, overlaps } from "../../../shared/base/paths.ts";
+import type { FolderMove } from "../../../shared/files/lineage.ts";
 import {
   departingVersions,
   withMovedVersions,
@@ -36,7 +37,7 @@ export class TrashMoves {
 
   /** As Pool.followRenames(). The oldest goes first, since trash may pass through several names. */
   async follow(prefix: string): Promise<void> {
-    const concerns = (name: string) => name.startsWith(prefix) || prefix.startsWith(name);
+    const concerns = (name: string) => overlaps(name, prefix);
     // A run that is under way may have begun before the rename ended, so one more may be needed.
     for (let turn = 0; turn < 2; turn++) {
       if (!(await this.#due()).some(({ from, to }) => concerns(from) || concerns(to))) return;

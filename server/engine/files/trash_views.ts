@@ -5,7 +5,7 @@
 // before it was shared with the caller, or in an earlier folder of its name. Such a folder's
 // deleted files are read and checked one by one.
 
-import { folderOf } from "../../../shared/base/name.ts";
+import { folderOf } from "../../../shared/base/paths.ts";
 import { allPages } from "../../../shared/base/paging.ts";
 import { seesAllVersions } from "../../../shared/files/scopes.ts";
 import {

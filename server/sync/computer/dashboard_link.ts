@@ -16,7 +16,7 @@ import { folderStateOf, type Overview, questionIdOf, reportOf } from "./status_r
 import { SyncReporter } from "./sync_reporter.ts";
 import { Wakeup } from "./wakeup.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
-import { isInAny } from "../../../shared/sync/folder_selection.ts";
+import { isInAny } from "../../../shared/base/paths.ts";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import { reportLimits, type SyncReport } from "../../../shared/team/computers/sync_report.ts";
 import type { SyncControls } from "../sync_controls.ts";

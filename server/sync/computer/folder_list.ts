@@ -1,8 +1,7 @@
 // Lists a pool folder's subfolders with their sizes and selection, and maps local paths to them.
 
 import { isAbsolute, join, relative, resolve, sep } from "node:path";
-import { isInAny } from "../../../shared/sync/folder_selection.ts";
-import { foldersAbove } from "../../../shared/sync/sides.ts";
+import { foldersAbove, isInAny } from "../../../shared/base/paths.ts";
 import { infoAt } from "../../transfer/local/local_entry.ts";
 import { conditions } from "../state_database.ts";
 import { hasState, StateStore } from "../state_file.ts";

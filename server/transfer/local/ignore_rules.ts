@@ -4,10 +4,9 @@
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
 import ignore from "ignore";
-import { lastSegment } from "../../../shared/base/name.ts";
+import { bare, foldersAbove, lastSegment, parentOf } from "../../../shared/base/paths.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { counted } from "../../../shared/base/words.ts";
-import { bare, foldersAbove, parentFolder } from "../../../shared/sync/sides.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
 import { noMatch, type PatternLine, patternLineOf, patternLinesOf } from "./ignore_file.ts";
@@ -167,7 +166,7 @@ export function ignoreRulesOf(
     warnings,
     lists,
     groupsOf: (folder) => groupsIn(files, folder),
-    reject: (place, fault) => report(parentFolder(place), [{ place, patterns: [], fault }]),
+    reject: (place, fault) => report(parentOf(place), [{ place, patterns: [], fault }]),
     faultAbove: (name) => {
       // The ignore file itself must be sent, or its correction could not reach other computers.
       const unusable = faults.size === 0 ? undefined : ["", ...foldersAbove(name)]

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { listed } from "../../../shared/base/words.ts";
 import { kindOf } from "../../../shared/files/file_attributes.ts";
-import { bare } from "../../../shared/sync/sides.ts";
+import { bare } from "../../../shared/base/paths.ts";
 import { readStart } from "../../platform/disk/text_file.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { ignoreBytesMax } from "./ignore_file.ts";

@@ -4,7 +4,7 @@
 // time, and leaves once the ignore files are seen to have it still.
 
 import { basename, dirname, join, resolve } from "node:path";
-import { bare, foldersAbove, isFolder, topOf } from "../../../shared/sync/sides.ts";
+import { bare, foldersAbove, isFolder, outermostIn } from "../../../shared/base/paths.ts";
 import type { Command } from "../../command/command.ts";
 import {
   type ExcludeFlags,
@@ -155,8 +155,8 @@ export function shortenLists(
       [name, name.normalize("NFD")].some((form) => infoAt(join(folder, form)) !== undefined);
     try {
       const needed = names.filter((name) =>
-        !released?.has(above + name) && !topOf(above + name, ignored) &&
-        (topOf(above + name, unseen) || mayReturn(above + name) || isThere(name))
+        !released?.has(above + name) && !outermostIn(above + name, ignored) &&
+        (outermostIn(above + name, unseen) || mayReturn(above + name) || isThere(name))
       );
       const patterns = weakenedGroups(former, { current: rules.groupsOf(above) });
       const count = needed.length + patterns.length;

@@ -6,7 +6,7 @@
 
 import { join } from "node:path";
 import * as v from "valibot";
-import { bare, foldersAbove } from "../../../shared/sync/sides.ts";
+import { bare, foldersAbove } from "../../../shared/base/paths.ts";
 import { decodeLines, readStart } from "../../platform/disk/text_file.ts";
 import { parseJsonAs } from "../../platform/work/json.ts";
 import { groupMatcher, type PatternGroup } from "./ignore_rules.ts";

@@ -4,6 +4,8 @@
 // The time is enough until a file moves. A move that would change who sees a version therefore
 // records its audience: the users and groups whose permissions showed it under its old name.
 
+import { overlaps } from "../../base/paths.ts";
+
 /** The users and groups who saw a version before its file was moved. */
 export interface Audience {
   readonly holders: readonly string[];
@@ -60,7 +62,7 @@ export function earliestBelow(
 ): number {
   const composed = prefix.normalize("NFC");
   const times = (permissions ?? [])
-    .filter(({ folder }) => composed.startsWith(folder) || folder.startsWith(composed))
+    .filter(({ folder }) => overlaps(composed, folder))
     .map(({ givenAt }) => givenAt);
   return times.length === 0 ? 0 : Math.min(...times);
 }

@@ -4,6 +4,7 @@
 // Source: Amazon S3 User Guide, "Bucket policies"
 
 import { SkyringError } from "../../base/errors.ts";
+import { folderOf } from "../../base/paths.ts";
 import { fitsPattern } from "./wildcard.ts";
 
 const bucketActions = ["ListBucket", "GetBucketLocation", "ListBucketMultipartUploads"] as const;
@@ -145,7 +146,7 @@ export function joinPolicies(
 /** The innermost folder that contains every key which fits a pattern. */
 export function folderOfPattern(bucket: string, key: string): string {
   const fixed = key.replace(/[*?].*/s, "");
-  return `${bucket}/${fixed.slice(0, fixed.lastIndexOf("/") + 1)}`;
+  return `${bucket}/${folderOf(fixed)}`;
 }
 
 /** The pattern for keys in a resource; "" if it names only the bucket. */

@@ -5,7 +5,8 @@
 // So this index follows the folders that have records forwards, where each has only one path. A
 // backward search cannot stop at a name without records, because an earlier name may have some.
 
-import { foldersOf, Lineage, type RenameStep } from "../lineage.ts";
+import { foldersOf } from "../../base/paths.ts";
+import { Lineage, type RenameStep } from "../lineage.ts";
 
 /** A prefix under an earlier name, and what it is called now. */
 export interface FormerPrefix {

@@ -3,15 +3,8 @@
 
 import { type Caller, may, whyNotShare } from "../../access/people/rights.ts";
 import { emptyCid, hasFile, type NameState, noFile } from "../../files/timeline.ts";
-import {
-  type Attachment,
-  isKey,
-  isRight,
-  mayEnd,
-  opensFolder,
-  parentOf,
-  topOf,
-} from "./attachment.ts";
+import { parentOf, topOf } from "../../base/paths.ts";
+import { type Attachment, isKey, isRight, mayEnd, opensFolder } from "./attachment.ts";
 import type { Pause } from "../../access/people/pause_records.ts";
 
 /** A link, a permission, a key's grants in one folder, or public access, which is paused. */

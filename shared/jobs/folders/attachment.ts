@@ -2,7 +2,6 @@
 // bucket settings and storage policies. This file has their common type, and says who may see and
 // who may end each.
 
-import { topFolderOf } from "../../base/name.ts";
 import {
   type Access,
   type Caller,
@@ -139,22 +138,4 @@ export function holderLine({ kind, id, users = [], folder }: Attachment): string
     "setting": "anonymous visitors",
   };
   return attachmentLine({ text: holders[kind] ?? "an access key", folder });
-}
-
-/** The name that a name below `from` gets when that folder becomes `to`. */
-export function renamed(
-  name: string,
-  { from, to }: { readonly from: string; readonly to: string },
-): string {
-  return name.startsWith(from) ? to + name.slice(from.length) : name;
-}
-
-/** The top folder that has a folder in it, or is it, without its slash; "" for the pool. */
-export function topOf(folder: string): string {
-  return topFolderOf(folder) ?? "";
-}
-
-/** The folder that has a folder in it; "" at the top. */
-export function parentOf(folder: string): string {
-  return folder.replace(/[^/]*\/$/, "");
 }

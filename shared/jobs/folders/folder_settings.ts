@@ -8,7 +8,8 @@ import type { LifecycleRule } from "../../files/buckets/lifecycle.ts";
 import { withPolicyNames } from "../../files/buckets/policy.ts";
 import { grantsOf, publicVerbsByFolder } from "../../files/buckets/public_access.ts";
 import { settingTable } from "../../files/buckets/setting_table.ts";
-import { type Attachment, renamed, topOf } from "./attachment.ts";
+import { folderOf, movedName, topOf } from "../../base/paths.ts";
+import type { Attachment } from "./attachment.ts";
 import type { PausedAttachment } from "./access_pause.ts";
 import { isoTime } from "../../base/times.ts";
 
@@ -81,7 +82,7 @@ export function withPrefixMoved(
 ): BucketSettings {
   const bucket = `${topOf(from)}/`;
   const resource = (name: string) =>
-    name.startsWith(from) ? to && renamed(name, { from, to }) : name;
+    name.startsWith(from) ? to && movedName(name, { from, to }) : name;
   const prefix = (key: string) => resource(bucket + key)?.slice(bucket.length);
   if (id === "public") {
     return { policy: policy && withPolicyNames(policy, { resource, prefix }), pausedPublic };
@@ -140,7 +141,7 @@ function expiryAttachment(rule: LifecycleRule, bucket: string): Attachment {
 }
 
 function folderOfKey(bucket: string, key: string): string {
-  return `${bucket}/${key.slice(0, key.lastIndexOf("/") + 1)}`;
+  return `${bucket}/${folderOf(key)}`;
 }
 
 function daysText(days: number): string {

@@ -1,10 +1,10 @@
 // A move takes a file's earlier versions along, and a folder's trash too. The link or public access
 // at the destination has never shown them, however old it is.
 
-import { foldersOf, type Lineage } from "../../files/lineage.ts";
+import { foldersOf, movedName } from "../../base/paths.ts";
+import type { Lineage } from "../../files/lineage.ts";
 import { isArrival } from "../../files/move_leftovers.ts";
 import type { NameState } from "../../files/timeline.ts";
-import { renamed } from "./attachment.ts";
 
 /** The renames of folders, and the states of each name, which tell where its files came from. */
 export interface Moves {
@@ -34,7 +34,7 @@ export function wasMovedIn(
     const withFolders = [...lineage.above([name])]
       .filter(({ to, movedAt }) => movedAt > leftAt && foldersOf(name).includes(to))
       .map(({ from, to }) => ({ from: to, to: from }))
-      .map((back) => ({ name: renamed(name, back), folder: renamed(folder, back) }));
+      .map((back) => ({ name: movedName(name, back), folder: movedName(folder, back) }));
     const states = timelineOf(name);
     // Such content came neither with a later file, nor from a merged folder that lacked its name.
     const hasEndedHere = states.some(({ from }) => from === leftAt);

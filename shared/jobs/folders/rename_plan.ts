@@ -14,6 +14,7 @@ import type { BucketSettings } from "../../files/buckets/bucket_settings.ts";
 import { ownSegments } from "../../files/buckets/public_access.ts";
 import { isBucketName } from "../../names/bucket_name.ts";
 import { type Caller, may, owns } from "../../access/people/rights.ts";
+import { movedName, parentOf, topOf } from "../../base/paths.ts";
 import {
   attachedWithin,
   type Attachment,
@@ -24,9 +25,6 @@ import {
   isRight,
   mayEnd,
   opensFolder,
-  parentOf,
-  renamed,
-  topOf,
 } from "./attachment.ts";
 import { hasOtherSettings, settingsForBucket } from "./folder_settings.ts";
 
@@ -173,7 +171,7 @@ function whyUnmovable(item: Attachment, facts: RenameFacts): string | undefined 
   }
   const why = item.kind === "setting" ? whySettingUnmovable(item, facts) : undefined;
   if (why !== undefined) return why;
-  const folder = renamed(item.folder, facts);
+  const folder = movedName(item.folder, facts);
   if (target.some((other) => covers(other, { ...item, folder }))) return undefined;
   if (item.kind === "storage-policy") {
     const isTaken = target.some((other) => other.kind === item.kind && other.folder === folder);
@@ -228,7 +226,7 @@ function waitingAtTarget(facts: RenameFacts): Attachment[] {
   if (start === undefined || start.targetExists) return [];
   return attachedWithin(target, to).filter((item) => {
     const isOwnRight = isRight(item) && caller.role !== "admin" && isHeldBy(caller, item);
-    const folder = renamed(item.folder, { from: to, to: from });
+    const folder = movedName(item.folder, { from: to, to: from });
     return (opensFolder(item) || item.kind === "setting" && item.id === "expiry") && !isOwnRight &&
       !source.some((other) => covers(other, { ...item, folder }));
   });

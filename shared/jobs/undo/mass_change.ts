@@ -7,7 +7,7 @@
 //   lifecycle rules and an undo
 //   the work of git and restic, as long as their repository is intact
 
-import { lastSegment } from "../../base/name.ts";
+import { lastSegment } from "../../base/paths.ts";
 import type { FileEntry } from "../../files/file_entry.ts";
 import type { ExpiringVersion } from "../../files/file_record.ts";
 import { shortCid } from "../../files/renames.ts";

@@ -2,7 +2,7 @@
 // the name and of the names that its file had later. Nothing is guessed: where no record tells the
 // content, or none keeps it, the answer is "unknown".
 
-import { isWithin } from "../../base/name.ts";
+import { isWithin } from "../../base/paths.ts";
 import { type FileEntry, historyOf } from "../../files/file_entry.ts";
 import { labelsOfContent } from "../../files/file_labels.ts";
 import { contentAuthorOf, type ExpiringVersion, type FileRecord } from "../../files/file_record.ts";

@@ -2,7 +2,7 @@
 // begins before the changes that raised the alarm. For example, it may first write a ransom note,
 // or encrypt files in another folder or of unknown formats.
 
-import { lastSegment } from "../../base/name.ts";
+import { lastSegment } from "../../base/paths.ts";
 import { hasFile, type NameState } from "../../files/timeline.ts";
 import type { Evidence } from "./file_evidence.ts";
 import { extensionOf, massWindowMs, type Overwrite, pauseMs } from "./mass_change.ts";

@@ -30,8 +30,7 @@ import {
 import { bySync, orSync } from "./sync_way.ts";
 import type { Visitor } from "./visitor.ts";
 import { readableContents } from "./model_sight.ts";
-import { folderOf } from "../../../shared/base/name.ts";
-import { baseOf } from "../../../web/pages/base/words.ts";
+import { baseOf, folderOf } from "../../../shared/base/paths.ts";
 
 /** A file's page keeps to its folder. Only the list reaches another one, and it starts a job. */
 export const fromList = "from the list";

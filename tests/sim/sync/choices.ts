@@ -1,7 +1,7 @@
 // A user who deselects, frees and selects folders. The loss and sole writer invariants then prove
 // that this deleted nothing in the pool and lost no edit, once everything is selected again.
 
-import { isFolder, parentFolder } from "../../../shared/sync/sides.ts";
+import { isFolder, parentOf } from "../../../shared/base/paths.ts";
 import type { Computer } from "./computer.ts";
 import { bytesOf, poolFolder } from "./ledger.ts";
 import type { Office } from "./office.ts";
@@ -31,7 +31,7 @@ export async function selectPartOfShare(office: Office, computer: Computer): Pro
     !isFolder(name) && !isIgnored(name) && !name.endsWith(ignoreFile);
   const present = () => [...computer.place.contents().keys()].filter(isFreeable).sort();
   const wanted = names.filter(isFreeable)
-    .filter((name) => name.startsWith(folder) || folder.startsWith(parentFolder(name)));
+    .filter((name) => name.startsWith(folder) || folder.startsWith(parentOf(name)));
   ledger.count("part of share");
   computer.onEvent = undefined;
   await computer.sync("--once", `--free=${poolFolder}`);

@@ -2,7 +2,7 @@
 
 import { join, relative } from "node:path";
 import type { Verb } from "../../../server/command/command.ts";
-import { bare } from "../../../shared/sync/sides.ts";
+import { bare } from "../../../shared/base/paths.ts";
 import { runVerb } from "../../pool/local_verbs.ts";
 import { currentProcess, type Machine, type Process } from "../world/world.ts";
 import { type Ledger, poolFolder } from "./ledger.ts";

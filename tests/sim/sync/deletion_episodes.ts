@@ -1,7 +1,7 @@
 // The episodes in which a deletion leaves no trace, because it is purged or because a node misses
 // it. No deleted text may return to the pool before a user has agreed to that.
 
-import { isFolder, parentFolder } from "../../../shared/sync/sides.ts";
+import { isFolder, parentOf } from "../../../shared/base/paths.ts";
 import type { Computer } from "./computer.ts";
 import { discardedBy, expectDeleted, withoutConsent } from "./deletions.ts";
 import { type Office, settle } from "./office.ts";
@@ -32,7 +32,7 @@ export async function playPurge(office: Office): Promise<void> {
         deleted.push(name);
       }
     });
-    await colleague.purge(prng.chance(0.7) ? "" : parentFolder(prng.pick(deleted) ?? ""));
+    await colleague.purge(prng.chance(0.7) ? "" : parentOf(prng.pick(deleted) ?? ""));
     for (let left = prng.int(3); left > 0; left--) {
       ledger.hotName = prng.pick(deleted) ?? "";
       await colleague.change((place) => act(ledger, place, ["create", "rename top", "swap"]));

@@ -1,6 +1,6 @@
 // Rare events that start from a settled office, such as a long absence or the loss of blocks.
 
-import { isFolder, parentFolder } from "../../../shared/sync/sides.ts";
+import { isFolder, parentOf } from "../../../shared/base/paths.ts";
 import { selectEverything } from "./choices.ts";
 import { playPurge, playSuspension } from "./deletion_episodes.ts";
 import { discardedBy, expectDeleted } from "./deletions.ts";
@@ -77,7 +77,7 @@ export async function returnAfterMonths(office: Office, change: () => Promise<vo
 async function playLostBlocks(office: Office): Promise<void> {
   const { ledger, ledger: { world: { prng } }, pool, computers, colleague } = office;
   const anchor = (await colleague.contents()).keys().find((name) => name.endsWith("anchor-2"));
-  const folder = `${parentFolder(anchor)}damaged/`;
+  const folder = `${parentOf(anchor)}damaged/`;
   const name = `${folder}f`;
   // The suffix keeps the text from being a part of any other.
   const text = `${ledger.newText("secret")} fragile`;

@@ -1,7 +1,7 @@
 // The model of file identity: an ID, and a link that follows the file, stay with the file through
 // renames and saves on a synced computer, and never reach another file.
 
-import { isFolder } from "../../../shared/sync/sides.ts";
+import { isFolder } from "../../../shared/base/paths.ts";
 import { poolFolder, textOf } from "./ledger.ts";
 import type { Office } from "./office.ts";
 import type { Place } from "./user.ts";

@@ -1,7 +1,7 @@
 // Checks that a finished `sync --once --json` accounts for every local file. The file is in the
 // pool, or the output reports it, or it was never uploaded and a pattern on this disk matches it.
 
-import { bare, foldersAbove, isFolder } from "../../../shared/sync/sides.ts";
+import { bare, foldersAbove, isFolder } from "../../../shared/base/paths.ts";
 import type { Computer } from "./computer.ts";
 import { poolFolder } from "./ledger.ts";
 import { ignoreFile, nestedPattern, pattern } from "./user.ts";

@@ -19,7 +19,7 @@
 
 import { join } from "node:path";
 import type { Verb } from "../../../server/command/command.ts";
-import { bare, isFolder } from "../../../shared/sync/sides.ts";
+import { bare, isFolder } from "../../../shared/base/paths.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { LocalPool } from "../../pool/local_pool.ts";
 import { testToken } from "../../http/token_fetch.ts";

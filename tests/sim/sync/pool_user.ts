@@ -1,7 +1,7 @@
 // A user who reads and changes the pool directly, through the client library.
 
 import { hasCode, isRefusal } from "../../../shared/base/errors.ts";
-import { foldersAround, isFolder } from "../../../shared/sync/sides.ts";
+import { foldersAboveAll, isFolder } from "../../../shared/base/paths.ts";
 import type { KnownFile } from "../../../web/client/file_info.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { bytesOf, type Ledger, poolFolder, textOf } from "./ledger.ts";
@@ -150,7 +150,7 @@ export class PoolUser {
       cids.set(name, file.cid);
       contents.set(name, text ?? "");
     }
-    for (const name of foldersAround([...cids.keys()])) contents.set(name, "");
+    for (const name of foldersAboveAll([...cids.keys()])) contents.set(name, "");
     return { cids, contents, isMoving };
   }
 

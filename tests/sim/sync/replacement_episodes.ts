@@ -1,7 +1,7 @@
 // The episodes in which the colleague replaces a folder with an unrelated one that the guest can
 // read, while computers have unsent secrets in it. Those must neither leak nor be lost.
 
-import { foldersAbove, parentFolder } from "../../../shared/sync/sides.ts";
+import { foldersAbove, parentOf } from "../../../shared/base/paths.ts";
 import { selectEverything, selectUntilCrash } from "./choices.ts";
 import type { Computer } from "./computer.ts";
 import { withoutConsent } from "./deletions.ts";
@@ -106,5 +106,5 @@ async function replace(office: Office, { folder, unsent, files }: Replacement): 
 /** The current name of the top folder with this anchor. */
 async function topWith({ colleague }: Office, anchor: string): Promise<string> {
   const names = (await colleague.contents()).keys();
-  return parentFolder(names.find((name) => name.endsWith(anchor)) ?? "");
+  return parentOf(names.find((name) => name.endsWith(anchor)) ?? "");
 }

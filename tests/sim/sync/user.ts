@@ -2,7 +2,7 @@
 // that shows whether it is the shared one. Users never touch anchors, and never knowingly put a
 // secret into the shared folder, so any secret that arrives there was misplaced by sync.
 
-import { bare, isFolder, parentFolder } from "../../../shared/sync/sides.ts";
+import { bare, isFolder, parentOf } from "../../../shared/base/paths.ts";
 import { real } from "../world/inodes.ts";
 import type { Machine } from "../world/world.ts";
 import { bytesOf, type Ledger, textOf } from "./ledger.ts";
@@ -81,8 +81,7 @@ export function onDisk(machine: Machine, root: string): Place {
     flushes.push(machine.disk.track(() => process.run(action)));
   };
   const path = (name: string) => bare(`${root}/${name}`);
-  const makeParent = (name: string) =>
-    Deno.mkdirSync(path(parentFolder(name)), { recursive: true });
+  const makeParent = (name: string) => Deno.mkdirSync(path(parentOf(name)), { recursive: true });
   const walk = (folder: string): [string, string][] =>
     [...real.readDirSync(path(folder))].flatMap(({ name: child, isDirectory }) => {
       const name = folder + child;
@@ -154,7 +153,7 @@ export function act(ledger: Ledger, given: Place, acts: readonly Act[]): void {
     prng.pick(tops) ?? "",
     pick(["a/", "b/", "c/", "d/", "e/"]),
   ];
-  const [above, between] = [parentFolder(folder), `${topOf(folder)}${spare}/`];
+  const [above, between] = [parentOf(folder), `${topOf(folder)}${spare}/`];
   const perform: Record<Act, () => unknown> = {
     ...fileActs(ledger, { place, contents, files, file, spare, newText }),
     "create": () => place.write(pick([newFile, `${newFolder}f`]), newText(parent)),
@@ -191,7 +190,7 @@ function ignoreActs(ledger: Ledger, given: Place, { parent, spare }: Record<stri
     const active = name === ignoreFile ? pattern : nestedPattern;
     // Removing a pattern rightly uploads the user's own files, so they delete those first.
     for (const one of contents.keys()) {
-      if (one.startsWith(parentFolder(name)) && one.endsWith(active.slice(1))) place.remove(one);
+      if (one.startsWith(parentOf(name)) && one.endsWith(active.slice(1))) place.remove(one);
     }
     given.flush();
     if (contents.get(name) !== active) place.write(name, active);
@@ -234,10 +233,10 @@ interface Selection {
 /** The actions on one file and its neighbors. None leaves the file's top folder. */
 function fileActs({ world: { prng } }: Ledger, selection: Selection) {
   const { place, contents, files, file, spare, newText } = selection;
-  const folder = parentFolder(file);
+  const folder = parentOf(file);
   const shuffled = files.map((name) => ({ name, rank: prng.int(1e6) }))
     .sort((one, other) => one.rank - other.rank).map(({ name }) => name);
-  const siblings = shuffled.filter((name) => parentFolder(name) === folder);
+  const siblings = shuffled.filter((name) => parentOf(name) === folder);
   const others = shuffled.filter((name) => name !== file && topOf(name) === topOf(file));
   const chain = [file, ...others.slice(0, 1 + prng.int(3))];
   const shifts = chain.map((name, at) => [name, chain[at - 1] ?? folder + spare] as const);

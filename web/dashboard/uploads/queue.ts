@@ -5,6 +5,7 @@
 import { plainNameHeader } from "../../../shared/api/upload_batch.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
+import { lastSegment } from "../../../shared/base/paths.ts";
 import { button, hasFewConnections } from "../page/elements.ts";
 import { noteBytesSent } from "../page/node_silence.ts";
 import { bareButton, createLine, lineOf, link, panel, say } from "./lines.ts";
@@ -172,7 +173,7 @@ function retry(upload: Upload): void {
 
 function rename(upload: Upload, name: string): void {
   upload.name = name;
-  upload.path = upload.path.replace(/[^/]*$/, "") + name.slice(name.lastIndexOf("/") + 1);
+  upload.path = upload.path.replace(/[^/]*$/, "") + lastSegment(name);
 }
 
 /** Several uploads have one button for all. */

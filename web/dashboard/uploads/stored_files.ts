@@ -11,7 +11,7 @@ import { blockOf } from "../../client/checked_download.ts";
 import type { Connection } from "../../client/connection.ts";
 import { doubtsOf, readFileInfo } from "../../client/file_info.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
-import { numberedName } from "../../../shared/base/name.ts";
+import { numberedName } from "../../../shared/base/paths.ts";
 
 const namesPerLookup = 500;
 /** How many numbered names, from "a (2).jpg" on, are looked up at first. */

@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { formatRate, formatSize } from "../../../shared/base/units.ts";
-import { bare, foldersAbove, parentFolder } from "../../../shared/sync/sides.ts";
+import { bare, foldersAbove, parentOf } from "../../../shared/base/paths.ts";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import type { SyncDetails } from "../../../shared/team/computers/sync_report.ts";
 import { folderActions, type FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
@@ -123,7 +123,7 @@ function Folders(props: SettingsProps) {
           <p>
             <b>{bare(open)}</b>
             {rows.length === 0 && " has no subfolders"} ·{" "}
-            <a href={hrefOf(roots.includes(open) ? "" : parentFolder(open))}>Up one level</a>
+            <a href={hrefOf(roots.includes(open) ? "" : parentOf(open))}>Up one level</a>
           </p>
         )}
         {rows.map(({ prefix, bytes, isReadOnly, isLocalOnly }) => {

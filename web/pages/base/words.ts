@@ -67,11 +67,6 @@ export function fileHref(name: string): string {
   return `/ui/file?name=${urlComponent(name)}`;
 }
 
-/** The last part of a file's or folder's name, without a slash. @throws never */
-export function baseOf(name: string): string {
-  return name.replace(/\/$/, "").split("/").at(-1) ?? "";
-}
-
 /** Display names by the names of their users. */
 export type People = ReadonlyMap<string, string>;
 

@@ -1,6 +1,6 @@
 // Edits a small text. When saving fails, the page comes back with the visitor's text.
 
-import { folderOf } from "../../../shared/base/name.ts";
+import { baseOf, folderOf } from "../../../shared/base/paths.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { encodingLabel, legacyEncodings } from "../../../shared/files/text_encodings.ts";
 import { filesHref, Folders } from "./file_list.tsx";
@@ -8,7 +8,7 @@ import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { SelectField } from "../base/fields.tsx";
 import { TextNotice } from "../base/picture.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
-import { baseOf, fileHref } from "../base/words.ts";
+import { fileHref } from "../base/words.ts";
 import { bindForm, Form } from "../base/form.tsx";
 import { saveTextForm } from "./file_forms.ts";
 

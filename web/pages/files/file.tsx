@@ -2,7 +2,7 @@
 // holders. All forms work without script; with it, they open as sheets.
 
 import { raw } from "hono/html";
-import { folderOf } from "../../../shared/base/name.ts";
+import { baseOf, folderOf, lastSegment } from "../../../shared/base/paths.ts";
 import { formatBinarySize, formatSize } from "../../../shared/base/units.ts";
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
@@ -33,7 +33,6 @@ import { ShareBox } from "./share_box.tsx";
 import { Versions } from "./versions.tsx";
 import {
   authorText,
-  baseOf,
   cliCommand,
   counted,
   exactTime,
@@ -277,7 +276,7 @@ export function FileGone(
 }
 
 function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileView): string {
-  const name = file.name.slice(file.name.lastIndexOf("/") + 1);
+  const name = lastSegment(file.name);
   const holding = holdersFor(file, nodes.size);
   const { due, need, wanted, noun, nouns, code } = holding;
   const copies = pieces.map(({ holders }) => holders.length);
@@ -369,8 +368,7 @@ function Content({ name, preview, markdown, query = "" }: PreviewProps) {
         title={`Preview of ${name}`}
         loading="lazy"
         {...(isText ? { sandbox: "" } : {})}
-      >
-      </iframe>
+      ></iframe>
       {!isText && (
         <p class="caption no-viewer">
           This browser cannot show PDF files. Download the file to read it.

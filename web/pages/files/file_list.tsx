@@ -8,7 +8,8 @@ import {
   type LevelOrder,
   levelOrders,
 } from "../../../shared/names/folder_level.ts";
-import { encodeName, folderOf } from "../../../shared/base/name.ts";
+import { baseOf, folderOf, foldersOf } from "../../../shared/base/paths.ts";
+import { encodeName } from "../../../shared/base/name.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { versionMarkOf } from "../../../shared/files/thumbnails/thumbnail_rules.ts";
 import { type FilesLook, type FilesView, pageRows } from "./files_view.ts";
@@ -18,10 +19,9 @@ import { holdersFor } from "./file_holders.ts";
 import { Picture, When } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { type Column, Table } from "../base/table.tsx";
-import { authorText, baseOf, counted, fileHref, whole } from "../base/words.ts";
+import { authorText, counted, fileHref, whole } from "../base/words.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
 import { type FrameView, OfflineFilesButton } from "../base/frame.tsx";
-import { foldersOf } from "../../../shared/files/lineage.ts";
 import { shortTrail } from "./trail.ts";
 
 /** The id of the form to which the boxes of all rows belong. */

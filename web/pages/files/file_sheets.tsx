@@ -5,7 +5,8 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { formText } from "../../../shared/upkeep/policies/form.ts";
 import { InputField } from "../base/fields.tsx";
 import { FormSheet } from "../base/sheet.tsx";
-import { baseOf, counted } from "../base/words.ts";
+import { bare, baseOf, splitExtension } from "../../../shared/base/paths.ts";
+import { counted } from "../base/words.ts";
 import type { FileView } from "../base/file_view.ts";
 import { bindForm, type BoundField, buttonForm } from "../base/form.tsx";
 import { type Shown } from "../base/form_spec.ts";
@@ -82,8 +83,6 @@ function NameField(field: BoundField & { readonly label: string }) {
 
 /** The name of a copy: `a/b.txt` becomes `a/b copy.txt`, then `a/b copy 2.txt`. */
 export function copyName(name: string, number = 1): string {
-  const dot = name.lastIndexOf(".");
-  const hasExtension = !name.endsWith("/") && dot > name.lastIndexOf("/") + 1;
-  const end = hasExtension ? dot : name.replace(/\/$/, "").length;
+  const end = bare(splitExtension(name)[0]).length;
   return `${name.slice(0, end)} copy${number === 1 ? "" : ` ${number}`}${name.slice(end)}`;
 }

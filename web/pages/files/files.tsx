@@ -1,7 +1,7 @@
 // The list of files, by folder and by words in their names, and a place to drop more.
 // A member sees no blocks and copies here.
 
-import { folderOf } from "../../../shared/base/name.ts";
+import { folderOf, parentOf } from "../../../shared/base/paths.ts";
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { Checkbox, InputField, SearchField } from "../base/fields.tsx";
@@ -18,7 +18,6 @@ import {
 } from "./file_list.tsx";
 import { AttachedSection, PausedNotice, Reach } from "./attachments.tsx";
 import { sharingHref } from "./share_mark.tsx";
-import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import { newTextName } from "./edit.tsx";
 import { Drop, dropHint, dropHintId } from "./drop.tsx";
 import { FileJobNotice } from "./job.tsx";

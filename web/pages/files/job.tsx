@@ -3,9 +3,9 @@
 import { jobEnded, type JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import { LivePage, type PageProps } from "../base/frame.tsx";
 import { Glyph } from "../base/picture.tsx";
-import { baseOf, capital } from "../base/words.ts";
+import { baseOf, parentOf } from "../../../shared/base/paths.ts";
+import { capital } from "../base/words.ts";
 import { filesHref } from "./file_list.tsx";
-import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import { ActionButton } from "../base/form.tsx";
 import { cancelFileJobForm, moveForm, type UndoFields, undoForm } from "./list_forms.ts";
 

@@ -13,7 +13,7 @@ import { bytesHref, filesHref, Pager, staleQuery } from "./file_list.tsx";
 import { pageRows } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
 import { pastHref, TimeControl, type TimesView, undoHref } from "./times.tsx";
-import { foldersOf } from "../../../shared/files/lineage.ts";
+import { foldersOf } from "../../../shared/base/paths.ts";
 import { shortTrail } from "./trail.ts";
 
 /** What the page shows. */

@@ -1,6 +1,6 @@
 // "Recent": who has stored or deleted what, in all folders that the visitor can read.
 
-import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
+import { baseOf, foldersOf, parentOf } from "../../../shared/base/paths.ts";
 import type {
   RecentChange,
   RecentQuery,
@@ -11,7 +11,6 @@ import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { When } from "../base/picture.tsx";
 import {
   authorText,
-  baseOf,
   capital,
   counted,
   fileHref,
@@ -21,7 +20,6 @@ import {
 import { filesHref } from "./file_list.tsx";
 import { Icon } from "./photo_grid.tsx";
 import { SelectField } from "../base/fields.tsx";
-import { foldersOf } from "../../../shared/files/lineage.ts";
 import { tokenAuthor } from "../../../shared/jobs/undo/authors.ts";
 import { compareNames } from "../../../shared/names/folder_level.ts";
 import { shortTrail } from "./trail.ts";

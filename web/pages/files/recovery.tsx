@@ -4,7 +4,7 @@
 import type { Child } from "hono/jsx";
 import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
-import { topLevel } from "../../../shared/base/name.ts";
+import { topLevel } from "../../../shared/base/paths.ts";
 import { listed } from "../../../shared/base/words.ts";
 import { authorName, sessionIdOf } from "../../../shared/jobs/undo/authors.ts";
 import { type Hold, isAlarm, isUrgent, verdictWords } from "../../../shared/jobs/undo/hold.ts";

@@ -2,7 +2,8 @@
 // web/dashboard/files/row_menu.ts shows its list as a menu, and its form in place of the name.
 
 import { type FrameView, Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { baseOf, fileHref } from "../base/words.ts";
+import { baseOf } from "../../../shared/base/paths.ts";
+import { fileHref } from "../base/words.ts";
 import { sharingHref } from "./share_mark.tsx";
 import { MaybeOld } from "../base/picture.tsx";
 import { downloadHref, filesHref, listHref } from "./file_list.tsx";

@@ -1,8 +1,7 @@
 // "Space": what takes the space of the pool or of one folder, and how to reclaim it.
 
-import { folderOf } from "../../../shared/base/name.ts";
+import { baseOf, folderOf, foldersOf } from "../../../shared/base/paths.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { foldersOf } from "../../../shared/files/lineage.ts";
 import { describeFreeSpace, totalSpace } from "../../../shared/files/space_usage.ts";
 import { formWords } from "../../../shared/upkeep/policies/form.ts";
 import { bar } from "../../charts/bar.ts";
@@ -10,7 +9,7 @@ import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Legend, Picture, Section, TextNotice } from "../base/picture.tsx";
 import { FormSheet } from "../base/sheet.tsx";
 import { Table } from "../base/table.tsx";
-import { baseOf, fileHref, indexingWords, sizeOf } from "../base/words.ts";
+import { fileHref, indexingWords, sizeOf } from "../base/words.ts";
 import { filesHref, folderTitle } from "./file_list.tsx";
 import { UsageTable } from "./space_usage.tsx";
 import type { SpaceView } from "./space_view.ts";

@@ -8,7 +8,8 @@ import type { FilesView } from "./files_view.ts";
 import { audienceOf, ShareMark } from "./share_mark.tsx";
 import { Icon } from "./photo_grid.tsx";
 import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { baseOf, capital, counted, indexingWords, listed } from "../base/words.ts";
+import { baseOf } from "../../../shared/base/paths.ts";
+import { capital, counted, indexingWords, listed } from "../base/words.ts";
 import { bindForm, buttonForm, Form } from "../base/form.tsx";
 import { InputField } from "../base/fields.tsx";
 import { copyForm, moveForm, newFolderForm, type Selection } from "./list_forms.ts";
@@ -112,10 +113,11 @@ function Steps({ view, frame }: PageProps<PickerView>) {
     from !== undefined && (
       <li>
         <a
-          href={`${pickerPath}?${new URLSearchParams([...query, ["open", open], [
-            "from",
-            String(from),
-          ]])}`}
+          href={`${pickerPath}?${new URLSearchParams([
+            ...query,
+            ["open", open],
+            ["from", String(from)],
+          ])}`}
         >
           {label}
         </a>

@@ -1,6 +1,6 @@
 // The trash by folder: who deleted what, and the forms that restore or purge a selection or all.
 
-import { folderOf } from "../../../shared/base/name.ts";
+import { folderOf, foldersOf } from "../../../shared/base/paths.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { pickOf, type TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
@@ -15,7 +15,6 @@ import { authorText, counted, exactTime, indexingWords, sinceText } from "../bas
 import { Box, filesHref, folderTitle, Pager, pickForm, refusedPicks } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
-import { foldersOf } from "../../../shared/files/lineage.ts";
 import { shortTrail } from "./trail.ts";
 import { bindForm, buttonForm, Form } from "../base/form.tsx";
 import { LastAction } from "./action_result.tsx";

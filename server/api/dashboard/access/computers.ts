@@ -22,7 +22,7 @@ import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { page, part, routeLivePart, type Ui } from "../base/page_routes.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
-import { isInAny } from "../../../../shared/sync/folder_selection.ts";
+import { foldersAbove, isInAny, parentOf } from "../../../../shared/base/paths.ts";
 import {
   parseSyncRate,
   type SyncRequest,
@@ -35,7 +35,6 @@ import {
   syncRateValues,
 } from "../../../../web/pages/access/computer_settings.tsx";
 import { queryInteger } from "../../http/requests.ts";
-import { foldersAbove, parentFolder } from "../../../../shared/sync/sides.ts";
 import { atField } from "../base/form_values.ts";
 import { type FormContext, type FormDone, serveForm } from "../base/serve_form.ts";
 
@@ -142,7 +141,7 @@ async function readFolderPage(
   // The pool cannot list a deselected folder that exists only on the computer.
   const reported = open !== "" && from === 0 ? report.details?.settings?.localOnly ?? [] : [];
   const children = reported.flatMap((name) => foldersAbove(`${name}.`)).filter((name) =>
-    parentFolder(name) === open && !folders.some(({ prefix }) => prefix === name)
+    parentOf(name) === open && !folders.some(({ prefix }) => prefix === name)
   );
   const localOnly = (await Promise.all([...new Set(children)].map(measure)))
     .filter(({ files }) => files === 0);

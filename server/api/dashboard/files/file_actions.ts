@@ -1,9 +1,10 @@
 // The forms on the page of one file: rename, copy, copies, delete and share.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { allowed, checkName, checkOldName, folderOf } from "../../../../shared/base/name.ts";
+import { baseOf, folderOf } from "../../../../shared/base/paths.ts";
+import { allowed, checkName, checkOldName } from "../../../../shared/base/name.ts";
 import { parseForm } from "../../../../shared/upkeep/policies/form.ts";
-import { baseOf, fileHref } from "../../../../web/pages/base/words.ts";
+import { fileHref } from "../../../../web/pages/base/words.ts";
 import {
   copiesForm,
   copyFileForm,

@@ -1,7 +1,6 @@
 // The folder picker. Each of its pages lists the folders in which the visitor may write.
 
-import { folderOf } from "../../../../shared/base/name.ts";
-import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { folderOf, isFolder, parentOf } from "../../../../shared/base/paths.ts";
 import { isShare, sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
 import { allowedBelow, homeOf, may } from "../../../../shared/access/people/rights.ts";
 import {
@@ -15,7 +14,6 @@ import { visitorOf } from "../views/file_views.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 import { pickTargetForm } from "../../../../web/pages/files/list_forms.ts";
-import { isFolder } from "../../../engine/jobs/bulk/work.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { serveForm } from "../base/serve_form.ts";
 import { listQueryOf, picksOf, selectionIn, selectionParameter } from "./selections.ts";

@@ -8,7 +8,7 @@ import {
   FileJobPart,
   type FileJobView,
 } from "../../../../web/pages/files/job.tsx";
-import { folderAbove } from "../../../engine/jobs/folders/move_leftovers.ts";
+import { parentOf } from "../../../../shared/base/paths.ts";
 import type { Operation, Outcome } from "../../../engine/jobs/folders/operations.ts";
 import type { App } from "../../app/routes.ts";
 import { routeLive, type Ui } from "../base/page_routes.ts";
@@ -46,7 +46,7 @@ export function routeFileJobs(app: App, ui: Ui): void {
     const isRename = moved.length === 1 && first?.from.endsWith("/") && !offer.merged?.length;
     if (isRename && job.state === "cancelled" && !split) return { folder, job, isSuperseded: true };
     const form = {
-      folder: first ? folderAbove(first.from) : folder,
+      folder: first ? parentOf(first.from) : folder,
       files: isDone ? job.blocks.done : 0,
     };
     return { folder, job, split, undo: { ...undoFields(offer, form), job: job.id } };

@@ -1,7 +1,7 @@
 // A folder without a marker exists only while it has files. People expect it to stay when they
 // delete or move the last one, as on a disk.
 
-import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { parentOf } from "../../../../shared/base/paths.ts";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { Services } from "../../app/services.ts";
@@ -15,7 +15,7 @@ export async function keepParents(
   { pool }: Pick<Services, "pool">,
   names: readonly string[],
 ): Promise<void> {
-  const byFolder = Map.groupBy(names, (name) => parentOf(name.replace(/\/?$/, "/")));
+  const byFolder = Map.groupBy(names, (name) => parentOf(name));
   const leaving = new Set(names);
   await forEachConcurrent(byFolder, foldersAtOnce, async ([folder, inside]) => {
     if (folder === "" || leaving.has(folder)) return;

@@ -1,7 +1,8 @@
 // The forms that add to a folder: a new folder, a new text, and the upload without scripts.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { allowed, assertNotBlank, checkName, lastSegment } from "../../../../shared/base/name.ts";
+import { lastSegment } from "../../../../shared/base/paths.ts";
+import { allowed, assertNotBlank, checkName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../web/pages/base/words.ts";
 import { editHref, newTextName } from "../../../../web/pages/files/edit.tsx";
 import { newFolderForm, newTextForm, uploadForm } from "../../../../web/pages/files/list_forms.ts";

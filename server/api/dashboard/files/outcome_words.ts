@@ -2,7 +2,7 @@
 
 import { holderLine } from "../../../../shared/jobs/folders/attachment.ts";
 import { counted } from "../../../../web/pages/base/words.ts";
-import { isFolder } from "../../../engine/jobs/bulk/work.ts";
+import { isFolder } from "../../../../shared/base/paths.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
 
 /** The folder's page lists all that has moved with it. */

@@ -1,8 +1,9 @@
 // The orders for a selection that need no target: delete, share and download. Also the forms for
 // the access that a deleted folder leaves behind.
 
-import { holderLine, parentOf } from "../../../../shared/jobs/folders/attachment.ts";
-import { baseOf, counted } from "../../../../web/pages/base/words.ts";
+import { baseOf, isFolder, parentOf } from "../../../../shared/base/paths.ts";
+import { holderLine } from "../../../../shared/jobs/folders/attachment.ts";
+import { counted } from "../../../../web/pages/base/words.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import {
   archiveForm,
@@ -12,7 +13,7 @@ import {
   shareForm,
 } from "../../../../web/pages/files/list_forms.ts";
 import { archiveFilesMax, filesUnder, titleOf } from "../../../engine/access/links/picked_files.ts";
-import { hasFolder, isFolder } from "../../../engine/jobs/bulk/work.ts";
+import { hasFolder } from "../../../engine/jobs/bulk/work.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { revokePaused, shareAsBefore } from "../../../engine/jobs/folders/paused_access.ts";
 import { assertNotSplit } from "../../../engine/jobs/folders/split_folders.ts";

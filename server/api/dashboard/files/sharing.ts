@@ -1,6 +1,7 @@
 // The page on which a folder is shared, and "Shared with me". The engine checks who may do what.
 
-import { isRight, opensFolder, topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { baseOf, topOf } from "../../../../shared/base/paths.ts";
+import { isRight, opensFolder } from "../../../../shared/jobs/folders/attachment.ts";
 import {
   type Access,
   may,
@@ -10,7 +11,6 @@ import {
   whyNotShare,
 } from "../../../../shared/access/people/rights.ts";
 import { compareNames } from "../../../../shared/names/folder_level.ts";
-import { baseOf } from "../../../../web/pages/base/words.ts";
 import { SharedPage, type SharedView } from "../../../../web/pages/files/shared_folders.tsx";
 import {
   accessRowsMax,

@@ -2,7 +2,7 @@
 
 import { controls, homeOf } from "../../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { topFolderOf } from "../../../../shared/base/name.ts";
+import { topFolderOf } from "../../../../shared/base/paths.ts";
 import { type FolderSpace, spaceOnDisks } from "../../../../shared/files/space_usage.ts";
 import { SpacePage } from "../../../../web/pages/files/space.tsx";
 import type { DiskUsage, SpaceView } from "../../../../web/pages/files/space_view.ts";

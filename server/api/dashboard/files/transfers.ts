@@ -1,14 +1,12 @@
 // Moves, copies or renames a selection of the list.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { folderOf } from "../../../../shared/base/name.ts";
-import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
-import { baseOf } from "../../../../web/pages/base/words.ts";
+import { baseOf, folderOf, isFolder, parentOf } from "../../../../shared/base/paths.ts";
 import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
 import { copyForm, moveForm, renameForm } from "../../../../web/pages/files/list_forms.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { assertNoTwin } from "../../../engine/files/twin_names.ts";
-import { hasFolder, isFolder, type Pair } from "../../../engine/jobs/bulk/work.ts";
+import { hasFolder, type Pair } from "../../../engine/jobs/bulk/work.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { requireNoSlash } from "../../app/form_fields.ts";
 import type { App } from "../../app/routes.ts";
@@ -58,7 +56,7 @@ async function transfer(
   await assertNoTwin(ui.services, target);
   const pairs = kind === "copy" ? await withFreeNames(wanted, pool) : wanted;
   if (kind === "move") {
-    for (const pair of pairs) await assertNoTwin(ui.services, newNameOf(pair), pair);
+    for (const pair of pairs) await assertNoTwin(ui.services, targetOf(pair), pair);
     await keepParents(ui.services, picks);
   }
   const newNames = pairs.filter(({ to }, at) => to !== wanted[at]?.to).map(({ to }) => baseOf(to));
@@ -78,10 +76,10 @@ async function rename(
   { subject: { pick: from, folder }, values: { as }, force, page }: FormInput<typeof renameForm>,
 ): Promise<OrderDone> {
   await picksOf({ pick: [from] }, ui.services.pool);
-  const pair = { from, to: parentOf(from.replace(/\/?$/, "/")) + requireNoSlash(as) };
+  const pair = { from, to: parentOf(from) + requireNoSlash(as) };
   const next = listAfter(page, folder);
   if (isInPlace(pair)) return { next };
-  await assertNoTwin(ui.services, newNameOf(pair));
+  await assertNoTwin(ui.services, targetOf(pair));
   const answer = (change: Outcome): OrderDone => {
     const [failure] = change.stayed;
     if (change.files === 0 && failure) throw new SkyringError("conflict", failure.detail);
@@ -101,7 +99,7 @@ function isInPlace({ from, to }: Pair): boolean {
 }
 
 /** The target of a pair, with a slash if it is a folder. */
-function newNameOf({ from, to }: Pair): string {
+function targetOf({ from, to }: Pair): string {
   return to + (isFolder(from) ? "/" : "");
 }
 
@@ -112,7 +110,7 @@ function resultOf(change: Outcome, { told, folder, pair }: {
 }) {
   return {
     told: told + sentence("Also moved", change.carried) + sentence("Removed", change.ended),
-    row: pair && newNameOf(pair),
+    row: pair && targetOf(pair),
     isIncomplete: change.failed > 0,
     undo: change.failed === 0 ? exactUndo(change, folder) : undefined,
   };
@@ -123,7 +121,7 @@ async function withFreeNames(wanted: readonly Pair[], pool: Pool): Promise<Pair[
   const [names, used] = [new Map<Pair, string>(), new Set<string>()];
   for (let number = 0; names.size < wanted.length; number++) {
     const tries = wanted.filter((pair) => !names.has(pair)).map((pair) => {
-      const name = newNameOf(pair);
+      const name = targetOf(pair);
       return { pair, to: number === 0 ? pair.to : copyName(name, number).replace(/\/$/, "") };
     });
     // If a lookup is refused, the copy itself explains why. It never replaces a file.

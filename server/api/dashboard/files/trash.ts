@@ -1,7 +1,7 @@
 // The page of the trash, and its forms that restore or purge files.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { heldWords } from "../../../../shared/jobs/undo/hold.ts";
 import { foreignWords } from "../../../../shared/files/purge_rights.ts";

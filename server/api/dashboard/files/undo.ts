@@ -1,6 +1,7 @@
 // The past on the dashboard: a folder at an earlier time, the plan to restore it, and the form that
 // starts the job. They work without script.
 
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { changesHref } from "../../../../web/pages/base/words.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
@@ -36,7 +37,7 @@ export function routeUndoPages(app: App, ui: Ui): void {
   const members = openTo(app, "member");
   members.get("/ui/past", async ({ req }) => {
     const query = new URL(req.url).searchParams;
-    const old = folderOf(query.get("prefix"));
+    const old = folderOf(query.get("prefix") ?? "");
     // Permissions move with a renamed folder, so a bookmark of its old name may be forbidden now.
     // Redirect such requests to the new name.
     const prefix = may(services.caller, "read", old) ? old : await currentFolder(ui, old);
@@ -50,7 +51,7 @@ export function routeUndoPages(app: App, ui: Ui): void {
     return await page(ui, req.raw, (frame) => PastPage({ view, frame }));
   });
   members.get("/ui/part/times", async ({ req }) => {
-    const prefix = folderOf(req.query("prefix"));
+    const prefix = folderOf(req.query("prefix") ?? "");
     const view = {
       ...await undo.marks(prefix, req.raw.signal),
       prefix,
@@ -64,7 +65,9 @@ export function routeUndoPages(app: App, ui: Ui): void {
     const incident = findIncident(services, query);
     if (incident !== undefined) return await recoveryPage(ui, req.raw, incident);
     // The link of a notice may be older than the release of its hold.
-    if (query.has("change")) return seeOther(filesHref({ prefix: folderOf(query.get("folder")) }));
+    if (query.has("change")) {
+      return seeOther(filesHref({ prefix: folderOf(query.get("folder") ?? "") }));
+    }
     const shown = await undoView(services, req.raw);
     const view = { ...shown, devices: await deviceNames(services, [shown.plan]) };
     return await page(ui, req.raw, (frame) => UndoPage({ view, frame }));
@@ -72,7 +75,10 @@ export function routeUndoPages(app: App, ui: Ui): void {
   routeRestoreForms(app, ui);
   const read = async ({ url }: Request) => {
     const query = new URL(url).searchParams;
-    return { folder: folderOf(query.get("folder")), job: await undo.job(query.get("id") ?? "") };
+    return {
+      folder: folderOf(query.get("folder") ?? ""),
+      job: await undo.job(query.get("id") ?? ""),
+    };
   };
   routeLive(app, ui, {
     path: "undo-job",
@@ -82,10 +88,6 @@ export function routeUndoPages(app: App, ui: Ui): void {
     Part: UndoJobPart,
   });
   routeRecoveryForms(app, ui);
-}
-
-function folderOf(prefix: string | null | undefined): string {
-  return prefix?.slice(0, prefix.lastIndexOf("/") + 1) ?? "";
 }
 
 function routeRestoreForms(app: App, ui: Ui): void {
@@ -124,7 +126,11 @@ async function pastView(services: Services, { url, signal }: Request): Promise<P
     services.undoFor(caller),
     services.own.clock.now(),
   ];
-  const [prefix, utc, name] = [folderOf(query.get("prefix")), query.get("utc"), query.get("name")];
+  const [prefix, utc, name] = [
+    folderOf(query.get("prefix") ?? ""),
+    query.get("utc"),
+    query.get("name"),
+  ];
   const at = readAt(utc === null ? query.get("at") ?? String(now) : `${utc}Z`);
   const past = undo.at(at);
   const row = queryInteger(query.get("row") ?? "0", { name: "row", min: 0, max: 1e9 });

@@ -4,7 +4,8 @@
 import { managesBuckets, may } from "../../../../shared/access/people/rights.ts";
 import type { KeptRow } from "../../../../shared/api/version_answers.ts";
 import { KeptVersionsPage } from "../../../../web/pages/files/kept_versions.tsx";
-import { baseOf, exactTime } from "../../../../web/pages/base/words.ts";
+import { baseOf } from "../../../../shared/base/paths.ts";
+import { exactTime } from "../../../../web/pages/base/words.ts";
 import { pageOf, parseCid } from "../../http/requests.ts";
 import { deleteKeptVersion, keptPage, rowOf } from "../../rest/folders/kept_versions.ts";
 import { type App, openTo } from "../../app/routes.ts";

@@ -42,6 +42,7 @@ import { previewKind } from "../../http/previews.ts";
 import { rowOf } from "../../rest/folders/kept_versions.ts";
 import { attachedRowsMax } from "../../../../web/pages/files/attachments.tsx";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { createFileTabs } from "./tab_views.ts";
 import { parseWildcards } from "../../../../shared/names/search_words.ts";
 
@@ -102,7 +103,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
     async list(request) {
       const asked = new URL(request.url).searchParams;
       const prefix = (asked.get("prefix") ?? "").slice(0, 1_024);
-      const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
+      const folder = folderOf(prefix);
       const query = (asked.get("q") ?? "").trim().slice(0, wordsCharactersMax);
       const order = orderOf(asked.get("order"));
       const from = queryInteger(asked.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });

@@ -2,7 +2,8 @@
 // Programs may store any name, because they copy S3 buckets or replace a folder by a file.
 
 import { plainNameHeader } from "../../../../shared/api/upload_batch.ts";
-import { assertNotBlank, lastSegment } from "../../../../shared/base/name.ts";
+import { lastSegment } from "../../../../shared/base/paths.ts";
+import { assertNotBlank } from "../../../../shared/base/name.ts";
 import { assertNoTwin, type TwinPorts } from "../../../engine/files/twin_names.ts";
 
 /** Does nothing for a request without the header. @throws {SkyringError} bad_name, conflict */

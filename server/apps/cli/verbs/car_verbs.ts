@@ -4,7 +4,7 @@ import { basename, resolve } from "node:path";
 import { blockApi } from "../../../../shared/api/endpoints/block_endpoints.ts";
 import { ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
-import { lastSegment } from "../../../../shared/base/name.ts";
+import { lastSegment } from "../../../../shared/base/paths.ts";
 import type { InnerBlock } from "../../../../shared/blocks/dag_builder.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { requestFor } from "../../../../web/client/api_call.ts";

@@ -1,13 +1,12 @@
 // `pull`: gets files and folders (-r), but only what is not here yet (pull_plan.ts).
 
 import { dirname, resolve } from "node:path";
-import { lastSegment } from "../../../../shared/base/name.ts";
+import { foldersAboveAll, lastSegment } from "../../../../shared/base/paths.ts";
 import { agreeing } from "../../../../shared/base/plurals.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
-import { foldersAround } from "../../../../shared/sync/sides.ts";
 import type { Doubts, FileInfo, KnownFile } from "../../../../web/client/file_info.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import {
@@ -131,7 +130,7 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
   const { targets, same } = plan;
   using _guard = guardPatterns(command, {
     root,
-    folders: foldersAround(files.map(({ name }) => name.slice(folder.length + 1))),
+    folders: foldersAboveAll(files.map(({ name }) => name.slice(folder.length + 1))),
     paths: targets.map(({ path }) => path),
   });
   const total = targets.reduce((sum, { file: { size } }) => sum + size, 0);

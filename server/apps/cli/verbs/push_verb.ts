@@ -7,7 +7,7 @@ import { counted } from "../../../../shared/base/words.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { isPrivate } from "../../../../shared/files/file_attributes.ts";
-import { foldersAround, isFolder, topOf } from "../../../../shared/sync/sides.ts";
+import { foldersAboveAll, isFolder, outermostIn } from "../../../../shared/base/paths.ts";
 import type { FileInfo } from "../../../../web/client/file_info.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import {
@@ -288,10 +288,11 @@ function collectFolder(
   const { entries, left } = tree;
   for (const line of rules.warnings.splice(0)) command.terminal.warn(line);
   const withheld = withheldIn(command, tree);
-  const isWanted = ({ inner }: { readonly inner: string }) => topOf(inner, withheld) === undefined;
+  const isWanted = ({ inner }: { readonly inner: string }) =>
+    outermostIn(inner, withheld) === undefined;
   const all = [...entries, ...left.filter(({ kind }) => kind !== "ignored")];
   const nameOf = ({ inner }: { readonly inner: string }) => `${name}/${inner === "/" ? "" : inner}`;
-  const filled = foldersAround(all.map(nameOf));
+  const filled = foldersAboveAll(all.map(nameOf));
   const marked = new Set<string>();
   const sources: Source[] = [];
   const refused: FailedFile[] = [];
@@ -332,11 +333,11 @@ function collectFolder(
 function withheldIn(command: Command, { entries, left, unsent }: LocalTree): Set<string> {
   const withheld = new Set(unsent.flatMap(({ above, names }) => names.map((each) => above + each)));
   const present = new Set(
-    [...entries, ...left].flatMap(({ inner }) => topOf(inner, withheld) ?? []),
+    [...entries, ...left].flatMap(({ inner }) => outermostIn(inner, withheld) ?? []),
   );
   const findPattern = formerPatternFinder(unsent);
   const matched = entries.flatMap(({ inner }) =>
-    topOf(inner, withheld) === undefined ? findPattern(inner) ?? [] : []
+    outermostIn(inner, withheld) === undefined ? findPattern(inner) ?? [] : []
   );
   for (const { top } of matched) withheld.add(top);
   for (const list of unsent) {

@@ -3,13 +3,12 @@
 
 import { hasCode, isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
-import { foldersOf } from "../../../../shared/files/lineage.ts";
+import { foldersOf, parentOf } from "../../../../shared/base/paths.ts";
 import {
   attachedWithin,
   attachmentLine,
   isAccessKey,
   opensFolder,
-  parentOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { DeletedFolder } from "../../../../web/client/folders.ts";

@@ -24,7 +24,7 @@ import {
   linkRecords,
 } from "./link_records.ts";
 import { dropUnfinished } from "./link_uploads.ts";
-import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { topOf } from "../../../../shared/base/paths.ts";
 import { type OwnRecord, sortedById } from "../../files/own/record_index.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { readLinkList } from "./open_link.ts";

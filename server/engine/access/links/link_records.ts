@@ -11,7 +11,7 @@ import { linkFolder, ownFolders } from "../../../../shared/names/own_names.ts";
 import type { Pool } from "../../files/pool.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import type { FindContents } from "./kept_contents.ts";
-import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { topOf } from "../../../../shared/base/paths.ts";
 import { expiryOfId } from "./link_grant.ts";
 import type { FolderSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 import { pauseShape } from "../../../../shared/access/people/pause_records.ts";

@@ -22,7 +22,8 @@ import {
   linkRecords,
   type MakerRights,
 } from "./link_records.ts";
-import { currentFiles, lastPart, type Picked, pickedAs, titleOf } from "./picked_files.ts";
+import { baseOf } from "../../../../shared/base/paths.ts";
+import { currentFiles, type Picked, pickedAs, titleOf } from "./picked_files.ts";
 import { restoredSecretRecords } from "../auth/restored_secrets.ts";
 import { assertStorable } from "../../../../shared/names/unreadable_record.ts";
 import { linkListShape } from "./open_link.ts";
@@ -152,7 +153,7 @@ async function sharedFiles(
   const sum = { files: files.length, bytes: files.reduce((sum, { size }) => sum + size, 0) };
   const versions = files.flatMap(({ fileId, cid }) => fileId ? versionKey(fileId, cid) : []);
   if (files.length === 1) {
-    const name = lastPart(only.name);
+    const name = baseOf(only.name);
     const folder = (picked.folder + only.name).slice(0, -name.length);
     const what = follow
       ? { subject: "file", fileId: only.fileId }

@@ -6,7 +6,7 @@ import * as v from "valibot";
 import { joined } from "../../../../shared/base/bytes.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { asCid } from "../../../../shared/base/ids.ts";
-import { topFolderOf } from "../../../../shared/base/name.ts";
+import { topFolderOf } from "../../../../shared/base/paths.ts";
 import { storedTypeOf } from "../../../../shared/files/stored_types.ts";
 import type { OpenFile } from "../../files/pool.ts";
 import { openIfThere } from "../../files/pool_reads.ts";

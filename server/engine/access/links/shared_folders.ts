@@ -7,10 +7,9 @@ import {
   grantsOfUserKey,
 } from "../../../../shared/access/people/key_grants.ts";
 import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
-import { topFolderOf } from "../../../../shared/base/name.ts";
+import { foldersOf, topFolderOf } from "../../../../shared/base/paths.ts";
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { publicVerbsByFolder } from "../../../../shared/files/buckets/public_access.ts";
-import { foldersOf } from "../../../../shared/files/lineage.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import type { Pool } from "../../files/pool.ts";

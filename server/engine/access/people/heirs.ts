@@ -2,7 +2,7 @@
 // effect while a user has the folder's name.
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
-import { topFolderOf } from "../../../../shared/base/name.ts";
+import { topFolderOf } from "../../../../shared/base/paths.ts";
 import type { StoredUser } from "./account_records.ts";
 import { storeAuditEntry } from "./audit.ts";
 import type { Bequest, PendingCommand } from "./pending_commands.ts";

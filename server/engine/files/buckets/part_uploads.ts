@@ -17,7 +17,8 @@ import {
 } from "../../../../shared/api/part_answers.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { chunkBytesLarge } from "../../../../shared/base/limits.ts";
-import { checkOldName, topFolderOf } from "../../../../shared/base/name.ts";
+import { folderOf, topFolderOf } from "../../../../shared/base/paths.ts";
+import { checkOldName } from "../../../../shared/base/name.ts";
 import { ownFolder } from "../../../../shared/names/own_names.ts";
 import type { FileInfo, NameOptions, Pool, PushOptions } from "../pool.ts";
 import { openIfThere } from "../pool_reads.ts";
@@ -312,7 +313,7 @@ export class PartUploads {
   /** The name whose rights, quota and form apply to the parts. */
   #targetOf(name: string): string {
     if (this.#ports.linkFolder === undefined) return name;
-    return name.slice(0, name.lastIndexOf("/") + 1) + crypto.randomUUID();
+    return folderOf(name) + crypto.randomUUID();
   }
 
   #termsOf({ name, size, partBytes, replicas, need, chunkBytes }: PartsWish): Terms {

@@ -4,7 +4,7 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
-import { foldersOf } from "../../../../shared/files/lineage.ts";
+import { foldersOf } from "../../../../shared/base/paths.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { isImplied, moveHeader } from "../../../../shared/files/file_labels.ts";
 import { isLocked } from "../../../../shared/files/object_lock.ts";

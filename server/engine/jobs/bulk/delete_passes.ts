@@ -8,13 +8,13 @@ import { addFailure, beginFolder, hasFolderFailed } from "../../../../shared/fil
 import type { KnownFile } from "../../files/pool.ts";
 import { filePages } from "../../files/pool_reads.ts";
 import { listPass, type Pass } from "./runner.ts";
+import { isFolder } from "../../../../shared/base/paths.ts";
 import {
   changeEach,
   currentOf,
   guarded,
   isAfter,
   isCounted,
-  isFolder,
   isLater,
   listPage,
   type Work,

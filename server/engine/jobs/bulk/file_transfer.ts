@@ -17,7 +17,8 @@ import type {
   Pool,
   WriteCondition,
 } from "../../files/pool.ts";
-import { guarded, isFolder, type Pair, type Unlocks } from "./work.ts";
+import { isFolder } from "../../../../shared/base/paths.ts";
+import { guarded, type Pair, type Unlocks } from "./work.ts";
 
 /** Who changes a file, and which WebDAV locks they hold. A replaced file keeps its locks. */
 export interface FileChange extends ChangeCaller {

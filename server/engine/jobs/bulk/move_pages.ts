@@ -7,12 +7,12 @@ import { isImplied } from "../../../../shared/files/file_labels.ts";
 import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
 import type { FileInfo, KnownFile } from "../../files/pool.ts";
 import { nameTaken, removeOldName, targetOptions } from "./file_transfer.ts";
+import { isFolder } from "../../../../shared/base/paths.ts";
 import {
   changeEach,
   currentOf,
   guarded,
   isCounted,
-  isFolder,
   newNameOf,
   type Pair,
   type Work,

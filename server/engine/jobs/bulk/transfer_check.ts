@@ -2,7 +2,7 @@
 // would stop it halfway.
 
 import { hasCode } from "../../../../shared/base/errors.ts";
-import { topFolderOf } from "../../../../shared/base/name.ts";
+import { topFolderOf } from "../../../../shared/base/paths.ts";
 import type { FileInfo, Pool } from "../../files/pool.ts";
 import { filePages } from "../../files/pool_reads.ts";
 import { newNameOf, type Pair } from "./work.ts";

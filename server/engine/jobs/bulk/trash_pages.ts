@@ -13,7 +13,8 @@ import type { DeletedFile, Pool, TrashCursor, TrashPage } from "../../files/pool
 import { nameTaken } from "./file_transfer.ts";
 import { assertMay, forAdmins } from "../../access/people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";
-import { changeEach, isCounted, isFolder, type Work } from "./work.ts";
+import { isFolder } from "../../../../shared/base/paths.ts";
+import { changeEach, isCounted, type Work } from "./work.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 
 /** What to do with which page. */
@@ -153,10 +154,10 @@ export async function changeOnePage(
   const [tally, taken] = [newTally(Infinity), new Array<string>()];
   const retry = <Result>(work: () => Promise<Result>): Promise<Result> => work();
   const onTaken = (name: string): void => void taken.push(name);
-  const next = await changeTrashPage({ pool, tally, pageSize, retry, signal }, {
-    ...page,
-    onTaken,
-  });
+  const next = await changeTrashPage(
+    { pool, tally, pageSize, retry, signal },
+    { ...page, onTaken },
+  );
   assertNoFailure(tally.failures);
   const { files, bytes, held, foreign = 0 } = tally;
   return { files, bytes, taken, ...held > 0 && { held }, ...foreign > 0 && { foreign }, next };

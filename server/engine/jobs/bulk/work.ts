@@ -4,6 +4,7 @@
 import { isFromWrongClock } from "../../../../shared/cluster/consensus/clock.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { isRefusal, type SkyringError } from "../../../../shared/base/errors.ts";
+import { isFolder } from "../../../../shared/base/paths.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
@@ -166,12 +167,10 @@ export function isCounted(
   return !isFolder(file.name) && kindOf(file) !== "folder";
 }
 
-/** Whether a name stands for a folder with everything below it. */
-export function isFolder(name: string): boolean {
-  return name.endsWith("/");
-}
-
-/** The name that a file gets when its folder moves. */
+/**
+ * The name under which a job stores a moved file. Unlike movedName(), it is normalized, and an old
+ * marker without a slash (see bareMarker()) becomes the new folder's marker.
+ */
 export function newNameOf(name: string, { from, to }: Pair): string {
   return (to + name.slice(from.length)).normalize("NFC");
 }

@@ -5,13 +5,11 @@ import {
   bucketRecords,
   type BucketSettings,
 } from "../../../../shared/files/buckets/bucket_settings.ts";
+import { movedName, parentOf, topOf } from "../../../../shared/base/paths.ts";
 import {
   type Attachment,
   attachmentLine,
   isKey,
-  parentOf,
-  renamed,
-  topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import {
   settingsForBucket,
@@ -65,12 +63,12 @@ export async function copyAttachments(
   }
   await revokePausedGrants(ports, { ...pair, keys: items.filter(isKey) });
   for (const item of items) {
-    const folder = renamed(item.folder, pair);
+    const folder = movedName(item.folder, pair);
     if (item.kind === "storage-policy") await copyPolicy(ports, { from: item.folder, to: folder });
     else if (item.kind === "stored-key") {
-      await editStoredKey(ports, item, (name) => [name, renamed(name, pair)]);
+      await editStoredKey(ports, item, (name) => [name, movedName(name, pair)]);
     } else if (item.kind === "user-key") {
-      await changeUserKey(ports, item, (name) => [name, renamed(name, pair)]);
+      await changeUserKey(ports, item, (name) => [name, movedName(name, pair)]);
     } else if (item.kind === "user-right" || item.kind === "group-right") {
       await editGrants(
         ports,
@@ -89,7 +87,7 @@ async function revokePausedGrants(
   if (keys.length === 0) return;
   const items = (await pausedAttachments(ports, pair.to)).filter((paused) =>
     keys.some(({ kind, id, folder }) =>
-      kind === paused.kind && id === paused.id && renamed(folder, pair) === paused.folder
+      kind === paused.kind && id === paused.id && movedName(folder, pair) === paused.folder
     )
   );
   await releaseAccess(ports, { from: pair.to, items });
@@ -110,7 +108,7 @@ export async function releaseAccess(
     readonly isReusedName?: boolean;
   },
 ): Promise<void> {
-  const move = (name: string) => to === undefined ? [] : [renamed(name, { from, to })];
+  const move = (name: string) => to === undefined ? [] : [movedName(name, { from, to })];
   // A link works by its maker's rights, so it must leave the old name before they do.
   const links = items.filter(({ kind }) => kind === "link" || kind === "file-link");
   if (to === undefined) await revokeLinks(ports, links);
@@ -281,7 +279,7 @@ async function moveLinks(
   links: readonly Attachment[],
   { isReusedName, ...pair }: Pair & { readonly isReusedName: boolean },
 ): Promise<void> {
-  const move = (name: string): string => renamed(name, pair);
+  const move = (name: string): string => movedName(name, pair);
   await forEachConcurrent(links, linksAtOnce, async ({ id, folder, showsSince, fileId, picks }) => {
     const isExposing = showsSince !== undefined &&
       (await own.facts.lastDeletedAt(move(folder)) !== undefined ||

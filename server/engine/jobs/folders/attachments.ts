@@ -6,11 +6,8 @@ import {
   bucketRecords,
   type BucketSettings,
 } from "../../../../shared/files/buckets/bucket_settings.ts";
-import {
-  attachedWithin,
-  type Attachment,
-  topOf,
-} from "../../../../shared/jobs/folders/attachment.ts";
+import { overlaps, topOf } from "../../../../shared/base/paths.ts";
+import { attachedWithin, type Attachment } from "../../../../shared/jobs/folders/attachment.ts";
 import {
   pausedSettings,
   settingAttachments,
@@ -124,7 +121,7 @@ export async function pausedAttachments(
       .flatMap(({ id, value }) => pausedSettings(value, id)),
   ];
   return all.flatMap(({ pause, ...item }) => pause ? [{ ...item, pause }] : [])
-    .filter(({ folder }) => folder.startsWith(prefix) || prefix.startsWith(folder));
+    .filter(({ folder }) => overlaps(folder, prefix));
 }
 
 /** Active and paused attachments within a folder. A revocation must cover both. */
@@ -148,7 +145,7 @@ function* ofPeople(
   { folder: asked, now }: { readonly folder: string; readonly now: number },
 ): Generator<MaybePaused> {
   const { users, groups } = directory;
-  const isNear = (folder: string): boolean => folder.startsWith(asked) || asked.startsWith(folder);
+  const isNear = (folder: string): boolean => overlaps(folder, asked);
   for (const { name, stored, caller } of users.values()) {
     const user = { id: name, users: [name] };
     if (isNear(`${name}/`)) {

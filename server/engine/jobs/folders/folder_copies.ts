@@ -10,11 +10,11 @@ import { isOwnName, ownFolder, ownNameRefused } from "../../../../shared/names/o
 import type { Caller } from "../../../../shared/access/people/rights.ts";
 import { type Transferred, withTargets } from "../bulk/move_pages.ts";
 import { type Pass, step } from "../bulk/runner.ts";
+import { isFolder } from "../../../../shared/base/paths.ts";
 import {
   changeEach,
   hasFolder,
   isCounted,
-  isFolder,
   isLater,
   listPage,
   type Pair,

@@ -11,7 +11,7 @@ import {
 } from "../../access/links/link_records.ts";
 import type { OwnRecord, RecordIndex } from "../../files/own/record_index.ts";
 import { callerOfMaker, type Directory } from "../../access/people/directory.ts";
-import { folderOf, lastSegment } from "../../../../shared/base/name.ts";
+import { folderOf, lastSegment } from "../../../../shared/base/paths.ts";
 import type { PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** The accounts and the current time, used to skip expired links and those of removed users. */

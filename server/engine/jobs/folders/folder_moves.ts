@@ -42,13 +42,13 @@ import {
   withTargets,
 } from "../bulk/move_pages.ts";
 import { type Pass, step } from "../bulk/runner.ts";
+import { isFolder } from "../../../../shared/base/paths.ts";
 import {
   changeEach,
   currentOf,
   entriesAt,
   failureOf,
   hasFolder,
-  isFolder,
   isLater,
   listPage,
   newNameOf,

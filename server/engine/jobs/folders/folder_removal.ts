@@ -2,7 +2,7 @@
 // the trash, so access is paused rather than removed, unless the request says otherwise.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { folderOf } from "../../../../shared/base/name.ts";
+import { isFolder, parentOf } from "../../../../shared/base/paths.ts";
 import { moveHeader } from "../../../../shared/files/file_labels.ts";
 import {
   attachedWithin,
@@ -16,7 +16,7 @@ import { may } from "../../../../shared/access/people/rights.ts";
 import { deletePasses, type Deletion } from "../bulk/delete_passes.ts";
 import { assertNotOwn } from "../bulk/file_transfer.ts";
 import { type Pass, step } from "../bulk/runner.ts";
-import { countFilesAt, hasFolder, isFolder } from "../bulk/work.ts";
+import { countFilesAt, hasFolder } from "../bulk/work.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import type { Pool } from "../../files/pool.ts";
 import { filePages } from "../../files/pool_reads.ts";
@@ -129,7 +129,7 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
       }, { mustFinish: true })
     ),
     step(async () => {
-      const parents = new Set(plan.names.map((name) => folderOf(name.replace(/\/$/, ""))));
+      const parents = new Set(plan.names.map((name) => parentOf(name)));
       for (const parent of parents) await keepEmptiedFolders(work.ports, parent);
     }, { mustFinish: true }),
   ],

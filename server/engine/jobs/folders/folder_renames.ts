@@ -4,15 +4,13 @@
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { listed } from "../../../../shared/base/words.ts";
+import { movedName, overlaps, parentOf, topOf } from "../../../../shared/base/paths.ts";
 import {
   attachedWithin,
   type Attachment,
   attachmentLine,
   isKnownTo,
   isRight,
-  parentOf,
-  renamed,
-  topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import {
   attachmentHash,
@@ -102,7 +100,10 @@ export async function checkRename(
     obstacles,
     planned: attachedWithin(facts.source, from).map((item) => attachmentHash(item, from)),
     hasAttachments,
-    carried: [...lines(moves, (name) => renamed(name, pair)), ...await exposedTrash(ports, facts)],
+    carried: [
+      ...lines(moves, (name) => movedName(name, pair)),
+      ...await exposedTrash(ports, facts),
+    ],
     ended: lines(ends, (name) => name),
     audit: hasAttachments && !hasBegun ? newAuditEntry(ports, deed) : undefined,
     resumesFrom: begun?.begunAt,
@@ -243,7 +244,7 @@ export class FolderRename {
   async #hasTrashLeft(): Promise<boolean> {
     const [{ names }, { from }] = [this.#work, this.#pair];
     const others = (await names.renames.pending()).filter((move) => move.from !== from);
-    if (others.some(({ to }) => to.startsWith(from) || from.startsWith(to))) return true;
+    if (others.some(({ to }) => overlaps(to, from))) return true;
     const lineage = await names.renames.lineage();
     for await (const [name, stored] of entriesAt(names, from)) {
       const entry = upgradeEntry(stored, { name, lineage, isForWrite: true });

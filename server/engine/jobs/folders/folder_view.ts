@@ -3,14 +3,13 @@
 import type { FolderView } from "../../../../shared/api/folder_answers.ts";
 import { assert } from "../../../../shared/base/assert.ts";
 import { isSkyringError, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { folderOf, movedName, topOf } from "../../../../shared/base/paths.ts";
 import {
   attachedWithin,
   type Attachment,
   isKnownTo,
   mayEnd,
   opensFolder,
-  renamed,
-  topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import { settingAttachments } from "../../../../shared/jobs/folders/folder_settings.ts";
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
@@ -26,7 +25,6 @@ import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachment
 import { otherNamesOf, presentName } from "./rename_records.ts";
 import type { FolderLinks } from "./folder_links.ts";
 import { findSplit } from "./split_folders.ts";
-import { folderOf } from "../../../../shared/base/name.ts";
 import { mayShareAgain } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** A list of files must appear even if the nodes that store the lists of links are offline. */
@@ -105,7 +103,7 @@ async function linksOfOldName(ports: FolderPorts, folder: string): Promise<Attac
   const selectLinks = (links: FolderLinks) => links.toFoldersWithin(split.other);
   const all = await attachmentsOf(ports, { folder: split.other, isSure: false, selectLinks });
   return attachedWithin(all, split.from).filter(({ kind }) => kind === "link")
-    .map((link) => ({ ...link, folder: renamed(link.folder, split) }));
+    .map((link) => ({ ...link, folder: movedName(link.folder, split) }));
 }
 
 /** The attachments that the caller may know, for a list with these subfolders and files. */

@@ -1,14 +1,14 @@
 // Moving files out of a folder can leave them in its trash or kept versions. If that move only
 // undoes a mistaken one, they should not stay readable there.
 
+import { isFolder, movedName, parentOf } from "../../../../shared/base/paths.ts";
 import { idOf } from "../../../../shared/files/file_history.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import { leftoversOf } from "../../../../shared/files/move_leftovers.ts";
 import { newTally } from "../../../../shared/files/tally.ts";
-import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
 import { type Purged, purgeFiles } from "../bulk/purges.ts";
 import { listPass, type Pass, step } from "../bulk/runner.ts";
-import { changeEach, isFolder, type Pair } from "../bulk/work.ts";
+import { changeEach, type Pair } from "../bulk/work.ts";
 import { readRange } from "../../names/catalog_scan.ts";
 import { authorOf } from "../../access/people/guarded_pool.ts";
 import type { FolderWork } from "./operation_kind.ts";
@@ -33,7 +33,7 @@ export function purgeLeftovers(
         readRange(catalog, { kind: "file", prefix: pair.from, after })
       );
       const names = entries.filter(({ value }) => value.deleted).map(({ key }) => key.name);
-      await handle(names.map((from) => ({ from, to: renamed(from, pair) })));
+      await handle(names.map((from) => ({ from, to: movedName(from, pair) })));
       return next?.name ?? null;
     },
   });
@@ -82,11 +82,6 @@ async function purgePage(
 
 function commonPrefix(pairs: readonly Pair[]): string {
   let prefix = pairs[0]?.from ?? "";
-  for (const { from } of pairs) while (!from.startsWith(prefix)) prefix = folderAbove(prefix);
+  for (const { from } of pairs) while (!from.startsWith(prefix)) prefix = parentOf(prefix);
   return prefix;
-}
-
-/** The folder that contains a file or a folder; "" at the top. */
-export function folderAbove(name: string): string {
-  return name.replace(/[^/]*\/?$/, "");
 }

@@ -13,7 +13,8 @@ import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { shortCid } from "../../../../shared/files/renames.ts";
 import { hasFile, noFile } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
-import { attachedWithin, renamed } from "../../../../shared/jobs/folders/attachment.ts";
+import { isFolder, movedName } from "../../../../shared/base/paths.ts";
+import { attachedWithin } from "../../../../shared/jobs/folders/attachment.ts";
 import { attachmentHash } from "../../../../shared/jobs/folders/rename_plan.ts";
 import { removeOldName, transferFile } from "../bulk/file_transfer.ts";
 import { isMoveUnfinished, unmark } from "../bulk/move_marks.ts";
@@ -23,7 +24,6 @@ import {
   countFilesAt,
   currentOf,
   isCounted,
-  isFolder,
   listPage,
   type Pair,
 } from "../bulk/work.ts";
@@ -206,7 +206,7 @@ function folderPasses(
     return next;
   };
   const versionsIn = (entry: FileEntry, name: string) => {
-    const source = entryOf(work.names, renamed(name, reversed(item)));
+    const source = entryOf(work.names, movedName(name, reversed(item)));
     return mergedVersions(entry, { name, source, since: plan.since });
   };
   const end: Pass["page"] = async (after) => {
@@ -253,9 +253,9 @@ async function returnFile(
     // Also accept any rename from the file's old name since the move began. Matching by operation
     // ID is not enough: a resumed move can have a different ID, and old records have none.
     item.state !== "other" && !state.isCopy && state.from >= plan.since &&
-      state.other === renamed(file.name, reversed(item))
+      state.other === movedName(file.name, reversed(item))
   );
-  const to = arrival?.other ?? (takesAll(item) ? renamed(file.name, reversed(item)) : undefined);
+  const to = arrival?.other ?? (takesAll(item) ? movedName(file.name, reversed(item)) : undefined);
   if (to === undefined) return;
   const origin = timelineOf(entryOf(names, to));
   // A move by 0.7.0 may not have deleted the old name yet.

@@ -5,8 +5,8 @@
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
 import { hasFile, type NameState } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
-import { foldersOf, inTimeOrder, type Lineage } from "../../../../shared/files/lineage.ts";
-import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { foldersOf, isFolder, parentOf } from "../../../../shared/base/paths.ts";
+import { inTimeOrder, type Lineage } from "../../../../shared/files/lineage.ts";
 import type { TrackedFolder } from "../../../../shared/jobs/folders/tracked_folder.ts";
 import {
   joinPages,
@@ -15,7 +15,7 @@ import {
   type RecentRename,
 } from "../../../../shared/names/recent_changes.ts";
 import { allowedBelow, type Caller, may } from "../../../../shared/access/people/rights.ts";
-import { isFolder, type NamePorts } from "../bulk/work.ts";
+import type { NamePorts } from "../bulk/work.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { allRenames, newestRenames } from "./rename_records.ts";
 import { entryOf } from "../../files/file_records.ts";

@@ -3,7 +3,8 @@
 
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { withPublicPause } from "../../../../shared/files/buckets/paused_public.ts";
-import { type Attachment, isRight, topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { topOf } from "../../../../shared/base/paths.ts";
+import { type Attachment, isRight } from "../../../../shared/jobs/folders/attachment.ts";
 import {
   type Pause,
   type PausedFolder,

@@ -15,6 +15,7 @@ import {
   type PausedAttachment,
   pausedByDeletion,
 } from "../../../../shared/jobs/folders/access_pause.ts";
+import { movedName, parentOf, topOf } from "../../../../shared/base/paths.ts";
 import {
   attachedWithin,
   type Attachment,
@@ -24,9 +25,6 @@ import {
   mayEnd,
   needsPauseFeature,
   opensFolder,
-  parentOf,
-  renamed,
-  topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import { linkRecords } from "../../access/links/link_records.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
@@ -224,14 +222,14 @@ export async function movePaused(ports: FolderPorts, pair: Pair): Promise<void> 
     : [];
   const isTaken = ({ kind, id, folder }: Attachment) =>
     active.some((one) =>
-      isKey(one) && one.kind === kind && one.id === id && one.folder === renamed(folder, pair)
+      isKey(one) && one.kind === kind && one.id === id && one.folder === movedName(folder, pair)
     );
   await releaseAccess(ports, {
     ...pair,
     items: items.filter((item) => !isRight(item) && !isTaken(item)),
   });
   for (const item of items.filter(isRight)) {
-    const folder = renamed(item.folder, pair);
+    const folder = movedName(item.folder, pair);
     await editGrants(ports, item, (grants) => {
       if (grants.some((grant) => grant.folder === folder)) return grants;
       return grants.map((one) =>

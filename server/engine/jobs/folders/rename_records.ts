@@ -6,16 +6,9 @@ import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
 import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
-import {
-  type FolderMove,
-  foldersOf,
-  inTimeOrder,
-  Lineage,
-  movedName,
-} from "../../../../shared/files/lineage.ts";
+import { folderOf, foldersOf, movedName } from "../../../../shared/base/paths.ts";
+import { type FolderMove, inTimeOrder, Lineage } from "../../../../shared/files/lineage.ts";
 import { folderKey } from "../../../../shared/names/folder_key.ts";
-import { folderOf } from "../../../../shared/base/name.ts";
-import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
 import { targetContents } from "../../../../shared/jobs/folders/rename_plan.ts";
 import { renameFolder } from "../../../../shared/names/own_names.ts";
 import { type Caller, may } from "../../../../shared/access/people/rights.ts";
@@ -412,7 +405,7 @@ export async function otherNamesOf(
       ? await isMoveUnfinished(pool, { from, to })
       : movedAt === undefined;
     if (!isUnfinished) continue;
-    const other = renamed(folder, isNew ? { from, to } : { from: to, to: from });
+    const other = movedName(folder, isNew ? { from, to } : { from: to, to: from });
     names.push({ folder: other, isNew, hasAllFiles: movedAt !== undefined, job });
   }
   return names;

@@ -4,11 +4,11 @@
 // the file was deleted or replaced.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { folderOf, topOf } from "../../../../shared/base/paths.ts";
 import {
   type Attachment,
   attachmentLine,
   isKnownTo,
-  topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
 import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
@@ -19,7 +19,6 @@ import type { Lineage } from "../../../../shared/files/lineage.ts";
 import { type Moves, wasMovedIn } from "../../../../shared/jobs/folders/moved_in.ts";
 import type { SkippedFiles } from "./operation_kind.ts";
 import type { DeletedFile } from "../../files/pool.ts";
-import { folderOf } from "../../../../shared/base/name.ts";
 
 /** The warning about an attachment that would open restored files. */
 export const appliesWords = "the restored files would be exposed";

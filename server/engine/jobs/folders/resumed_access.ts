@@ -3,6 +3,7 @@
 // Invariant: nothing resumes on a folder that has received other files since its deletion, even if
 // they are in the trash by now. That is checked before the restore, which mixes old and new files.
 
+import { overlaps } from "../../../../shared/base/paths.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import type { TrashSelection } from "../../../../shared/files/trash_level.ts";
@@ -81,7 +82,7 @@ async function pausedInScope(
 ): Promise<PausedAttachment[]> {
   const names = picks.map((name) => name.normalize("NFC"));
   return (await pausedAttachments(ports, prefix.normalize("NFC"))).filter(({ folder }) =>
-    names.some((name) => name.startsWith(folder) || folder.startsWith(name))
+    names.some((name) => overlaps(name, folder))
   );
 }
 

@@ -9,9 +9,9 @@ import { shortCid } from "../../../../shared/files/renames.ts";
 import { hasFile, type NameState } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
-import { entriesAt, isFolder, type NamePorts, type Pair } from "../bulk/work.ts";
+import { isFolder, parentOf } from "../../../../shared/base/paths.ts";
+import { entriesAt, type NamePorts, type Pair } from "../bulk/work.ts";
 import { authorOf } from "../../access/people/guarded_pool.ts";
-import { folderAbove } from "./move_leftovers.ts";
 import type { CheckPorts } from "./operation_kind.ts";
 import { entryOf } from "../../files/file_records.ts";
 import { authorName } from "../../../../shared/jobs/undo/authors.ts";
@@ -48,7 +48,7 @@ export async function assertNoLaterWork(
   const obstacles: string[] = [];
   let count = 0;
   for (const destination of destinations) {
-    if (folderAbove(destination.from) === folderAbove(destination.to)) continue;
+    if (parentOf(destination.from) === parentOf(destination.to)) continue;
     for await (const { name, origin, entry, later } of affectedFiles(names, destination)) {
       if (!destination.isWhole && !later.every(hasFile)) continue;
       const work = later.find((state) => hasFile(state) && state.by !== authorOf(caller));
@@ -75,7 +75,7 @@ export async function describeLeftovers(
 ): Promise<string | undefined> {
   let [count, place] = [0, ""];
   for (const destination of destinations) {
-    const parent = folderAbove(destination.to);
+    const parent = parentOf(destination.to);
     for await (const { origin, entry, arrival, later } of affectedFiles(names, destination)) {
       const moved = new Set([arrival?.content, ...contentsOf(entryOf(names, origin))]);
       for (const state of timelineOf(entry)) {

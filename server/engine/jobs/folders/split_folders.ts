@@ -2,7 +2,7 @@
 // undone. Links, listings and the change feed ask here, so that nobody mistakes a part of the
 // folder for the whole. The lookups use the local catalog, and check no permissions.
 
-import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
+import { movedName } from "../../../../shared/base/paths.ts";
 import { folderIsSplit, type FolderSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { renameRecords } from "./rename_records.ts";
@@ -18,10 +18,10 @@ export async function findSplit(own: OwnRecords, prefix: string): Promise<Folder
   for (const { from, to, targetHeld, movedAt, job } of records) {
     if (!await own.facts.haveSameMove({ from, to })) continue;
     const common = { from, to, hasAllMoved: movedAt !== undefined, targetHeld, job };
-    if (name.startsWith(from)) return { ...common, other: renamed(name, { from, to }) };
+    if (name.startsWith(from)) return { ...common, other: movedName(name, { from, to }) };
     // The target of a merge has all of its own files, and so has a parent that is being replaced.
     if (common.hasAllMoved || targetHeld === "files" || from.startsWith(name)) return undefined;
-    return { ...common, other: renamed(name, { from: to, to: from }) };
+    return { ...common, other: movedName(name, { from: to, to: from }) };
   }
   return undefined;
 }

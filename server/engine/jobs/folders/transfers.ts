@@ -8,18 +8,11 @@ import { checkedTarget, nameTaken } from "../bulk/file_transfer.ts";
 import type { Transferred } from "../bulk/move_pages.ts";
 import { listPass, type Pass, step } from "../bulk/runner.ts";
 import { checkTransfer, type OnTaken } from "../bulk/transfer_check.ts";
-import {
-  changeEach,
-  countFilesAt,
-  hasFolder,
-  isFolder,
-  type Pair,
-  type Work,
-} from "../bulk/work.ts";
+import { isFolder, parentOf } from "../../../../shared/base/paths.ts";
+import { changeEach, countFilesAt, hasFolder, type Pair, type Work } from "../bulk/work.ts";
 import type { Pool } from "../../files/pool.ts";
 import { type CheckPorts, type Plan, shownNames } from "./operation_kind.ts";
 import { hasOtherNames, overlapError, selfOverlapOf } from "./upward_moves.ts";
-import { folderAbove } from "./move_leftovers.ts";
 
 /** A move or a copy of files and folders. */
 export interface TransferRequest {
@@ -51,7 +44,7 @@ export async function planTransfer(
   const total = await countFilesAt(names, sources, (name) => may(caller, "list", name));
   const target = pairs.length === 1
     ? pairs[0]?.to
-    : folderAbove(pairs[0]?.to ?? "") || "the top level";
+    : parentOf(pairs[0]?.to ?? "") || "the top level";
   return {
     what: `${kind} ${shownNames(sources)} to ${shownNames([target ?? ""])}`,
     total,

@@ -5,7 +5,7 @@ import { hasFolder, type Pair } from "../bulk/work.ts";
 import type { FolderPorts } from "./attachments.ts";
 import type { MovePlan } from "./folder_moves.ts";
 import type { DeletePlan } from "./folder_removal.ts";
-import { folderAbove } from "./move_leftovers.ts";
+import { parentOf } from "../../../../shared/base/paths.ts";
 import type { Plan } from "./operation_kind.ts";
 import { replacesFiles } from "./transfers.ts";
 
@@ -39,7 +39,7 @@ export async function offerUndo(
   if (kind === "delete") {
     const { names, folders } = plan as DeletePlan;
     const deleted = names.length > listedMax
-      ? [...new Set(names.map((name) => folderAbove(name) || name))]
+      ? [...new Set(names.map((name) => parentOf(name) || name))]
       : names;
     const isExact = folders.every(({ items }) => items.length === 0);
     return { operation, since: now(), deleted, isExact };
@@ -56,7 +56,7 @@ export async function offerUndo(
   const isExact = merged.length === 0 && folders.every(({ rename }) => !rename?.obstacles.length);
   const moved = new Map<string, Pair>(folders.map(({ from, to }) => [from, { from, to }]));
   for (const file of files) {
-    const [from, to] = [folderAbove(file.from), folderAbove(file.to)];
+    const [from, to] = [parentOf(file.from), parentOf(file.to)];
     if (files.length <= listedMax || from === "" || to === "") moved.set(file.from, file);
     else if (!moved.has(from)) {
       moved.set(from, { from, to });

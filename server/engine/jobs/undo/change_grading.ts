@@ -7,6 +7,7 @@
 import { joined } from "../../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { decodeCurrent, decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
@@ -247,7 +248,7 @@ export class Grader {
     { name, at, by, size }: Overwrite & Pick<StoredFile, "size">,
     listings: Listings,
   ): Successor[] {
-    const folder = name.slice(0, name.lastIndexOf("/") + 1);
+    const folder = folderOf(name);
     const stem = name.slice(0, name.length - extensionOf(name).length);
     const list = (prefix: string) => {
       const entries = listings.get(prefix) ??

@@ -14,7 +14,7 @@ import {
 } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { decodeEntry, lastAuthor } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
-import { topFolderOf } from "../../../../shared/base/name.ts";
+import { topFolderOf } from "../../../../shared/base/paths.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
 import {
   culpritOf,

@@ -6,10 +6,10 @@ import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { statesAfter } from "../../../../shared/files/later_changes.ts";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
 import { hasFile, type NameState } from "../../../../shared/files/timeline.ts";
-import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
+import { isFolder, movedName } from "../../../../shared/base/paths.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
-import { isFolder, type Pair } from "../bulk/work.ts";
+import type { Pair } from "../bulk/work.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import { shownNames } from "../folders/operation_kind.ts";
 import type { Operations } from "../folders/operations.ts";
@@ -85,7 +85,7 @@ export function isChangedBesideRenames(
     return undefined;
   }
   const isMoved = (one: string, other: string): boolean =>
-    renames.some((pair) => renamed(one, pair).normalize("NFC") === other);
+    renames.some((pair) => movedName(one, pair).normalize("NFC") === other);
   const isOwn = (one: string, state: NameState): boolean =>
     state.other === undefined
       ? state.by === undefined && state.isRoutine === true && !hasFile(state) // The trash followed.

@@ -3,7 +3,7 @@
 // what the caller must not see. shared/jobs/undo/past_state.ts decides what each name held.
 
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
-import { isWithin, topLevel } from "../../../../shared/base/name.ts";
+import { isWithin, topLevel } from "../../../../shared/base/paths.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";

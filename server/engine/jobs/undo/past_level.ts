@@ -1,7 +1,7 @@
 // One page of a folder as it was at a time. Files that have not changed since then come from the
 // file index, so only the histories of the changed ones are read.
 
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { isFinderFile } from "../../../../shared/files/file_kind.ts";
 import {
   addToFolder,

@@ -1,7 +1,7 @@
 // Recognizes files that a client moves by copying or uploading them, and then deleting the
 // originals. Such a deletion loses nothing, provided that the copy still exists.
 
-import { lastSegment } from "../../../../shared/base/name.ts";
+import { lastSegment } from "../../../../shared/base/paths.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { hasFile, type NameState } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";

@@ -3,7 +3,7 @@
 // restore finds nothing left to restore.
 
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
-import { topLevel } from "../../../../shared/base/name.ts";
+import { topLevel } from "../../../../shared/base/paths.ts";
 import { tokenHolder } from "../../../../shared/access/people/rights.ts";
 import { culpritOf, involves } from "../../../../shared/jobs/undo/hold.ts";
 import { restoredFiles } from "../../../../shared/api/recovery_plan.ts";

@@ -2,7 +2,7 @@
 // its recovery. Planning again after the restore checks the result.
 
 import type { Period, RecoveryPlan } from "../../../../shared/api/recovery_plan.ts";
-import { isWithin, topLevel } from "../../../../shared/base/name.ts";
+import { foldersOf, isWithin, topLevel } from "../../../../shared/base/paths.ts";
 import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { hasFile } from "../../../../shared/files/timeline.ts";
@@ -33,7 +33,6 @@ import { readLosses } from "./folder_losses.ts";
 import { viewpointOf } from "./past_pool.ts";
 import type { UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
-import { foldersOf } from "../../../../shared/files/lineage.ts";
 
 /** A request to plan undoing `author`'s changes after `at`. Without `at`, a time is suggested. */
 export interface RecoveryQuery {
@@ -224,9 +223,8 @@ async function readActivity(
           note({ name, entry: decodeEntry(value) });
         }
       }
-      found.dropped += keepNearest(found.losses, at).filter((loss) =>
-        loss.at <= at || loss.isSuperseded
-      ).length;
+      found.dropped +=
+        keepNearest(found.losses, at).filter((loss) => loss.at <= at || loss.isSuperseded).length;
       keepNearest(found.additions, at);
     }
   }

@@ -5,13 +5,9 @@
 //   ... by another author than `author`  followed, so it keeps its new name
 //   ... that has its old name again      followed
 
+import { movedName, overlaps } from "../../../../shared/base/paths.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
-import {
-  firstMatch,
-  type FolderMove,
-  Lineage,
-  movedName,
-} from "../../../../shared/files/lineage.ts";
+import { firstMatch, type FolderMove, Lineage } from "../../../../shared/files/lineage.ts";
 import { FormerNames, type Subfolders } from "../../../../shared/files/past/former_names.ts";
 import { hasFile, unknownFile } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
@@ -88,7 +84,7 @@ export async function renamesToUndo(
   for (const from of new Set(names)) {
     const [origin, ...merged] = await foldersWithFiles(ports, formerNames.at(from, at), at);
     const to = followed.currentName(origin ?? "", at);
-    if (merged.length > 0 || !isInside(to) || overlap(from, to)) continue;
+    if (merged.length > 0 || !isInside(to) || overlaps(from, to)) continue;
     length += from.length + to.length;
     (length > renamedCharactersMax ? beyond : pairs).push({ from, to });
   }
@@ -177,24 +173,19 @@ async function movesByOthers(
  */
 function inOrder(pairs: readonly Pair[]): RenamesToUndo {
   const waiting = pairs.map(({ from, to }) => {
-    const around = pairs.filter((other) =>
-      other.from !== from && from.startsWith(other.from) && to.startsWith(other.to)
-    ).sort((one, other) =>
-      other.from.length - one.from.length
-    )[0];
+    const around =
+      pairs.filter((other) =>
+        other.from !== from && from.startsWith(other.from) && to.startsWith(other.to)
+      ).sort((one, other) => other.from.length - one.from.length)[0];
     return { from, to: around === undefined ? to : around.from + to.slice(around.to.length) };
   }).filter(({ from, to }) => from !== to);
   const waitsFor = (pair: Pair, other: Pair) =>
     other !== pair && !pair.from.startsWith(other.from) &&
-    (other.from.startsWith(pair.from) || overlap(other.from, pair.to));
+    (other.from.startsWith(pair.from) || overlaps(other.from, pair.to));
   const ordered: Pair[] = [];
   for (;;) {
     const next = waiting.findIndex((pair) => !waiting.some((other) => waitsFor(pair, other)));
     if (next === -1) return { renames: ordered, skipped: waiting };
     ordered.push(...waiting.splice(next, 1));
   }
-}
-
-function overlap(one: string, other: string): boolean {
-  return one.startsWith(other) || other.startsWith(one);
 }

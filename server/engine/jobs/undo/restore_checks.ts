@@ -6,12 +6,12 @@ import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
+import { movedName } from "../../../../shared/base/paths.ts";
 import {
   attachedWithin,
   type Attachment,
   isRight,
   opensFolder,
-  renamed,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import type { Named, PastFile, UndoStep } from "../../../../shared/jobs/undo/past_state.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
@@ -207,7 +207,7 @@ export class RestoreChecks {
   /** What applies to a name now, or will after some renames. */
   async #attachedTo(name: string, renames: readonly Pair[] = []): Promise<readonly Attachment[]> {
     const [all, composed] = [await this.#access.around(name), name.normalize("NFC")];
-    return all.filter((item) => composed.startsWith(renames.reduce(renamed, item.folder)));
+    return all.filter((item) => composed.startsWith(renames.reduce(movedName, item.folder)));
   }
 
   #warn(effect: string, item: Attachment): void {

@@ -13,6 +13,7 @@ import { presentName } from "../folders/rename_records.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { storedField, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 import { hasElapsed, type StrictTime } from "../../../../shared/base/trusted_time.ts";
+import { overlaps } from "../../../../shared/base/paths.ts";
 
 const shape = v.object({
   folder: v.string(),
@@ -105,7 +106,6 @@ export async function listRestores(
   },
 ): Promise<Omit<RestoreList, "author">> {
   const items: RestoreList["items"][number][] = [];
-  const overlaps = (other: string) => other.startsWith(folder) || folder.startsWith(other);
   const isCaller = (one: string) =>
     one === author || one === former ||
     former === undefined && [one, author].every((name) => name.startsWith(keyAuthor("")));
@@ -113,7 +113,7 @@ export async function listRestores(
   // A computer that misses a restore could undo it, so its list fails rather than omit one.
   const tolerate = ({ stored, modifiedAt }: UnreadableRecord): boolean => {
     const restored = storedField(stored, "folder");
-    return modifiedAt < since || typeof restored === "string" && !overlaps(restored);
+    return modifiedAt < since || typeof restored === "string" && !overlaps(restored, folder);
   };
   for await (const { id, value } of own.all(restoreRecords, { tolerate })) {
     const { at, startedAt, lastAt } = value;
@@ -121,12 +121,12 @@ export async function listRestores(
     if (lastAt < since) continue;
     const isYours = value.authors.length === authorsMax ||
       value.authors.some(isCaller);
-    const place = isYours && !overlaps(value.folder)
+    const place = isYours && !overlaps(value.folder, folder)
       ? await presentName(own, { folder: value.folder, at: startedAt })
       : value.folder;
     // The caller may not be allowed to know more than the folder that they asked about.
     const shown = place.startsWith(folder) ? place : folder;
-    if (overlaps(place)) items.push({ id, folder: shown, at, startedAt, isYours });
+    if (overlaps(place, folder)) items.push({ id, folder: shown, at, startedAt, isYours });
   }
   // It changes only after a restore, so that clients rarely have to store it.
   return { items, next: Math.min(latest, now() - overlapMs) };

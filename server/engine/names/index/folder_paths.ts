@@ -2,7 +2,7 @@
 // its whole path in each ancestor's row, a name would cost the square of its depth.
 
 import { compareAsListed } from "../../../../shared/access/people/rights.ts";
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { type IndexTables, prefixRange, type Tree } from "./index_tables.ts";
 
 /** A folder that a walk has entered, and its subfolders that remain. */

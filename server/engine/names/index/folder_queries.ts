@@ -1,6 +1,6 @@
 // Index queries for folder pages: sorted children and totals.
 
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import {
   addToFolder,
   type FolderRow,

@@ -3,7 +3,7 @@
 // incrementally. The newest change time is read again from the folder's children, because the
 // newest file may have been removed.
 
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { folderKey } from "../../../../shared/names/folder_key.ts";
 import { ownFolder } from "../../../../shared/names/own_names.ts";
 import { hourMs } from "../../../../shared/names/recent_changes.ts";

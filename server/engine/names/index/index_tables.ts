@@ -15,7 +15,8 @@
 // rollups.ts adds further tables.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
-import { folderOf, foldName, lastSegment } from "../../../../shared/base/name.ts";
+import { folderOf, lastSegment } from "../../../../shared/base/paths.ts";
+import { foldName } from "../../../../shared/base/name.ts";
 import { bindable, cacheStatements } from "../../../platform/disk/sqlite_statement.ts";
 import {
   lowercasedIndexVersion,

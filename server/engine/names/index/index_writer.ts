@@ -1,7 +1,7 @@
 // Applies file records to the index: subtracts what the stored record contributed, and adds the new
 // one. Applying a record twice changes nothing, so a rebuild can overlap with live changes.
 
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { encodeEntry, type FileEntry, noEntry } from "../../../../shared/files/file_entry.ts";
 import { countedIn, quotaPrefixOf } from "../../../../shared/files/quota.ts";
 import { unknownFile } from "../../../../shared/files/timeline.ts";

@@ -1,7 +1,7 @@
 // Index queries that find names by words or by content, and read quota usage.
 
 import { compareAsListed } from "../../../../shared/access/people/rights.ts";
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { hiddenFrom, isUnlistedName } from "../../../../shared/names/own_names.ts";
 import { createPathReader, walkFolders } from "./folder_paths.ts";
 import { type IndexTables, prefixRange, segmentOf, type Tree, trees } from "./index_tables.ts";
@@ -228,8 +228,10 @@ function matchNames(
 ): SearchSlice<number> {
   const { table, tree, prefixes, match, after = "", afterId, rows } = query;
   const before = query.before ?? prefixRange(prefixes.at(-1) ?? "")[1];
-  const select = (column: string, filter: string) =>
-    `SELECT json_group_array(${column}) FILTER (WHERE tree = ? ${filter}) AS names,
+  const select = (
+    column: string,
+    filter: string,
+  ) => `SELECT json_group_array(${column}) FILTER (WHERE tree = ? ${filter}) AS names,
       count(*) AS count, max(id) AS last
     FROM ${table} WHERE id IN (
       SELECT rowid FROM ${table}_text WHERE ${table}_text MATCH ? AND rowid > ? LIMIT ?)`;

@@ -4,7 +4,7 @@
 // as long as that gives only a few rows, so unrelated edits are listed separately. A folder that
 // was uploaded or deleted as a whole is never split.
 
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import {
   changesMax,
   type FileChange,

@@ -1,7 +1,7 @@
 // Derives the facts that the index stores for a file. It removes a record by deriving the same
 // facts again and subtracting them, so they must depend only on the arguments.
 
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import { linksMaxOf } from "../../../../shared/blocks/file_layout.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { arrivalOf, wasMovedAway } from "../../../../shared/files/file_moves.ts";

@@ -11,7 +11,7 @@
 //
 // Invariant: a row of `names` is counted if and only if its ID is above `backfillId`.
 
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import {
   noSpace,
   spaceCategories,

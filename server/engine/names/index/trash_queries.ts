@@ -1,6 +1,6 @@
 // Index queries for deleted files and earlier versions. They ignore permissions.
 
-import { folderOf } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/paths.ts";
 import type { TrashRow, TrashSizeQuery } from "../../../../shared/files/trash_level.ts";
 import { hiddenFrom } from "../../../../shared/names/own_names.ts";
 import { type IndexTables, kinds, prefixRange, type StoredFolder, trees } from "./index_tables.ts";

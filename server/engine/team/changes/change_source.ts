@@ -2,6 +2,7 @@
 // peer's, so requests and pages are plain JSON. It knows nothing about callers or permissions.
 
 import * as v from "valibot";
+import { overlaps } from "../../../../shared/base/paths.ts";
 import { changesAnswer } from "../../../../shared/api/change_answers.ts";
 import { count, text, texts } from "../../../../shared/api/fields.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
@@ -96,7 +97,7 @@ export async function readChanges(
 
 /** Whether a folder contains any of the prefixes, or is inside one. */
 export function overlapsAny(folder: string, prefixes: readonly string[]): boolean {
-  return prefixes.some((prefix) => folder.startsWith(prefix) || prefix.startsWith(folder));
+  return prefixes.some((prefix) => overlaps(folder, prefix));
 }
 
 async function scanLog(

@@ -5,7 +5,8 @@
 import type { RightOrder, Sharing, UserChange } from "../../../../shared/api/people_answers.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { attachmentLine, isRight, topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { topOf } from "../../../../shared/base/paths.ts";
+import { attachmentLine, isRight } from "../../../../shared/jobs/folders/attachment.ts";
 import { folderOfRight } from "../../../../shared/access/people/account_forms.ts";
 import {
   type Caller,

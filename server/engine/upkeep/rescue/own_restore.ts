@@ -4,6 +4,7 @@
 
 import { Buffer } from "node:buffer";
 import * as v from "valibot";
+import { lastSegment } from "../../../../shared/base/paths.ts";
 import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
 import type { PoolKeys } from "../../../../shared/api/backup_answers.ts";
 import type { givenRecordShape } from "../../../../shared/api/saved_records.ts";
@@ -69,7 +70,7 @@ export async function restoreRecord(
 }
 
 function idOf({ name }: OpenedRecord): string {
-  return name.slice(name.lastIndexOf("/") + 1);
+  return lastSegment(name);
 }
 
 function valueOf({ headers }: OpenedRecord): string {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { KeyFilter } from "../../../../shared/base/key_filter.ts";
 import { registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
-import { foldersOf } from "../../../../shared/files/lineage.ts";
+import { foldersOf } from "../../../../shared/base/paths.ts";
 import { CatalogFilter } from "../../../../shared/names/catalog_filter.ts";
 import { fc } from "../../../property.ts";
 

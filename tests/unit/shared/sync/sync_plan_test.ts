@@ -7,10 +7,10 @@ import { missingDisks } from "../../../../shared/sync/inner_disks.ts";
 import {
   bare,
   foldersAbove,
-  foldersAround,
+  foldersAboveAll,
   isFolder,
-  topOf,
-} from "../../../../shared/sync/sides.ts";
+  outermostIn,
+} from "../../../../shared/base/paths.ts";
 import { planRound } from "../../../../shared/sync/sync_plan.ts";
 
 const names = ["a", "A", "a/", "a/b", "a/B", "A/b", "a/b/", "a/b/c", "d", "e"];
@@ -28,7 +28,7 @@ function filesOf(texts: readonly (readonly [string, string])[], ctime = 0) {
 
 /** What a disk can hold of these names, with all their folders. */
 function onDisk(texts: readonly (readonly [string, string])[]) {
-  const folders = foldersAround(texts.map(([name]) => isFolder(name) ? `${name}x` : name));
+  const folders = foldersAboveAll(texts.map(([name]) => isFolder(name) ? `${name}x` : name));
   const files = texts.filter(([name]) => !folders.has(`${bare(name)}/`));
   return filesOf([...files, ...[...folders].map((name) => [name, ""] as const)], 1);
 }
@@ -42,7 +42,7 @@ Deno.test("planRound() gives up only common content, and touches no held name", 
     const { steps } = planRound({ here, there, common, held, cids, ignoresCase: () => given[4] });
     const touched = steps.flatMap(({ name, from }) => from === undefined ? [name] : [name, from]);
     assert.equal(new Set(touched).size, touched.length);
-    assert.deepEqual(touched.filter((name) => topOf(name, held) !== undefined), []);
+    assert.deepEqual(touched.filter((name) => outermostIn(name, held) !== undefined), []);
     for (const { deed, name, from = name } of steps.filter(({ name }) => !isFolder(name))) {
       const losing = ["pull", "delete here", "move here"].includes(deed) ? here : there;
       if (/^(pu|delete|move)/.test(deed) && losing.has(from)) {

@@ -4,6 +4,7 @@
 import * as v from "valibot";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
+import { overlaps } from "../../../../shared/base/paths.ts";
 import {
   type Form as StorageForm,
   formText,
@@ -184,7 +185,7 @@ export function PoliciesPart({ view }: { readonly view: PoliciesView }) {
 }
 
 function hasLocks(folder: string, { locked }: Pick<PoliciesView, "locked">): boolean {
-  return locked.some((bucket) => folder.startsWith(bucket) || bucket.startsWith(folder));
+  return locked.some((bucket) => overlaps(folder, bucket));
 }
 
 function Row({ policy, hasLocks }: { readonly policy: Policy; readonly hasLocks: boolean }) {
