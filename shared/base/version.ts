@@ -18,7 +18,7 @@ export const protocolOldest = 9;
 /** The feature of files that are stored as shards. With it, members get points (points.ts). */
 export const erasureFeature = "erasure";
 
-/** Without this feature, a node of 0.10.0 neither audits roster changes nor reports authors. */
+/** The feature of users, groups and their permissions. */
 export const accountsFeature = "accounts";
 
 /** The feature of a roster that says how many nodes vote on a name (voters.ts). */
@@ -33,30 +33,17 @@ export const revocationFeature = "revocation";
 /** The feature of placement rule 2, which keeps a block's three copies from sharing a zone. */
 export const secondZoneFeature = "second-zone";
 
-/**
- * The feature of keys and public access that a deletion pauses. A node of 0.10.0 would honor such a
- * key, and it serves the links of deleted files.
- */
+/** The feature of access that the deletion of its folder pauses. */
 export const deletionPausesFeature = "deletion-pauses";
 
-/**
- * The feature of permissions that hide earlier versions, and of deleted files whose names are in
- * use again. A node of 0.10.0 would show both to every reader of the name.
- */
+/** The feature of permissions that hide earlier versions, and of displaced files. */
 export const privatePastFeature = "private-past";
 
-/** The feature of records with checksums. A node of 0.10.0 would change a row and keep its sum. */
+/** The feature of records with checksums. */
 export const checksumsFeature = "checksums";
 
-/** The feature of the maintenance time. A node of 0.10.0 expires tombstones at 03:00 UTC. */
-export const maintenanceTimeFeature = "maintenance-time";
-
-/**
- * Abilities that a node without them would damage or ignore, such as rights that it does not check.
- * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
- * A name that was released stays here for ever, because rosters and data folders record it.
- */
-export const knownFeatures: readonly string[] = [
+/** The features that `oldestPeerVersion` has, and therefore every node that may join. */
+export const oldestPeerFeatures: readonly string[] = [
   "versions",
   "secrets",
   accountsFeature,
@@ -77,7 +64,16 @@ export const knownFeatures: readonly string[] = [
   deletionPausesFeature,
   privatePastFeature,
   checksumsFeature,
-  maintenanceTimeFeature,
+  "maintenance-time",
+];
+
+/**
+ * Abilities that a node without them would damage or ignore, such as rights that it does not check.
+ * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
+ * A name that was released stays here for ever, because rosters and data folders record it.
+ */
+export const knownFeatures: readonly string[] = [
+  ...oldestPeerFeatures,
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

@@ -1,8 +1,6 @@
 // A deleted file stays in the trash when another file takes its name. It is then "displaced": its
 // versions stay in the name's record, marked with its ID. They are not versions of the new file, so
 // they do not move with it. A restore gives the file its ID and its versions back.
-//
-// The marks need a pool feature, because a node of 0.10.0 would move such versions along.
 
 import { sha256Text, toHex } from "../base/hash.ts";
 import type { Cid } from "../base/ids.ts";
@@ -44,16 +42,12 @@ export function idOfTrace(name: string, { cid, replacedAt }: ExpiringVersion): s
 export function withDisplacedFiles(
   before: FileEntry,
   after: FileEntry,
-  { name, provenance, mayMark }: {
-    readonly name: string;
-    readonly provenance: Provenance;
-    readonly mayMark: boolean;
-  },
+  { name, provenance }: { readonly name: string; readonly provenance: Provenance },
 ): FileEntry {
   const { current } = after;
   if (current === undefined || before.expiring.length === 0) return after;
   const takesName = before.current === undefined && current.fileId !== before.gone?.fileId;
-  const marked = takesName && mayMark ? markedAsDisplaced(before, name) : before.expiring;
+  const marked = takesName ? markedAsDisplaced(before, name) : before.expiring;
   // An upload of a file's last content brings it back too. All empty files have the same content.
   const [returned] =
     displacedFiles(marked).find((versions) =>

@@ -16,7 +16,7 @@ import {
   settingsFolder,
   valueHeader,
 } from "../names/own_names.ts";
-import { decodeCurrent, decodeEntry } from "./file_entry.ts";
+import { decodeCurrent, decodeEntry, type FileEntry } from "./file_entry.ts";
 import type { FileLabels } from "./file_record.ts";
 
 /** Inside a JSON string, the quotes would be escaped, so this matches only a field's name. */
@@ -26,12 +26,16 @@ const pauseField = /[{,]"paused(Folders|Public)":/;
 export function featuresOfRecord(key: RecordKey, { body }: Pick<Value, "body">): readonly string[] {
   if (key.kind !== "file") return [];
   const headers = isOwnName(key.name) ? decodeCurrent(body)?.headers : undefined;
-  const isMarked = decodeEntry({ body }).expiring.some((one) => one.audience ?? one.displacedId);
   return [
     ...featuresOfOwnRecord(key.name, headers),
     ...namesCode(body) ? [erasureFeature] : [],
-    ...isMarked ? [privatePastFeature] : [],
+    ...hasPrivatePast(decodeEntry({ body })) ? [privatePastFeature] : [],
   ];
+}
+
+/** Whether a record has a displaced file, or a version with an audience. */
+export function hasPrivatePast({ expiring }: FileEntry): boolean {
+  return expiring.some((one) => one.audience ?? one.displacedId);
 }
 
 /** Whether any version of a file is stored as shards. */

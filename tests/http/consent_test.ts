@@ -48,18 +48,6 @@ Deno.test("a limit that would delete existing data needs consent, and changes no
     });
   }));
 
-Deno.test("a command asks before it sends a limit to a pool that would not warn", () => {
-  const changes: string[] = [];
-  return withVerbs(async ({ run }) => {
-    await assert.rejects(run("bucket", "team", "--trash", "0"), /cannot tell.*with --force$/);
-    await assert.rejects(run("user", "set", "anna", "--quota", "1kB"), /with --force$/);
-    assert.deepEqual(changes, []);
-  }, ({ method, url }) => {
-    if (method !== "GET") changes.push(url);
-    return Promise.resolve(Response.json({ version: "0.10.0" }));
-  });
-});
-
 Deno.test("a purge keeps the files that were deleted after `until`", () =>
   withOffice(async ({ order }) => {
     await order("DELETE /api/files/team/offers/a.txt");

@@ -6,7 +6,6 @@ import { madeKeys } from "../../server/engine/access/auth/access_keys.ts";
 import { chosenKeys } from "../../server/engine/access/auth/stored_keys.ts";
 import { keyUseRecords } from "../../server/engine/access/people/account_records.ts";
 import { expireIn } from "../../server/engine/upkeep/lifecycle/expiry.ts";
-import { SkyringError } from "../../shared/base/errors.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
 import { moment, move, put, restore, share } from "./past_steps.ts";
@@ -288,33 +287,6 @@ officeTest(
   },
 );
 
-officeTest(
-  "beside an old node, a deletion reports no pause that it cannot make",
-  async (office) => {
-    const { admin, order, ports: { own } } = office;
-    const readers = await openSite(office);
-    const refusal = new SkyringError("conflict", "Cannot enable", { data: { upgrade: ["attic"] } });
-    const prototype = Object.getPrototypeOf(own);
-    const { useFeature, isFeatureKnown } = prototype;
-    prototype.isFeatureKnown = () => false;
-    prototype.useFeature = (name) =>
-      name === "deletion-pauses" ? Promise.reject(refusal) : undefined;
-    try {
-      const { status, text } = await admin("DELETE /api/folders?name=site");
-      assert.match(`${status} ${text}`, /^409 .*attic.*--keep-access/);
-      assert.deepEqual(await readers("a"), everyone);
-      assert.equal((await order("DELETE /api/folders?name=team")).paused.length, 2);
-      await office.link(admin, { names: ["site/a"] });
-      await withCommandLine(office, async ({ run }) => {
-        assert.match((await run("rm", "site/a")).complaints, /works until all nodes are upgraded/);
-        assert.doesNotMatch((await run("links")).said, /paused/);
-      });
-    } finally {
-      Object.assign(prototype, { useFeature, isFeatureKnown });
-    }
-  },
-);
-
 /** The content that a link serves, or the reason why it does not. */
 async function visit({ stranger }: Office, { url }: { url: string }): Promise<string> {
   const { json, text } = await stranger(`GET ${url}`);
@@ -471,10 +443,10 @@ officeTest(
     assert.match(page.text, /This link is paused/);
     assert.match((await admin("GET /ui/links")).text, /paused: its creator has no access/);
     await order("PATCH /api/users/bob", { suspended: true });
-    assert.deepEqual([await visit(office, file), await paused()], [
-      "paused",
-      [inbox.id, file.id].sort(),
-    ]);
+    assert.deepEqual(
+      [await visit(office, file), await paused()],
+      ["paused", [inbox.id, file.id].sort()],
+    );
     await order("PATCH /api/users/bob", {
       suspended: false,
       grants: [{ folder: "team", access: "write" }],

@@ -51,7 +51,7 @@ export function createFakeVoters(): Voters {
         roster = { ...roster, voters: { count: proposal.count, since: 0 } };
       },
     },
-    features: { use: () => Promise.resolve(), ask: () => true, assertKnown() {} },
+    features: { use: () => Promise.resolve(), ask: () => true },
     netmap: { profileOf: () => undefined, stateOf: () => "alive", nameOf: String },
     clock: systemClock,
   });

@@ -1,12 +1,10 @@
 // What the API has in common with S3: a listing of one level, and a stored media type.
 
 import assert from "node:assert/strict";
-import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { RowCounter } from "../aged/row_counter.ts";
 import { HeadObjectCommand, PutObjectCommand } from "../packages/aws_s3.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { withTeam } from "./team.ts";
-import { testToken } from "./token_fetch.ts";
 
 async function level(ask, query) {
   const names = [];
@@ -148,29 +146,3 @@ Deno.test("a file is served with its stored type by the API, links, WebDAV and S
       }
     }
   }));
-
-Deno.test("a node of 0.10.0 gets a Blob, but no request whose parameter it would ignore", async () => {
-  await withTeam(async ({ endpoint }) => {
-    const old = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
-      const { url, method, headers, body } = request;
-      const sent = await fetch(endpoint + new URL(url).pathname, { method, headers, body });
-      const response = new Response(sent.body, sent);
-      response.headers.set("skyring-version", "0.10.0");
-      return response;
-    });
-    try {
-      const { files } = new SkyringClient(`http://127.0.0.1:${old.addr.port}`, {
-        token: testToken,
-      });
-      await files.put("a", new Blob(["a"], { type: "image/png" }));
-      const tooOld = { code: "node_too_old" };
-      await assert.rejects(Array.fromAsync(files.entries()), tooOld);
-      for (const content of ["b", new Uint8Array(2 ** 21)]) {
-        await assert.rejects(files.put("b", content, { type: "a/b", partBytes: 2 ** 20 }), tooOld);
-      }
-      assert.deepEqual((await Array.fromAsync(files.list())).map(({ name }) => name), ["a"]);
-    } finally {
-      await old.shutdown();
-    }
-  });
-});

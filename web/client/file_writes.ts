@@ -64,7 +64,7 @@ export interface PutOptions extends WriteOptions {
 }
 
 /** What one write sends, besides its options. */
-export interface Write extends Pick<PutOptions, "beforeCommit">, Pick<Ask, "needs"> {
+export interface Write extends Pick<PutOptions, "beforeCommit"> {
   readonly query:
     | { readonly "chunk-size": string | undefined; readonly type: string | undefined }
     | Pick<LinkOptions, "formerly" | "like" | "move"> & { readonly from: string };
@@ -90,14 +90,14 @@ export class FileWrites {
     name: string,
     { replicas, need, onlyIf, signal, patienceMs, onWait, mtime, mode, operation, ...unless }:
       WriteOptions,
-    { sent, batched, beforeCommit, needs, ...write }: Write,
+    { sent, batched, beforeCommit, ...write }: Write,
   ): Promise<unknown> {
     const attributes = { mtime: mtime?.toString(), mode: mode?.toString(8) };
     const query = { ...write.query, ...attributes, replicas, need, operation };
     const headers = { ...renameHeaders(unless.unlessRenamed), ...lockHeaders(unless.unlessLocked) };
     if (onlyIf === "absent") headers["if-none-match"] = "*";
     else if (onlyIf !== undefined) headers["if-match"] = `"${onlyIf.cid}"`;
-    const [call, params] = [{ signal, patienceMs, onWait, needs }, { name }];
+    const [call, params] = [{ signal, patienceMs, onWait }, { name }];
     const sendAlone = async (more: Omit<Ask, "json">) => {
       beforeCommit?.();
       const ask = { ...sent && { body: sent.body, onSent: sent.onProgress }, ...call, ...more };

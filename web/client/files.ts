@@ -79,9 +79,6 @@ export type Entry =
   | FileInfo & { readonly kind: "file" }
   | { readonly kind: "folder"; readonly name: string };
 
-const levelNeed = { release: "0.11.0", action: "list one level" } as const;
-const typeNeed = { release: "0.11.0", action: "store a media type" } as const;
-
 /** The files of a pool. All methods throw SkyringError, or the reason of an abort. */
 export class Files {
   readonly #connection: Connection;
@@ -126,11 +123,11 @@ export class Files {
         to: encrypt,
         keyring: await this.#keys(),
       });
-    // A Blob's type would reveal what encryption hides. An older node ignores it.
+    // A Blob's type would reveal what encryption hides.
     const isOpen = encrypt === undefined && this.#nameSecret === undefined;
     const type = options.type ?? (isOpen ? typeOfContent(content) : undefined);
-    const needs = options.type === undefined ? undefined : typeNeed;
-    const bytes = options.batch && !needs && !options.signal && bytesOfPiece(content);
+    const bytes = options.batch && options.type === undefined && !options.signal &&
+      bytesOfPiece(content);
     let batched = bytes && bytes.length <= batchedBytesMax ? bytes : undefined;
     // If the batch fails, the same ciphertext is sent again under the same idempotency key.
     if (batched && encrypt) body = bodyOf(batched = await bytesIn(body.open()));
@@ -139,7 +136,6 @@ export class Files {
       query: { "chunk-size": chunkSize, type },
       sent: { body, onProgress, partBytes, key, usesBase: encrypt === undefined },
       batched,
-      needs,
       beforeCommit: options.beforeCommit,
     });
     const info = await this.#infoOf(answer);
@@ -278,7 +274,7 @@ export class Files {
         copies: copies ? undefined : "0",
       },
     });
-    for await (const page of pagesOf(this.#connection, path, { ...call, needs: levelNeed })) {
+    for await (const page of pagesOf(this.#connection, path, call)) {
       onDoubts?.(doubtsOf(page.headers));
       const entries: Entry[] = [
         ...readShape(texts, page.folders).map((name) => ({ kind: "folder", name } as const)),

@@ -8,18 +8,11 @@ import type {
   folderAnswer,
   folderMoveAnswer,
 } from "../../shared/api/folder_answers.ts";
-import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
-import { parentOf } from "../../shared/base/paths.ts";
-import {
-  attachedWithin,
-  needsPauseFeature,
-  opensFolder,
-} from "../../shared/jobs/folders/attachment.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
 import { callApi } from "./api_call.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
 import { type JobProgress, runAsJob } from "./jobs.ts";
-import type { ReleaseNeed } from "./release_check.ts";
 
 /** A folder, with what is attached to it, below it and above it. */
 export type FolderInfo = Shaped<typeof folderAnswer>;
@@ -84,12 +77,9 @@ export class Folders {
    */
   async delete(
     name: string,
-    { detach, keepAccess, pause = !keepAccess, until, operation, onProgress, ...call }:
-      DeleteFolderOptions = {},
+    { detach, keepAccess, pause, until, operation, onProgress, ...call }: DeleteFolderOptions = {},
   ): Promise<DeletedFolder | undefined> {
     if (this.#hideName) return undefined;
-    const needs = keepAccess || detach ? undefined : await this.#releaseToPause(name, call);
-    // A node of 0.10.0 pauses nothing without `pause`.
     const query = {
       name,
       detach,
@@ -103,8 +93,6 @@ export class Folders {
         callApi(this.#connection, folderApi.deleteFolder, {
           ...call,
           query: { ...query, ...wait },
-          // Any release can report the progress of a job that has started.
-          needs: wait.job === undefined ? needs : undefined,
         }),
       onProgress,
     );
@@ -147,23 +135,6 @@ export class Folders {
   ): Promise<Shaped<typeof folderMoveAnswer>> {
     const query = { folder, at: Math.floor(at) };
     return await callApi(this.#plainConnection(), folderApi.findFolderMove, { ...call, query });
-  }
-
-  /** A node of 0.10.0 would delete a folder, and leave keys, public and top-level access open. */
-  async #releaseToPause(name: string, call: CallOptions): Promise<ReleaseNeed | undefined> {
-    // The deletion itself reports what is wrong with the folder.
-    const info = await undefinedIf(
-      (error) => hasCode(error, "not_found", "forbidden", "bad_name"),
-      this.info(name, call),
-    );
-    const staysOpen = info &&
-      attachedWithin(info.attached, info.name).some((item) =>
-        opensFolder(item) && item.kind !== "own-folder" &&
-        (needsPauseFeature(item) || parentOf(item.folder) === "")
-      );
-    const action =
-      `pause all access to ${name}, so it was not deleted (--keep-access deletes it anyway)`;
-    return staysOpen ? { release: "0.11.0", action } : undefined;
   }
 
   /** The connection, for an operation that needs plain names. */

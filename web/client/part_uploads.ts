@@ -86,7 +86,7 @@ interface PartSending extends CallOptions {
 }
 
 /** One file. `query` and `headers` are those of its single request. */
-export interface LargeUpload extends CallOptions, Pick<Ask, "needs"> {
+export interface LargeUpload extends CallOptions {
   readonly name: string;
   readonly query: Readonly<Record<string, string>>;
   readonly headers: Readonly<Record<string, string>>;
@@ -205,13 +205,12 @@ export class PartUploads {
 
   /** @returns undefined if the node asks for the file in a single request */
   async #begin(upload: LargeUpload): Promise<Begun | undefined> {
-    const { name, body: { size }, partBytes, query, headers, needs, partsPath } = upload;
+    const { name, body: { size }, partBytes, query, headers, partsPath } = upload;
     const key = upload.key ?? toHex(crypto.getRandomValues(new Uint8Array(16)));
     const { signal, patienceMs, onWait } = upload;
     const ask = {
       json: { name, size, partBytes, key },
       headers,
-      needs,
       signal,
       patienceMs,
       onWait,
@@ -365,7 +364,6 @@ export class PartUploads {
     const path = `${begun.path}?${new URLSearchParams(upload.query)}`;
     const request = {
       json: { parts: cids },
-      needs: upload.needs,
       headers: { ...upload.headers, ...newRequestKey() },
       quietMs: completeQuietMs.least + cids.length * completeQuietMs.perPart,
       isRepeatable: true,

@@ -93,7 +93,6 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     catalog,
     spread,
     useFeature,
-    isFeatureKnown: (name) => features.isKnown(name),
   });
   const accounts: Accounts = makeAccounts(options, { catalog, sync, own });
   const pool = createPool({ ...files, ...accessRules(accounts) });

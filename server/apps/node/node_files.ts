@@ -63,7 +63,7 @@ export function makeFiles(options: EngineParts, parts: FileParts) {
     reportPurge: purgeReporter(options, own),
     privatePast: {
       isOn: () => features.isOn(privatePastFeature),
-      enable: () => features.tryToUse(privatePastFeature),
+      enable: () => features.use(privatePastFeature, new AbortController().signal),
     },
     leaseContent: repair.leaseContent,
     measureUnused: repair.measureUnused,

@@ -47,13 +47,12 @@ export function makeCredentials(
 /** The service behind the routes and pages of revocations. */
 export function makeRevocations(parts: RevocationParts): Revocations {
   const { tokens, tokenTalk, credentials, health } = parts;
-  const { self, consensus, keyring, features, netmap, host } = parts.network;
+  const { self, consensus, keyring, netmap, host } = parts.network;
   const ports: RevokePorts = {
     self,
     name: parts.seat.name,
     consensus,
     keyring,
-    features,
     tokens,
     tokenTalk,
     credentials,

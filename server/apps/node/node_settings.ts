@@ -6,7 +6,6 @@ import {
   parseTimeOfDay,
   type TimeOfDay,
 } from "../../../shared/base/maintenance_window.ts";
-import { maintenanceTimeFeature, poolSettingsFeature } from "../../../shared/base/version.ts";
 import {
   automatic,
   isSleepGrace,
@@ -63,8 +62,6 @@ export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolS
         ? readMaintenanceTime(text)
         : { value: readValue(configKeys[flag], { text, origin: "" }, pathPlaces()) ?? automatic },
     async assertAllowed(flag, value) {
-      network.features.assertKnown(poolSettingsFeature);
-      if (flag === "maintenance-time") network.features.assertKnown(maintenanceTimeFeature);
       const graceMs = parts.live.get("grace");
       const isShorter = graceMs !== automatic && (value ?? 0) < graceMs;
       if (!isSleepGrace(flag, value) || isShorter) await assertLocksAllow(parts, flag);

@@ -11,7 +11,5 @@ export async function withAudiences(
 ): Promise<readonly ExpiringVersion[]> {
   if (versions.length === 0 || ports.compareReaders === undefined) return versions;
   const { audienceOf } = await ports.compareReaders({ ...move, now: ports.now() });
-  const moved = versions.map((version) => ({ ...version, audience: audienceOf(version) }));
-  const isNeeded = moved.some(({ audience }) => audience !== undefined);
-  return isNeeded && await ports.privatePast?.enable() !== false ? moved : versions;
+  return versions.map((version) => ({ ...version, audience: audienceOf(version) }));
 }

@@ -482,11 +482,6 @@ async function decideName(
   const { rename, restoresLabels, origin } = source ?? {};
   const move = { from: origin?.other ?? name, to: name };
   const brought = await withAudiences(ports, source?.brought ?? [], move);
-  const { current, expiring } = entryOf(ports, name);
-  // The write may displace a deleted file, unless it brings that file back.
-  if (!current && expiring.length > 0 && expiring[0]?.cid !== content.cid) {
-    await ports.privatePast?.enable();
-  }
   const provenance: Provenance = source?.provenance ?? { kind: "new" };
   const recheck = await options.finalCheck?.(name);
   const predecessors = prefetched ?? await predecessorsOf(ports, name);

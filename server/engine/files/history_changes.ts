@@ -32,6 +32,7 @@ import {
 import { assertHistory } from "../../../shared/files/history_invariants.ts";
 import { withLinkedVersions } from "../../../shared/files/linked_versions.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
+import { hasPrivatePast } from "../../../shared/files/record_features.ts";
 import { withTimeline } from "../../../shared/files/timeline_changes.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import { blocksOf } from "../blocks/dag_blocks.ts";
@@ -72,6 +73,9 @@ class ClosedPage extends Error {
 
 /** Ends an edit of a record that is part of an unsettled rename. */
 class Unsettled extends Error {}
+
+/** Ends an edit whose result needs the feature `private-past`, which is not enabled yet. */
+class FeatureOff extends Error {}
 
 /** The histories of a pool's names. Methods throw as those of Pool. */
 export class Histories {
@@ -131,14 +135,14 @@ export class Histories {
       const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
       const context = { ...time, name, cause: why };
       const identified = withFileId(before, kept, { ...context, provenance, lineage, newId });
-      const mayMark = this.#ports.privatePast?.isOn() ?? true;
-      const marked = withDisplacedFiles(before, identified, { name, provenance, mayMark });
+      const marked = withDisplacedFiles(before, identified, { name, provenance });
       const keepsTime = options.keepsTime === true;
       const dated = withTimeline(before, marked, { ...context, keepsTime });
       const result = withLinkedVersions(dated, { name, lookUp: this.#ports.linkedUntil });
       assertHistory(before, result, provenance);
       return result;
     };
+    const { privatePast } = this.#ports;
     let settled: string | undefined;
     for (let seen = noEntry;;) {
       try {
@@ -156,13 +160,21 @@ export class Histories {
               seen = upgradeEntry(withDerivedId(name, seen), { name, lineage, isForWrite: true });
             }
             const next = edit(seen, open);
-            return next && encodeEntry(finish(seen, next, stampMs));
+            const result = next && finish(seen, next, stampMs);
+            if (result && hasPrivatePast(result) && privatePast?.isOn() === false) {
+              throw new FeatureOff();
+            }
+            return result && encodeEntry(result);
           },
         });
       } catch (error) {
         if (error instanceof Unsettled) {
           await underName(name, this.renames.settle(name, seen));
           settled = seen.receipt?.id;
+          continue;
+        }
+        if (error instanceof FeatureOff) {
+          await privatePast?.enable();
           continue;
         }
         if (!(error instanceof ClosedPage)) throw error;

@@ -50,8 +50,8 @@ export interface PoolPorts extends PullPorts, ChangePorts {
   /** The feature that versions need for an audience or a displaced ID. If absent, it is on. */
   readonly privatePast?: {
     isOn(): boolean;
-    /** Switches it on, unless a node lacks it or too few respond. @returns whether it is on */
-    enable(): Promise<boolean>;
+    /** @throws {SkyringError} as Features.use() */
+    enable(): Promise<void>;
   };
   /** Looks up when the last share link to a file version expires. Absent if links are unused. */
   readonly linkedUntil?: LinkedUntil;

@@ -124,10 +124,8 @@ export class TrashMoves {
       const hasLastFile = moved.some(({ cid }) => cid === source.gone?.cid);
       const operation = hasLastFile ? source.timeline?.[0]?.operation : undefined;
       const versions = await withAudiences(this.#ports, moved, paths);
-      const mayMark = this.#ports.privatePast?.isOn() ?? true;
       await histories.change(to, {
-        edit: (target) =>
-          withMovedVersions(target, { source, versions, move, mayMark, now: now() }),
+        edit: (target) => withMovedVersions(target, { source, versions, move, now: now() }),
         cause: () => ({ isRoutine: true, operation }),
       });
       // A link must move with its deleted file, so that it works again after a restore.

@@ -42,9 +42,7 @@ export function mergedVersions(
 /** Adds trashed versions from a renamed folder to `target`, the record at their new path. */
 export function withMovedVersions(
   target: FileEntry,
-  { source, versions, move, now, mayMark }: {
-    /** Whether a file may be marked as displaced, if another one has its new name. */
-    readonly mayMark: boolean;
+  { source, versions, move, now }: {
     readonly source: FileEntry;
     readonly versions: readonly ExpiringVersion[];
     readonly move: FolderMove;
@@ -59,7 +57,7 @@ export function withMovedVersions(
   const marked = versions.map((version) => {
     // A repeated step finds the versions that its first attempt has brought.
     const listed = target.expiring.find(({ cid }) => cid === version.cid);
-    const fileId = listed ? listed.displacedId : isTaken && mayMark && source.gone?.fileId;
+    const fileId = listed ? listed.displacedId : isTaken && source.gone?.fileId;
     return { ...version, displacedId: version.displacedId ?? (fileId || undefined) };
   });
   const moved = arrivingVersions(target, marked, { fate: "deleted", at: move.movedAt + 1 });

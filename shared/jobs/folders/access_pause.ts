@@ -25,15 +25,10 @@ export function isActive(item: Attachment): boolean {
  * key and permission that the caller needs to undo the deletion. If that is a group's permission,
  * it is paused for the other members.
  * @param user the caller without the limits of their key
- * @param honorsKeptFor false while a node would pause a group's permission for the caller too
  */
 export function pausedByDeletion(
   items: readonly Attachment[],
-  { caller, user, honorsKeptFor }: {
-    readonly caller: Caller;
-    readonly user: Caller;
-    readonly honorsKeptFor: boolean;
-  },
+  { caller, user }: { readonly caller: Caller; readonly user: Caller },
 ): PausableAttachment[] {
   const isOwnership = ({ kind, isInherited }: Attachment) => kind === "own-folder" || isInherited;
   const letsUserWrite = (item: Attachment): boolean =>
@@ -50,7 +45,7 @@ export function pausedByDeletion(
   return items.flatMap((item) => {
     if (!opensFolder(item) || isOwnership(item) || !may(caller, "delete", item.folder)) return [];
     if (!isNeeded(item)) return item;
-    return item.kind === "group-right" && honorsKeptFor ? { ...item, keptFor: user.id } : [];
+    return item.kind === "group-right" ? { ...item, keptFor: user.id } : [];
   });
 }
 

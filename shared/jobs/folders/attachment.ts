@@ -78,11 +78,6 @@ export function isKey(item: { readonly kind: string }): boolean {
   return item.kind === "user-key" || isAccessKey(item);
 }
 
-/** Whether it is access that a node of 0.10.0 can neither pause nor resume. */
-export function needsPauseFeature(item: { readonly kind: string }): boolean {
-  return item.kind === "setting" || isKey(item);
-}
-
 /** Whether it belongs to a bucket, which exists without files and which only admins change. */
 export function isOfBucket(item: Attachment): boolean {
   return item.kind === "setting" || isAccessKey(item);

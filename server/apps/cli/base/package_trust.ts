@@ -40,7 +40,7 @@ export async function savePackageKey(
     readonly warn: (text: string) => void;
   },
 ): Promise<void> {
-  // A node of 0.10.0 has no key. `update` explains what to do without one.
+  // The login works without the key, and `update` explains what to do if it is missing.
   const answer = await undefinedIf(
     isSkyringError,
     callApi(client, pageApi.describePackage, { patienceMs: 0, quietMs: keyMsMax }),
@@ -59,8 +59,7 @@ export async function fetchOffer(
   { client, addresses }: Pick<Command, "client" | "addresses">,
 ): Promise<PackageOffer> {
   const nonce = randomBytes(16).toString("hex");
-  const needs = { release: "0.11.0", action: "update" };
-  const asked = { query: { nonce }, needs, mayBeSlow: true };
+  const asked = { query: { nonce }, mayBeSlow: true };
   const { version, archive } = await callApi(client, pageApi.describePackage, asked);
   if (archive === undefined) throw refusal("the node described no package");
   // One forged response over HTTP can make the client learn the HTTPS address of a stranger.

@@ -72,13 +72,13 @@ async function bucket(command: Command<BucketFlags>): Promise<void> {
     return terminal.report(`deleted bucket ${name}`, { deleted: name });
   }
   const endpoint = flags.has("create") ? bucketApi.putBucket : bucketApi.changeBucket;
-  const send = ({ force, ...call }: Consent) => {
+  const send = ({ force }: Consent) => {
     const query = { ...formerAccessOf(command), force };
-    return callApi(client, endpoint, { ...call, params, query, json: change })
+    return callApi(client, endpoint, { params, query, json: change })
       .catch((error) => Promise.reject(withFormerAccessFlag(error)));
   };
   const view = isChange
-    ? await withConsent(command, send, change)
+    ? await withConsent(command, send)
     : await callApi(client, bucketApi.getBucket, { params });
   terminal.table(
     [["bucket", view.name], ["size", formatSize(view.used)], ...settingRows(view)],

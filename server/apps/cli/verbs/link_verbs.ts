@@ -4,7 +4,6 @@
 import { folderApi } from "../../../../shared/api/endpoints/folder_endpoints.ts";
 import { linkApi } from "../../../../shared/api/endpoints/link_endpoints.ts";
 import { sharingApi } from "../../../../shared/api/endpoints/sharing_endpoints.ts";
-import { loginAnswer } from "../../../../shared/api/node_answers.ts";
 import { encodeName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import {
@@ -15,7 +14,6 @@ import {
   sizeAdvice,
 } from "../../../../shared/base/units.ts";
 import { crowdFileBytesMin } from "../../../../shared/base/crowd_limits.ts";
-import { checkAnswer } from "../../../../web/client/answer_shape.ts";
 import { callApi, requestFor } from "../../../../web/client/api_call.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
@@ -98,14 +96,10 @@ async function share(command: Command<ShareFlags>): Promise<void> {
   if (crowd && flags.has("upload")) throw misuse("Cannot use --crowd together with --upload");
   const password = newPassword(command, "Password for the link");
   const json = { names, ...live, password, crowd, expires: await client.now() + ms };
-  // A node of 0.10.0 reports the CID only under the route's other name, which takes no options.
-  const isPlain = live === undefined && password === undefined && !crowd;
-  const request = requestFor(isPlain ? linkApi.createShare : linkApi.createLink, { json });
-  const answer = await client.json(...request).catch(async (error) => {
+  const answer = await callApi(client, linkApi.createLink, { json }).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
-  // Its response there also lacks most fields of a link.
-  const link = sharedLinkIn(checkAnswer(loginAnswer, answer), command);
+  const link = sharedLinkIn(answer, command);
   remarkOnExpiry(terminal, { asked: json.expires, got: answer.expires });
   if (crowd && live === undefined && Number(answer.bytes) < crowdFileBytesMin) {
     terminal.remark("--crowd has no effect here: files below 4 MiB are always downloaded directly");

@@ -251,7 +251,7 @@ async function reportLinks({ client, terminal }: Command, names: readonly string
     if (isFileDeleted) terminal.warn(`paused until the file is restored: ${link}`);
     else if (files === 1 && !lacksAccess) {
       terminal.warn(
-        `${link} works until all nodes are upgraded; to revoke it, run links end ${id}`,
+        `${link} still works; to revoke it, run links end ${id}`,
       );
     }
   }

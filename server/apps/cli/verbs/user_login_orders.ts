@@ -13,7 +13,7 @@ import {
 } from "../../../../shared/access/people/login_policy.ts";
 import { loginPolicyText } from "../../../../shared/words/people_words.ts";
 import { callApi, requestFor, type ResultOf } from "../../../../web/client/api_call.ts";
-import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import { misuse } from "../../../command/cli_failure.ts";
 import { type Command, sharedLinkIn } from "../../../command/command.ts";
 import { accessToHome } from "../../../command/folder_reports.ts";
 import { newPassword } from "../base/new_password.ts";
@@ -54,12 +54,7 @@ async function invite(command: Command<UserFlags>, [name = ""]: readonly string[
         "again with --revoke-sessions --revoke-keys",
     );
   }
-  if (!revokeSessions || !revokeKeys) return;
-  if (answer.revokedLinks === undefined) {
-    const text = `Cannot revoke the links and single sign-on of ${name}: this node runs 0.10.0; ` +
-      "run the command again on an upgraded node";
-    throw new CliFailure(exitCodes.failed, text);
-  }
+  if (answer.revokedLinks === undefined) return;
   terminal.remark(`revoked ${counted(answer.revokedLinks, "link")} of ${name}`);
   if (sso) terminal.remark(`unlinked the single sign-on account of ${name}`);
   for (const item of attached.filter(({ folder }) => folder !== "").filter(isRight)) {

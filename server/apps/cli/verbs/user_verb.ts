@@ -102,10 +102,9 @@ async function add(command: Command<UserFlags>, [name = ""]: readonly string[]):
     ...formerAccessOf(command),
     ...quota,
   } as const;
-  const send = ({ force, ...call }: Consent) =>
-    callApi(client, userApi.createUser, { ...call, query: { force }, json });
-  // Only a folder that the user takes over can have data.
-  const user = await withConsent(command, send, json.takesFolder ? quota : {}).catch((error) => {
+  const send = ({ force }: Consent) =>
+    callApi(client, userApi.createUser, { query: { force }, json });
+  const user = await withConsent(command, send).catch((error) => {
     if (error?.data?.folder === undefined) throw withFormerAccessFlag(error);
     throw new CliFailure(exitCodes.failed, `${error.message} with --take-folder`);
   });
@@ -155,9 +154,9 @@ async function set(command: Command<UserFlags>, [name = ""]: readonly string[]):
       "Nothing to change: give --name, --role, --quota, --seed, --second-factor or --password",
     );
   }
-  const send = ({ force, ...call }: Consent) =>
-    callApi(client, userApi.changeUser, { ...call, params: { name }, query: { force }, json });
-  const change = async () => print(command, await withConsent(command, send, json));
+  const send = ({ force }: Consent) =>
+    callApi(client, userApi.changeUser, { params: { name }, query: { force }, json });
+  const change = async () => print(command, await withConsent(command, send));
   await (role === "member"
     ? namingEndedKeys(command, { user: name, isDemotion: true, end: change })
     : change());

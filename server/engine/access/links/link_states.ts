@@ -2,7 +2,6 @@
 
 import { hasCode, isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { asCid } from "../../../../shared/base/ids.ts";
-import { deletionPausesFeature } from "../../../../shared/base/version.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { SoughtContent } from "./kept_contents.ts";
 import { linkLists, type LinkPorts, type LinkRecord, makerOfLink } from "./link_records.ts";
@@ -50,7 +49,7 @@ async function stateOf(ports: LinkPorts, link: Link): Promise<LinkState | undefi
 }
 
 async function stateOfFiles(
-  { findContents, own }: LinkPorts,
+  { findContents }: LinkPorts,
   sought: readonly SoughtContent[],
 ): Promise<LinkState | undefined> {
   // Nearly always, the first file shows that the link works.
@@ -59,9 +58,7 @@ async function stateOfFiles(
   }
   if (!sought.some(({ name, mayRead }) => mayRead(name))) return { lacksAccess: true };
   const inTrash = sought.map((one) => ({ ...one, includesDeleted: true }));
-  if ((await findContents(inTrash)).size === 0) return undefined;
-  // A node of 0.10.0 serves the files from the trash.
-  return own.isFeatureKnown(deletionPausesFeature) ? { isFileDeleted: true } : {};
+  return (await findContents(inTrash)).size === 0 ? undefined : { isFileDeleted: true };
 }
 
 function unknownIfNotReady(error: unknown): LinkState {

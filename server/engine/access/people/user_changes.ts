@@ -1,7 +1,7 @@
 // What all changes of accounts share: who may order them, and how a user's record is changed.
 
 import type { UserChange } from "../../../../shared/api/people_answers.ts";
-import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   accountNameFor,
   accountNameRule,
@@ -139,14 +139,14 @@ export function ownGroups({ groups, sso }: StoredUser): string[] {
 
 /**
  * Returns the time for the permissions that `changes` give. It is later than every deletion that
- * any node has confirmed. During an upgrade, only the upgraded nodes apply it.
+ * any node has confirmed.
  */
 export async function timeOfGrants(
   { own, pool }: PeoplePorts,
   changes: readonly GrantChange[] = [],
 ): Promise<number | undefined> {
   if (changes.every(({ access }) => access === "none")) return undefined;
-  await undefinedIf("conflict", own.useFeature(privatePastFeature));
+  await own.useFeature(privatePastFeature);
   await pool.find([]);
   return own.clock.tick();
 }

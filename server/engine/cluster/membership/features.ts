@@ -3,8 +3,9 @@
 // release. Afterwards older programs are not admitted (shared/peer/speech.ts), and refuse the data
 // folder (server/platform/disk/feature_marks.ts).
 
-import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import { operationDeadlineMs } from "../../../../shared/base/limits.ts";
+import { oldestPeerFeatures } from "../../../../shared/base/version.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
@@ -67,34 +68,13 @@ export class Features {
     }
   }
 
-  /** As use(), for work that can do without the feature. @returns whether it is on */
-  async tryToUse(name: string): Promise<boolean> {
-    const isWanted = !this.isOn(name) && this.#refusal(name) === undefined;
-    if (isWanted) await undefinedIf(isRefusal, this.use(name, new AbortController().signal));
-    return this.isOn(name);
-  }
-
-  /** Checks that all members except `ignored` support a feature. @throws {SkyringError} as use() */
-  assertKnownWithout(name: string, ignored: readonly string[]): void {
-    const refusal = this.isOn(name) ? undefined : this.#refusal(name, ignored);
-    if (refusal !== undefined) throw refusal;
-  }
-
-  /** For a dry run. @throws {SkyringError} as use() does when a member lacks the feature */
-  assertKnown(name: string): void {
-    const refusal = this.isOn(name) || this.#awaitsProfile() ? undefined : this.#refusal(name);
-    if (refusal !== undefined) throw refusal;
-  }
-
-  /** Whether every member supports a feature, even if it is not on. */
-  isKnown(name: string): boolean {
-    return this.isOn(name) || this.#refusal(name) === undefined;
-  }
-
-  /** Whether a feature is on. If not, it asks for it, without waiting. */
+  /**
+   * Whether a feature is on. If not, it asks for it without waiting, but only once every member has
+   * shown that it supports it. So starting a node beside much older ones enables nothing.
+   */
   ask(name: string): boolean {
     if (this.isOn(name)) return true;
-    this.#propose(name);
+    if (this.#lacking(name).length === 0) this.#propose(name);
     return false;
   }
 
@@ -119,17 +99,20 @@ export class Features {
     return refusal;
   }
 
-  #refusal(name: string, ignored: readonly string[] = []): SkyringError | undefined {
+  #lacking(name: string): ReturnType<FeaturePorts["members"]> {
+    return this.#ports.members().filter(({ features }) => !features?.includes(name));
+  }
+
+  #refusal(name: string): SkyringError | undefined {
     const { consensus, members } = this.#ports;
     const roster = consensus.roster();
-    const rows = new Map(members().map((row) => [row.id, row]));
+    const rows = new Set(members().map(({ id }) => id));
     if (roster === undefined || !roster.members.every(({ id }) => rows.has(id))) {
       const text = `Cannot enable ${name}: this node has not joined yet`;
       return new SkyringError("not_ready", text, { retriable: true });
     }
-    const lacking = [...rows.values()].filter(({ id, features }) =>
-      !ignored.includes(id) && !features?.includes(name)
-    );
+    // A node without such a feature cannot join anyway, so a stopped one need not be heard from.
+    const lacking = oldestPeerFeatures.includes(name) ? [] : this.#lacking(name);
     if (lacking.length === 0) return undefined;
     const named = lacking.map((row) =>
       `${row.name} (${row.version === "" ? "version unknown" : row.version})`

@@ -24,7 +24,7 @@ import type { Netmap } from "./netmap.ts";
 
 export interface VoterPorts {
   readonly consensus: Pick<ConsensusDriver, "roster" | "propose" | "history">;
-  readonly features: Pick<Features, "use" | "ask" | "assertKnown">;
+  readonly features: Pick<Features, "use" | "ask">;
   readonly netmap: Pick<Netmap, "profileOf" | "stateOf" | "nameOf">;
   readonly clock: Clock;
 }
@@ -35,7 +35,7 @@ export interface Voters {
   state(): VotersState;
   /**
    * Resolves when the roster has the change, which is before the new voters have their names.
-   * @throws {SkyringError} conflict: too few nodes run, or one of an older release; not_ready,
+   * @throws {SkyringError} conflict: too few nodes run; not_ready,
    * outcome_unknown; the signal's reason
    */
   change(
@@ -62,10 +62,7 @@ export function createVoters(ports: VoterPorts): Voters & { follow(): void } {
         throw new SkyringError("conflict", `Cannot have ${count} voters: ${why}`);
       }
       const plan = votersPlanOf(roster, count);
-      if (dryRun) {
-        features.assertKnown(votersFeature);
-        return plan;
-      }
+      if (dryRun) return plan;
       await features.use(votersFeature, signal);
       const deadlineAt = clock.now() + operationDeadlineMs;
       while (present().voters?.count !== count) {

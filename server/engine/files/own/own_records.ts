@@ -88,7 +88,6 @@ export interface OwnPorts {
   /** Gives the record of a name to the catalogs of the other members. */
   readonly spread?: (name: string) => Promise<void>;
   readonly useFeature?: (name: string, signal: AbortSignal) => Promise<void>;
-  readonly isFeatureKnown?: (name: string) => boolean;
 }
 
 /** All methods throw as those of Pool, and `corrupt` when a value does not have its shape. */
@@ -275,11 +274,6 @@ export class OwnRecords {
   /** Switches on a feature that a value is about to need. @throws as change() */
   async useFeature(name: string): Promise<void> {
     await this.#ports.useFeature?.(name, new AbortController().signal);
-  }
-
-  /** Whether every node of the pool supports a feature. */
-  isFeatureKnown(name: string): boolean {
-    return this.#ports.isFeatureKnown?.(name) ?? true;
   }
 
   /** Changes a record as change() does. @returns false when there is none */

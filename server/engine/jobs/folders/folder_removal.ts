@@ -28,7 +28,7 @@ import { auditWords, releaseAccess, releaseSettings } from "./attachment_changes
 import { type FolderPorts, pausedAttachments, revocableAttachments } from "./attachments.ts";
 import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
 import { otherNamesOf } from "./rename_records.ts";
-import { findPausable, pauseAccess, preparePause } from "./paused_access.ts";
+import { findPausable, pauseAccess } from "./paused_access.ts";
 import { isActive } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** What to put into the trash. */
@@ -212,15 +212,10 @@ async function assertEmpty({ caller, pool }: FolderPorts, folder: string): Promi
   }
 }
 
-/** Refuses, before anything is deleted, if the pool cannot pause what the deletion would leave. */
+/** The access that the deletion will pause. */
 async function planPause(ports: FolderPorts, chosen: Detachment): Promise<Attachment[]> {
   const revokes = (item: Attachment) => isAmong(chosen.items, item);
-  const { pausable } = await findPausable(ports, { ...chosen, revokes });
-  await preparePause(ports, pausable, {
-    refusal: `Cannot delete ${chosen.folder}`,
-    otherwise: "use `rm -r` with --keep-access or --detach",
-  });
-  return pausable;
+  return (await findPausable(ports, { ...chosen, revokes })).pausable;
 }
 
 async function planDetachment(

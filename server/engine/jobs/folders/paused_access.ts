@@ -3,9 +3,8 @@
 
 import type { Pause } from "../../../../shared/access/people/pause_records.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
-import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { deletionPausesFeature } from "../../../../shared/base/version.ts";
-import { listed } from "../../../../shared/base/words.ts";
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import {
@@ -23,7 +22,6 @@ import {
   isKey,
   isRight,
   mayEnd,
-  needsPauseFeature,
   opensFolder,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import { linkRecords } from "../../access/links/link_records.ts";
@@ -53,41 +51,20 @@ export async function findPausable(
   ports: FolderPorts,
   { folder, wasMissing, revokes }: FolderDeletion,
 ): Promise<{ readonly attached: Attachment[]; readonly pausable: PausableAttachment[] }> {
-  const { caller, accounts, own } = ports;
+  const { caller, accounts } = ports;
   if (!wasMissing && may(caller, "delete", folder)) await recordUsedKeys(ports, folder);
   const attached = attachedWithin(await attachmentsOf(ports, { folder, isSure: true }), folder);
   const user = (await accounts.directory()).users.get(caller.name ?? "")?.caller ?? caller;
   const isForFutureBucket = (item: Attachment) =>
     wasMissing && isAccessKey(item) && parentOf(folder) === "";
-  const honorsKeptFor = own.isFeatureKnown(deletionPausesFeature);
-  const pausable = pausedByDeletion(attached, { caller, user, honorsKeptFor })
+  const pausable = pausedByDeletion(attached, { caller, user })
     .filter((item) => !isForFutureBucket(item) && !revokes?.(item));
   return { attached, pausable };
 }
 
 /**
- * Makes sure that every node will honor the pause of some items.
- * @throws {SkyringError} conflict, which begins with `refusal`, and names the nodes to upgrade
- */
-export async function preparePause(
-  { own }: FolderPorts,
-  items: readonly Attachment[],
-  { refusal, otherwise }: { readonly refusal: string; readonly otherwise: string },
-): Promise<void> {
-  if (!items.some(needsPauseFeature)) return;
-  try {
-    await own.useFeature(deletionPausesFeature);
-  } catch (error) {
-    if (!hasCode(error, "conflict") || !Array.isArray(error.data["upgrade"])) throw error;
-    const text = `${refusal}: its keys and public access can be paused only when every node is ` +
-      `upgraded. Upgrade and start ${listed(error.data["upgrade"])}, or ${otherwise}`;
-    throw new SkyringError("conflict", text, { data: error.data });
-  }
-}
-
-/**
  * Pauses the access to a deleted folder, except on subfolders that still exist.
- * @returns the paused items @throws as preparePause(), after pausing the links and permissions
+ * @returns the paused items
  */
 export async function pauseAccess(
   ports: FolderPorts,
@@ -99,13 +76,6 @@ export async function pauseAccess(
     if (await isAbsent(ports, name)) absent.add(name);
   }
   const items = pausable.filter((item) => absent.has(item.folder));
-  const refusal = `Cannot pause all access to ${deletion.folder}`;
-  try {
-    await preparePause(ports, items, { refusal, otherwise: "revoke them" });
-  } catch (error) {
-    await pauseItems(ports, items.filter((item) => !needsPauseFeature(item)), deletion);
-    throw error;
-  }
   await pauseItems(ports, items, deletion);
   // An item that stays open to the caller is a copy, so it counts as open here.
   const stillOpen = attached.filter((item) => opensFolder(item) && !pausable.includes(item));
@@ -115,7 +85,7 @@ export async function pauseAccess(
   return items;
 }
 
-/** Pauses items in a folder that is being deleted. Call preparePause() first. */
+/** Pauses items in a folder that is being deleted. */
 export async function pauseItems(
   ports: FolderPorts,
   items: readonly PausableAttachment[],
@@ -123,6 +93,7 @@ export async function pauseItems(
 ): Promise<void> {
   if (items.length === 0) return;
   const { own } = ports;
+  await own.useFeature(deletionPausesFeature);
   const at = Math.max(own.clock.cutoff(), await own.facts.lastDeletedAt(folder) ?? 0);
   const depthOf = (item: Attachment): number =>
     item.folder.slice(folder.length).split("/").length - 1;

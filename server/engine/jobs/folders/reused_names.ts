@@ -23,7 +23,7 @@ import { changeSettings } from "../../files/buckets/settings.ts";
 import { auditWords, releaseAccess } from "./attachment_changes.ts";
 import { type FolderPorts, pausedAttachments, revocableAttachments } from "./attachments.ts";
 import { endChosen } from "./folder_removal.ts";
-import { findPausable, pauseItems, preparePause, resumeAccess } from "./paused_access.ts";
+import { findPausable, pauseItems, resumeAccess } from "./paused_access.ts";
 
 /** The deleted buckets for which access keys are left. The id of a record is the bucket's name. */
 export const deletedBuckets = {
@@ -103,7 +103,7 @@ export async function deleteEmptyBucket(
 /**
  * Revokes the permissions, user keys and links on a bucket that is about to be deleted. Its access
  * keys are paused, except the caller's, since programs delete their bucket and create it again.
- * @returns false if the name stays in use @throws as preparePause(), before it changes anything
+ * @returns false if the name stays in use
  */
 export async function releaseBucket(ports: FolderPorts, name: string): Promise<boolean> {
   // The name is still in use: a member's delete leaves their folder, and a user keeps their own.
@@ -114,8 +114,6 @@ export async function releaseBucket(ports: FolderPorts, name: string): Promise<b
   const folder = `${name}/`;
   const keys = (await findPausable(admin, { folder })).pausable
     .filter((item) => isAccessKey(item) && item.id !== ports.caller.keyId);
-  const refusal = `Cannot delete bucket ${name}`;
-  await preparePause(ports, keys, { refusal, otherwise: "revoke its access keys first" });
   const { stay } = await endChosen(admin, { folder, ends });
   await pauseItems(admin, keys, { folder });
   if (stay.some(isAccessKey)) {

@@ -11,7 +11,6 @@ import type {
 } from "../../../../shared/api/revocation_answers.ts";
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId, type NodeId } from "../../../../shared/base/ids.ts";
-import { revocationFeature } from "../../../../shared/base/version.ts";
 import { counted, listed } from "../../../../shared/base/words.ts";
 import { has, isVoid, majority } from "../../../../shared/cluster/consensus/roster_change.ts";
 import type { RevokeChange } from "../../../../shared/cluster/consensus/roster_message.ts";
@@ -28,7 +27,6 @@ import { isLoopback } from "../../../platform/net/loopback.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
 import { hashOfToken } from "../../access/auth/credentials.ts";
 import type { CredentialUpkeep } from "../../access/revocation/credential_upkeep.ts";
-import type { Features } from "../../cluster/membership/features.ts";
 import type { Keyring } from "../../cluster/membership/keyring.ts";
 import type { LossQuery } from "../replication/losses.ts";
 import type { AdminTokens } from "./admin_tokens.ts";
@@ -48,7 +46,6 @@ export interface Revocations {
 export interface RevokePorts extends Omit<ForgetPorts, "jobs"> {
   readonly name: string;
   readonly keyring: Keyring;
-  readonly features: Pick<Features, "assertKnownWithout">;
   readonly tokens: AdminTokens;
   readonly tokenTalk: TokenTalk;
   readonly credentials: CredentialUpkeep;
@@ -148,8 +145,6 @@ async function planRevocation(
     throw new SkyringError("conflict", text);
   }
   const revoked = [...new Set([...chosen, ...absent])];
-  // An offline node's version may be unknown. If it is too old, it is refused until it is upgraded.
-  ports.features.assertKnownWithout(revocationFeature, [...revoked, ...offline]);
   const { risks, historiesLost, histories } = await findRisks(ports, { roster, revoked });
   if (lacksQuorum) risks.unshift("the pool has no quorum, so every offline node is shut out");
   const rowOf = (id: NodeId) => ({ id, name: nameOf(id), isOnline: online.includes(id) });

@@ -50,7 +50,7 @@ interface SettingPorts extends LossPorts {
   readonly lineage: () => string | undefined;
   /** @throws {SkyringError} bad_setting */
   readonly parse: (flag: PoolFlag, text: string) => Pick<Candidate, "value" | "zone">;
-  /** Throws if an old node or an object lock forbids the change. */
+  /** Throws if an object lock forbids the change. */
   readonly assertAllowed: (flag: PoolFlag, value: number | undefined) => Promise<void>;
   readonly lockingBucket: PoolSettings["lockingBucket"];
   readonly heldFolders: () => Promise<readonly string[]>;

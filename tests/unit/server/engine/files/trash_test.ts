@@ -47,10 +47,12 @@ Deno.test("a full pool blames a hold only while it has trash or versions, and na
     await assert.rejects(refused(0), /No space; the trash holds 3.00 kB.*held after a mass change/);
   }));
 
-Deno.test("a deleted file is marked as displaced only once every node has the feature", () =>
+Deno.test("the first displaced file enables its feature, and is not written without it", () =>
   withPoolPorts(Date.now, async (ports) => {
-    let [isOn, isKnown] = [false, false];
-    const privatePast = { isOn: () => isOn, enable: () => Promise.resolve(isOn = isKnown) };
+    let [isOn, hasQuorum] = [false, false];
+    const enable = () =>
+      hasQuorum ? Promise.resolve(void (isOn = true)) : Promise.reject(new Error("no quorum"));
+    const privatePast = { isOn: () => isOn, enable };
     const pool = createPool({ ...ports, privatePast });
     const reuse = async (name: string) => {
       await pool.push(pieces(new Uint8Array(1)), { name });
@@ -59,10 +61,12 @@ Deno.test("a deleted file is marked as displaced only once every node has the fe
       const { key, value } = ports.catalog.get(fileKey(name));
       return [featuresOfRecord(key, value), (await pool.versions(name)).items.length];
     };
-    assert.deepEqual(await reuse("during the upgrade"), [[], 1]);
-    isKnown = true;
+    await assert.rejects(reuse("before"), /no quorum/);
+    assert.equal(await pool.peek("before"), undefined);
+    hasQuorum = true;
     assert.deepEqual(await reuse("afterwards"), [["private-past"], 0]);
     assert.deepEqual((await pool.deleted({ limit: 9 })).items.map(({ name }) => name), [
       "afterwards",
+      "before",
     ]);
   }));

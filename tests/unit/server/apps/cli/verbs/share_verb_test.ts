@@ -21,8 +21,9 @@ Deno.test("share asks for a link to one or several files, for the time given", a
     await assert.rejects(run("share", "a.txt", "--for", "long"), /Cannot use --for long/);
   }, async (request) => {
     bodies.push(await request.json());
-    // A node of 0.10.0 omits most fields of a link.
-    return Response.json({ url: "/s/x" }, { status: 201 });
+    const sizes = { files: 1, bytes: 1, bytesMax: null, createdAt: 1, expires: 2 };
+    const link = { id: "x", kind: "files", url: "/s/x", names: [], hasPassword: false };
+    return Response.json({ ...link, ...sizes, createdBy: null }, { status: 201 });
   });
 });
 

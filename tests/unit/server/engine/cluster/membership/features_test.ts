@@ -10,7 +10,7 @@ import { systemClock } from "../../../../../../server/platform/work/clock.ts";
  * Switches a feature on at a node that has its roster at the second look, and a profile later. It
  * places blocks by the new roster from the ninth look on. @returns how often it has looked
  */
-async function useWith(state: "alive" | "dead"): Promise<number> {
+async function useWith(state: "alive" | "dead", name = "new"): Promise<number> {
   const id = asNodeId("a");
   let looks = 0;
   let features: Roster["features"] = [];
@@ -19,24 +19,28 @@ async function useWith(state: "alive" | "dead"): Promise<number> {
     consensus: {
       roster: () =>
         looks < 1 ? undefined : { epoch: 1, members: [{ id }], features } as unknown as Roster,
-      propose: () => void (features = [{ name: "versions", since: 2 }]),
+      propose: () => void (features = [{ name, since: 2 }]),
     },
     placing: () => looks < 9 ? undefined : { features } as unknown as Roster,
     members: () => [{
       id,
       name: "a",
       state,
-      ...(looks < 3 ? { version: "" } : { version: "0.3.0", features: ["versions"] }),
+      ...(looks < 3 ? { version: "" } : { version: "0.3.0", features: [name] }),
     }],
     marked: () => [],
     clock: { ...systemClock, sleep },
-  }).use("versions", new AbortController().signal);
+  }).use(name, new AbortController().signal);
   return looks;
 }
 
 Deno.test("use() waits for the profile of a live member, but not for an offline one", async () => {
   await useWith("alive");
   await assert.rejects(useWith("dead"), { code: "conflict", message: /version unknown/ });
+});
+
+Deno.test("use() does not need an offline member for a feature that every peer has", async () => {
+  assert.equal(await useWith("dead", "private-past"), 9);
 });
 
 Deno.test("use() returns only when blocks are placed by the roster with the feature", async () => {

@@ -45,7 +45,6 @@ function setUp({ online = [self, other], losses = {}, member = true, ...override
       secrets: () => ["secret"],
       prepare: (kept) => ({ publicKey: "key", survivors: kept.map((id) => ({ id })) }),
     },
-    features: { assertKnownWithout() {} },
     tokens: { own: "own", others: ["other"], ended: [hashOfToken("revoked")] },
     tokenTalk: { confirm: () => [] },
     credentials: { preview: () => ({}), status: () => ({ state: "finished" }) },
@@ -90,7 +89,6 @@ Deno.test("revoke() needs force for each risk", async () => {
 });
 
 Deno.test("revoke() refuses some requests even with force", async () => {
-  const tooOld = { assertKnownWithout: () => assert.fail("a node is too old") };
   const starting = { nodes: () => ids.map((id) => ({ id, state: "suspect" })), online: [self] };
   const cases = [
     ...[undefined, "own", "other", "revoked"].map((token) => [{}, { token }, /has not used/]),
@@ -98,7 +96,6 @@ Deno.test("revoke() refuses some requests even with force", async () => {
     [{ member: false }, {}, /has not joined/],
 
     [{ tokens: { isApart: true } }, {}, /--control self/],
-    [{ features: tooOld }, {}, /too old/],
     [{ online: [self] }, {}, /b would be shut out too/],
     [starting, { nodes: [other, lost] }, /it waits/],
   ];
