@@ -1,5 +1,5 @@
-// The checks behind the invariants in step.ts. Each counts what it judges, and the gate fails if
-// one has judged nothing.
+// The checks behind the invariants in step.ts. Each counts what it judges, and an exhaustive run
+// fails if one has judged nothing.
 
 export const checkNames = [
   "private: a name has only contents that were put there",

@@ -14,11 +14,19 @@ export class Seeds {
   readonly #nodes: number;
   readonly #declared = new Map<string, Step>(allSteps.map((step) => [step.name, step]));
   readonly #untold = new Map<number, Set<string>>();
+  readonly #isForSteps: boolean;
   #last = 0;
 
-  /** `firstSeeds` stories of all steps are rehearsed before the first choice. */
-  constructor(nodes: number, { firstSeeds }: { readonly firstSeeds: number }) {
+  /**
+   * `firstSeeds` stories of all steps are rehearsed before the first choice. With `isForSteps`,
+   * only steps count as missing, and situations do not.
+   */
+  constructor(
+    nodes: number,
+    { firstSeeds, isForSteps = false }: { readonly firstSeeds: number; isForSteps?: boolean },
+  ) {
     this.#nodes = nodes;
+    this.#isForSteps = isForSteps;
     // A story of all steps reaches far more than a focused one, so rehearse more of those.
     for (let seed = 1; seed <= firstSeeds * (subjects.length + 1); seed++) {
       if (seed <= firstSeeds / 2 || focusOf(seed) === undefined) this.#rehearse(seed);
@@ -55,6 +63,7 @@ export class Seeds {
   #rehearse(seed: number): void {
     const { reached, declared } = rehearse(seed, this.#nodes);
     this.#untold.set(seed, reached);
+    if (this.#isForSteps) return;
     for (const [name, step] of declared) this.#declared.set(name, step);
   }
 }

@@ -29,7 +29,7 @@ export interface Act extends Actor {
   readonly outcome: Outcome;
   /**
    * The situations that it reaches if it is done, and if it is refused. Stories prefer acts that
-   * reach one, and the gate fails unless its stories reach every one that any act lists.
+   * reach one, and an exhaustive run fails unless its stories reach every one that any act lists.
    */
   readonly situations?: Readonly<Record<string, boolean>>;
   readonly refusals?: Readonly<Record<string, boolean>>;
@@ -265,9 +265,10 @@ export function byQuota(
     const mayFreeLess = new Set(ids).size < ids.length ||
       (isInParts || mustFit) && before.most > quota;
     const addsNothing = after.most <= before.most && after.least <= before.least;
-    const isTouched = [...filesBelow(next, top).keys()].some((name) =>
-      next.files.get(name)?.present?.step === model.step
-    ) || after.most > before.most;
+    const isTouched =
+      [...filesBelow(next, top).keys()].some((name) =>
+        next.files.get(name)?.present?.step === model.step
+      ) || after.most > before.most;
     // Held versions count as well.
     const mayBeFull = quota < Infinity && isTouched && mayBeHeld(model, top);
     if (mustFit && isTouched && after.least > quota) {

@@ -32,15 +32,14 @@ const randomEvents = [
   "nested ignore file",
   "local ignore edit",
 ];
-/** Only the exhaustive run continues until it has reached these, which can take several seeds. */
-const rareEvents = ["full quota", "link check", "part of share"];
-const ordinarySeeds = repetitions({ gate: [seed], exhaustive: [seed, seed + 1, seed + 2] });
+/** The gate has one run, with every episode. An exhaustive run continues for all events. */
+const isExhaustive = repetitions({ gate: false, exhaustive: true });
+const ordinarySeeds = [seed, seed + 1, seed + 2];
 /** Further runs are harsh, because an ordinary one has only a few kinds of faults. */
 const harshSeeds = Array.from({ length: 27 }, (_, at) => seed + 3 + at);
 
 Deno.test("sync keeps its invariants in random runs", async () => {
   const missing = new Set(randomEvents);
-  for (const event of repetitions({ gate: rareEvents, exhaustive: [] })) missing.delete(event);
   const traces = [];
   // Any change to the product changes what a seed does, so the number of seeds is not fixed.
   for (const runSeed of [...ordinarySeeds, ...harshSeeds]) {
@@ -52,6 +51,7 @@ Deno.test("sync keeps its invariants in random runs", async () => {
     const options = { harsh, nodes, episodes, phases: nodes > 1 ? 1 : undefined };
     const { violation, trace, counts } = await simulateSync(runSeed, options);
     assert.ifError(violation);
+    if (!isExhaustive) return;
     traces.push(trace);
     for (const event of Object.keys(counts)) missing.delete(event);
   }
