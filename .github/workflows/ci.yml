@@ -28,13 +28,17 @@ jobs:
       - run: npx -y "deno@$(node -p 'require("./package.json").config.deno')" task ok --no-skipped
 
   gate:
-    name: The whole gate on Linux
+    name: The gate on Linux, part ${{ matrix.shard }}
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1/3, 2/3, 3/3]
     runs-on: ubuntu-latest
     # .ci/run names Debian's packages. Tests make network namespaces and mount file systems.
     container:
       image: node:20-bookworm
       options: --privileged --init
-    timeout-minutes: 90
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with:
@@ -42,7 +46,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run --without-vectors
+      - run: .ci/run --shard=${{ matrix.shard }} --without-vectors
 
   exhaustive:
     name: Every repetition of the gate's scenarios

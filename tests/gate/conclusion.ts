@@ -1,7 +1,7 @@
 // The last lines and the exit code of the commands that run tests.
 
 import { remedyOf } from "./needs.ts";
-import { summaryLine, type TestReport } from "./test_report.ts";
+import { describeFailure, summaryLine, type TestReport } from "./test_report.ts";
 import {
   costTable,
   recordedTimes,
@@ -36,10 +36,7 @@ export function conclude(
     console.log(`ignored: ${name}\n  needs ${remedyOf(name) ?? "no reason"}`);
   }
   for (const name of report.failed) {
-    const file = report.times?.find((time) => time.name === name)?.file;
-    console.log(`failed: ${name}${file === undefined ? "" : ` (${file})`}`);
-    const error = report.errors[name]?.slice(0, errorsCharsMax / report.failed.length);
-    if (error) console.log(error.replace(/^/gm, "  "));
+    console.log(describeFailure(report, name, errorsCharsMax / report.failed.length));
   }
   const isExcused = (name: string) =>
     args.includes("--without-vectors") && /\[needs [^\]]*\bvectors\b/.test(name);

@@ -12,6 +12,7 @@ import { lanesMax, laneVariable } from "../e2e/free_port.ts";
 import { tempFolder } from "../temp_folder.ts";
 import type { JobPlan } from "./job_process.ts";
 import {
+  describeFailure,
   emptyReport,
   joinReports,
   parseJunit,
@@ -86,6 +87,7 @@ export async function runJobs(jobs: Jobs): Promise<TestReport> {
       const [wall, cpu] = [seconds, done.cpuSeconds ?? 0].map((s) => s.toFixed(1).padStart(6));
       const count = `${++finished}/${total}`.padStart(7);
       console.log(`${count} ${verdict} ${wall} s ${cpu} CPU s  ${job.name}`);
+      for (const name of done.failed) console.log(describeFailure(done, name));
       report = joinReports(report, { ...done, times: withOverhead(job, done, seconds) });
     }
   };

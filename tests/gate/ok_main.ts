@@ -1,4 +1,4 @@
-// Entry of `deno task ok`: format, lint, types, and the fast tests that need only Deno. Each check
+// Entry of `deno task ok`: format, lint, types, the fast unit tests and the smoke test. Each check
 // counts as one test in the last line. Every job runs even if another one has failed.
 
 import { messageOf } from "../../shared/base/errors.ts";
@@ -6,13 +6,15 @@ import { conclude, reportCosts, strictFlags } from "./conclusion.ts";
 import { type Job, root } from "./jobs.ts";
 import { changedFiles } from "./references.ts";
 import { gateFiles, isSortedByTime, okJobs, quickJobs, restJobs, runGate } from "./run_suites.ts";
+import { shardOf } from "./shards.ts";
 import { emptyReport, joinReports } from "./test_report.ts";
-import { recordTimes } from "./test_times.ts";
+import { recordedTimes, recordTimes } from "./test_times.ts";
 
 const usage = `Usage: deno task ok [FLAGS]
   --changed[=REF]     only what uncommitted changes, or those since REF, can affect
   --quick [PATH ...]  the checks, and the fast unit tests or all tests under these paths
-  --rest              the other half of .ci/run: slow tests, real nodes and other programs
+  --rest              the other half of .ci/run: all other tests of the gate
+  --shard=N/M         only part N of M parts that have about the same recorded cost
   --record            run nothing; copy the latest runs' times to tests/gate/times.json
   --report=FILE       add the results to those in this file, and print the sum
   --no-skipped        fail if a test is skipped; --without-vectors excuses those of test vectors`;
@@ -22,7 +24,7 @@ const valueOf = (flag: string): string | undefined =>
   Deno.args.find((arg) => arg.startsWith(`${flag}=`))?.slice(flag.length + 1);
 
 function chooseJobs(): Job[] {
-  const flag = /^--(quick|rest|record|changed|(changed|report)=.+)$/;
+  const flag = /^--(quick|rest|record|changed|(changed|report|shard)=.+)$/;
   const paths = Deno.args.filter((arg) => !flag.test(arg) && !strictFlags.includes(arg));
   for (const path of paths) {
     if (path.startsWith("-")) throw new Error(usage);
@@ -51,15 +53,15 @@ function record(): number {
   return count === 0 ? 1 : 0;
 }
 
+const tier = has("--rest") ? "rest" : "ok";
 let jobs: Job[];
 try {
-  jobs = chooseJobs();
+  jobs = shardOf(chooseJobs(), { shard: valueOf("--shard"), recorded: recordedTimes()[tier] });
 } catch (error) {
   console.error(messageOf(error));
   Deno.exit(2);
 }
 if (has("--record")) Deno.exit(record());
-const tier = has("--rest") ? "rest" : "ok";
 const report = await runGate(jobs, tier);
 // With paths, --quick mixes the two halves.
 if (!has("--quick")) reportCosts(tier, report.times ?? []);
@@ -72,5 +74,5 @@ if (reportPath !== undefined) {
   Deno.writeTextFileSync(reportPath, JSON.stringify(runs));
 }
 const code = conclude(runs.reduce(joinReports, emptyReport), Deno.args, { runs });
-// A change may affect none of the rest.
+// A change may affect none of the rest, and a shard may be empty.
 Deno.exit(jobs.length === 0 && reportPath === undefined ? 0 : code);

@@ -1,6 +1,7 @@
 // Finds the tests by their file names, except those of long_tests.ts, and sorts them into jobs.
-// CONTRIBUTING.md states the rule. Each test is in exactly one half of the gate: the rest if it
-// needs real nodes or other programs, or times.json lists it as slow, or else `deno task ok`.
+// CONTRIBUTING.md states the rule. Each test is in exactly one half of the gate. `deno task ok` has
+// the checks of the tree, the smoke test, and the unit tests that need no other program and that
+// times.json does not list as slow. The rest has all others.
 
 import { dirname, join, relative, resolve } from "node:path";
 import { builtPackage } from "../e2e/built_command.ts";
@@ -28,7 +29,7 @@ const simulatorJob = (seeds: number): Job => ({
 });
 /**
  * Folders whose tests share a process. A file belongs to the first one that holds it, and runs by
- * itself if there is none.
+ * itself if there is none, or if it runs nodes in real time.
  */
 const groups = [
   "tests/unit/server/engine/cluster/consensus",
@@ -44,6 +45,11 @@ const groups = [
   "tests/http",
   "tests/aged",
   "tests/gate",
+  // The tests in tests/pool/cost count calls, which the product's caches would change.
+  "tests/pool/growth",
+  "tests/pool/revocation",
+  "tests/pool/stories",
+  "tests/pool/years",
 ];
 /** A larger group is split, so that it can use several cores. Each part loads the modules again. */
 const groupFilesMax = 36;
@@ -52,13 +58,16 @@ const groupFilesMax = 36;
  * code costs more than most of them, and a simulation leaves nothing running.
  */
 const simulatedGroup = "tests/pool/*, simulated";
-const simulatedFilesMax = 12;
+const simulatedFilesMax = 20;
 /** These read the whole tree, so every change affects them. */
 const treeTests = ["tests/tidy_test.ts", "tests/manual"];
 /** The one run of node processes in `deno task ok`. */
 const smokeTest = "tests/e2e/smoke_test.ts";
-/** What `--quick` runs without paths, chosen from times.json. */
-const quickPaths = ["tests/unit", "tests/gate", "tests/manual", "tests/http/rights_table_test.ts"];
+/** The tests whose times decide their halves. */
+const unitTests = ["tests/unit", "tests/gate"];
+/** What `--quick` runs without paths. */
+const quickPaths = [...unitTests, ...treeTests];
+const okPaths = [...quickPaths, smokeTest];
 const tooSlowForQuick = [
   "tests/unit/server/apps",
   "tests/unit/server/engine/cluster/consensus",
@@ -68,23 +77,20 @@ const tooSlowForQuick = [
 
 /** The jobs of `deno task ok`, or those that the `changed` files can affect. */
 export function okJobs(changed?: readonly string[]): Job[] {
-  const files = affected([simulatorMain, ...gateFiles(["tests"])], changed);
-  const tests = files.filter((file) => file !== simulatorMain && !runsRealNodes(file));
-  return [
-    ...checks,
-    ...files.includes(simulatorMain) ? [simulatorJob(1)] : [],
-    ...jobsOf(tests, "ok"),
-  ];
+  return [...checks, ...jobsOf(affected(gateFiles(okPaths), changed).filter(isInOk), "ok")];
 }
 
 /** The jobs for every test that okJobs() leaves out. */
 export function restJobs(changed?: readonly string[]): Job[] {
-  const files = affected(gateFiles(["tests"]), changed);
-  const others = files.filter((file) => !runsRealNodes(file));
+  const files = affected([simulatorMain, ...gateFiles(["tests"])], changed);
   const { slow } = recordedTimes();
-  const withNeeds = filesImporting(others, "tests/gate/needs.ts");
-  const divided = others.filter((file) => file in slow || withNeeds.includes(file));
-  return [...jobsOf(files.filter(runsRealNodes)), ...jobsOf(divided, "rest")];
+  const withNeeds = filesImporting(files.filter(isInOk), "tests/gate/needs.ts");
+  const divided = files.filter(isInOk).filter((file) => file in slow || withNeeds.includes(file));
+  return [
+    ...files.includes(simulatorMain) ? [simulatorJob(1)] : [],
+    ...jobsOf(files.filter((file) => file !== simulatorMain && !isInOk(file))),
+    ...jobsOf(divided, "rest"),
+  ];
 }
 
 /** The jobs of `deno task exhaustive`: every repetition, in the files under these paths. */
@@ -105,15 +111,15 @@ export function filesImporting(files: readonly string[], module: string): string
 export function quickJobs(paths: readonly string[]): Job[] {
   if (paths.length > 0) return [...checks, ...jobsOf(gateFiles([...paths, "tests/tidy_test.ts"]))];
   const slow = gateFiles(tooSlowForQuick);
-  const files = gateFiles([...quickPaths, "tests/tidy_test.ts"]);
-  return [...checks, ...jobsOf(files.filter((file) => !slow.includes(file)), "ok")];
+  const files = gateFiles(quickPaths).filter((file) => !slow.includes(file));
+  return [...checks, ...jobsOf(files, "ok")];
 }
 
 /** Builds the scripts, and runs the jobs, with the longest of that tier first. */
 export async function runGate(jobs: readonly Job[], tier: Tier = "rest"): Promise<TestReport> {
   console.log(`Building the scripts, then running ${jobs.length} jobs`);
   await buildFor(jobs.flatMap(({ tests = [] }) => tests));
-  const waits = ({ name }: Job) => /^tests\/(browser|e2e|pool|release)\//.test(name);
+  const waits = ({ tests = [] }: Job) => tests.includes(smokeTest) || tests.some(runsRealNodes);
   const ordered = longestFirst(jobs, recordedTimes()[tier]);
   return await runJobs({
     computing: ordered.filter((job) => !waits(job)),
@@ -147,16 +153,20 @@ export function gateFiles(paths: readonly string[]): string[] {
  * starve on a busy machine unless root raises their priority.
  */
 export function runsRealNodes(file: string): boolean {
-  if (dirname(file) === "tests/pool") return groupOf(file) !== simulatedGroup;
+  if (dirname(file) === "tests/pool") return !isSimulated(file);
   if (file.startsWith("tests/pool/")) {
     return Deno.readTextFileSync(join(root, file)).includes("...inProcess");
   }
   return /^tests\/(browser|e2e|release)\//.test(file) && file !== smokeTest;
 }
 
-/** Whether a file's tests change halves by their times. Style and the smoke test never do. */
+/** Whether a file's tests change halves by their times. */
 export function isSortedByTime(file: string): boolean {
-  return !runsRealNodes(file) && ![...treeTests, smokeTest].some((path) => isUnder(file, path));
+  return unitTests.some((path) => isUnder(file, path));
+}
+
+function isInOk(file: string): boolean {
+  return okPaths.some((path) => isUnder(file, path));
 }
 
 function isUnder(file: string, path: string): boolean {
@@ -192,10 +202,13 @@ function jobsOf(files: readonly string[], half?: Half): Job[] {
 }
 
 function groupOf(file: string): string {
-  const isSimulated = dirname(file) === "tests/pool" &&
-    !Deno.readTextFileSync(join(root, file)).includes("Deno.test");
-  if (isSimulated) return simulatedGroup;
+  if (dirname(file) === "tests/pool" && isSimulated(file)) return simulatedGroup;
+  if (runsRealNodes(file)) return file;
   return groups.find((group) => file.startsWith(`${group}/`)) ?? file;
+}
+
+function isSimulated(file: string): boolean {
+  return !Deno.readTextFileSync(join(root, file)).includes("Deno.test");
 }
 
 /** All files of tests below a folder, from the root of the checkout, sorted. */

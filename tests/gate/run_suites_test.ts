@@ -22,7 +22,8 @@ Deno.test("every test runs in exactly one half of the gate", () => {
     ).join("|");
     const text = Deno.readTextFileSync(new URL(`../../${file}`, import.meta.url));
     const isDivided = file in slow || /needing\(\s*\[/.test(text);
-    const allowed = ["|all", "ok|rest", ...isDivided ? [] : ["ok|"]];
+    const isInOk = /^tests\/(unit\/|gate\/|manual\/|tidy_test|e2e\/smoke_test)/.test(file);
+    const allowed = isInOk ? ["ok|rest", ...isDivided ? [] : ["ok|"]] : ["|all"];
     assert.ok(allowed.includes(runs), `${file}: ${runs}`);
   }
 });
@@ -37,8 +38,8 @@ Deno.test("simulated pool tests share a process, but never with nodes in real ti
   const jobs = [...okJobs(), ...restJobs()];
   const filesWith = (name: string) =>
     jobs.find(({ tests }) => tests?.includes(`tests/pool/${name}_test.ts`))?.tests?.length ?? 0;
-  assert.ok(filesWith("undo") > 1);
-  assert.deepEqual(["large_pool", "cost/cost"].map(filesWith), [1, 1]);
+  assert.ok(filesWith("undo") > 1 && filesWith("revocation/survivors") > 1);
+  assert.deepEqual(["large_pool", "revocation/handshake", "cost/cost"].map(filesWith), [1, 1, 1]);
 });
 
 Deno.test("longestFirst() starts with new jobs, and then with the slowest", () => {

@@ -83,6 +83,14 @@ export function joinReports(first: TestReport, second: TestReport): TestReport {
   };
 }
 
+/** A failed test's name and file, and below them at most `charsMax` characters of its error. */
+export function describeFailure(report: TestReport, name: string, charsMax = Infinity): string {
+  const file = report.times?.find((time) => time.name === name)?.file;
+  const error = report.errors[name]?.slice(0, charsMax);
+  const title = `failed: ${name}${file === undefined ? "" : ` (${file})`}`;
+  return error ? `${title}\n${error.replace(/^/gm, "  ")}` : title;
+}
+
 /** The last line: `N passed, N failed`, and `, N skipped` when there are any. */
 export function summaryLine({ passed, failed, skipped }: TestReport): string {
   const ignored = skipped.length === 0 ? "" : `, ${skipped.length} skipped`;

@@ -1,6 +1,7 @@
 // What the tests cost. Every run saves its measurements in built/, and `--record` copies them to
-// times.json. That record sorts the tests into the gate's halves, orders the jobs, and shows which
-// files have grown. A measurement never changes a run by itself, and never fails a test.
+// times.json. That record sorts the unit tests into the gate's halves, orders and shards the jobs,
+// and shows which files have grown. A measurement never changes a run by itself, and never fails a
+// test.
 
 import { existsSync } from "node:fs";
 import { needsMark } from "./needs.ts";
@@ -29,10 +30,11 @@ export interface RecordedTimes extends Record<Tier, Record<string, Seconds>> {
   slow: Record<string, string[]>;
 }
 
-/** A test that takes more CPU seconds than this runs in the gate's second half. */
-const slowSeconds = 0.5;
-/** A file's cheapest test may take longer, so that `deno task ok` covers the file's subject. */
-const cheapestSlowSeconds = 10;
+/**
+ * A unit test runs in the gate's second half if it takes more than this share of all unit tests'
+ * CPU time. A limit in seconds would sort the tests differently on each machine.
+ */
+const slowShare = 1 / 700;
 /** A slow test returns only below this share of its limit, so that noise does not move it. */
 const fastAgainShare = 0.7;
 const rowsShown = 10;
@@ -106,11 +108,16 @@ export function updatedRecord(
   const record = structuredClone(old);
   const gate = (["ok", "rest"] as const)
     .flatMap((half) => measurements[half]?.map((time) => ({ ...time, half })) ?? []);
-  for (const [file, times] of Map.groupBy(gate, ({ file }) => file)) {
+  const measured = Map.groupBy(gate, ({ file }) => file);
+  const cpuOf = (file: string): number =>
+    measured.get(file)?.reduce((sum, { cpu }) => sum + cpu, 0) ??
+      (old.ok[file]?.[0] ?? 0) + (old.rest[file]?.[0] ?? 0);
+  const limit = slowShare * [...names].filter(isSorted).reduce((sum, file) => sum + cpuOf(file), 0);
+  for (const [file, times] of measured) {
     const wasSlow = old.slow[file] ?? [];
     // Without both halves, the slow tests have no times and cannot be sorted.
     if (wasSlow.length > 0 && new Set(times.map(({ half }) => half)).size < 2) continue;
-    const slow = isSorted(file) ? slowTestsOf(times, wasSlow) : [];
+    const slow = isSorted(file) ? slowTestsOf(times, { limit, wasSlow }) : [];
     const halfOf = ({ name, half }: TestTime & { half: Half }): Half => {
       if (name === undefined || name.includes(needsMark) || !isSorted(file)) return half;
       return slow.includes(name) ? "rest" : "ok";
@@ -132,14 +139,13 @@ export function updatedRecord(
   return { slow: tidied(slow), ok: tidied(ok), rest: tidied(rest), exhaustive: tidied(exhaustive) };
 }
 
-function slowTestsOf(times: readonly TestTime[], wasSlow: readonly string[]): string[] {
+function slowTestsOf(
+  times: readonly TestTime[],
+  { limit, wasSlow }: { readonly limit: number; readonly wasSlow: readonly string[] },
+): string[] {
   return times
     .flatMap(({ name, cpu }) => name === undefined || name.includes(needsMark) ? [] : { name, cpu })
-    .sort((one, other) => one.cpu - other.cpu)
-    .filter(({ name, cpu }, place) => {
-      const limit = place === 0 ? cheapestSlowSeconds : slowSeconds;
-      return cpu > limit * (wasSlow.includes(name) ? fastAgainShare : 1);
-    })
+    .filter(({ name, cpu }) => cpu > limit * (wasSlow.includes(name) ? fastAgainShare : 1))
     .map(({ name }) => name).sort();
 }
 

@@ -7,25 +7,33 @@ const rules = { names: new Set(["a", "b", "c", "real"]), isSorted: (file) => fil
 const timesOf = (file, tests) =>
   Object.entries(tests).map(([name, cpu]) => ({ file, name, cpu, wall: 2 * cpu }));
 
-Deno.test("updatedRecord() moves slow tests to the rest, and allows a file's cheapest more", () => {
+Deno.test("updatedRecord() moves slow unit tests to the rest, even a file's only one", () => {
   const measurements = {
     ok: [
-      ...timesOf("a", { fast: 0.4, slow: 3, also: 0.5 }),
+      ...timesOf("a", { fast: 0.4, slow: 3, also: 0.45 }),
       ...timesOf("b", { one: 9, other: 5 }),
-      ...timesOf("c", { only: 11 }),
+      ...timesOf("c", { only: 331 }),
     ],
     rest: [...timesOf("b", { "cheap [needs git]": 1 }), ...timesOf("real", { x: 7, y: 8 })],
   };
   assert.deepEqual(updatedRecord(empty, { ...rules, measurements }), {
-    slow: { a: ["slow"], b: ["one"], c: ["only"] },
-    ok: { a: [1, 2], b: [5, 10] },
-    rest: { a: [3, 6], b: [10, 20], c: [11, 22], real: [15, 30] },
+    slow: { a: ["slow"], b: ["one", "other"], c: ["only"] },
+    ok: { a: [1, 2] },
+    rest: { a: [3, 6], b: [15, 30], c: [331, 662], real: [15, 30] },
     exhaustive: {},
   });
 });
 
+Deno.test("updatedRecord() finds the same slow tests on a faster and a slower machine", () => {
+  for (const factor of [0.1, 1, 10]) {
+    const ok = timesOf("a", { fast: 0.4 * factor, slow: 0.6 * factor, long: 349 * factor });
+    const { slow } = updatedRecord(empty, { ...rules, measurements: { ok } });
+    assert.deepEqual(slow, { a: ["long", "slow"] });
+  }
+});
+
 Deno.test("updatedRecord() takes a test back only when it is clearly fast", () => {
-  const old = { ...empty, slow: { a: ["deleted", "faster", "near"] } };
+  const old = { ...empty, ok: { b: [350, 350] }, slow: { a: ["deleted", "faster", "near"] } };
   const [ok, rest] = [timesOf("a", { first: 0.1 }), timesOf("a", { faster: 0.3, near: 0.45 })];
   assert.deepEqual(updatedRecord(old, { ...rules, measurements: { ok, rest } }).slow, {
     a: ["near"],
@@ -58,11 +66,10 @@ Deno.test("costTable() lists the ten most expensive files, and cheaper ones that
   ];
   const recorded = { grown: [3], noisy: [2], ...Object.fromEntries(large.map((f) => [f, [125]])) };
   const rows = costTable(times, recorded).split("\n").map((row) => row.trim().split(/ +/).join());
-  assert.deepEqual([rows[1], ...rows.slice(11)], [
-    "100,125,-20%,large0",
-    "9,3,+200%,grown",
-    "6,new,added",
-  ]);
+  assert.deepEqual(
+    [rows[1], ...rows.slice(11)],
+    ["100,125,-20%,large0", "9,3,+200%,grown", "6,new,added"],
+  );
 });
 
 Deno.test("sampleOf() spreads the gate's cases evenly, and gives an exhaustive run all", () => {
