@@ -45,7 +45,7 @@ Deno.test("only the sources of trusted time turn a number into one", () => {
     !path.startsWith("tests/") && casts.test(text)
   );
   assert.deepEqual(casting.map(({ path }) => path).sort(), [
-    "server/apps/node/node_catalog.ts",
+    "server/apps/node/engines/node_catalog.ts",
     "server/engine/cluster/consensus/trusted_clock.ts",
     "shared/base/trusted_time.ts",
     "shared/cluster/consensus/clock.ts",

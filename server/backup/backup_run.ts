@@ -24,7 +24,7 @@ import {
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
-import { discardPiece } from "../platform/net/socket_buffers.ts";
+import { discardPiece } from "../platform/net/sockets/socket_buffers.ts";
 import { PoolBlocks } from "../transfer/pool_blocks.ts";
 import { RecordCounts } from "./record_counts.ts";
 import type { OwnSnapshot } from "./own_snapshot.ts";

@@ -11,7 +11,7 @@ import { pathFor } from "../../web/client/api_call.ts";
 import { bodyOf } from "../../web/client/sent_body.ts";
 import { blocksOf } from "../engine/blocks/dag_blocks.ts";
 import { type BlockSource, isDamage } from "../engine/upkeep/rescue/backup_port.ts";
-import { freeBehind } from "../platform/net/socket_buffers.ts";
+import { freeBehind } from "../platform/net/sockets/socket_buffers.ts";
 import type { Semaphore } from "../platform/work/semaphore.ts";
 import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
 import { codecOf } from "../../shared/blocks/cid.ts";

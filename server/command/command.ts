@@ -4,7 +4,7 @@ import { reachOf } from "../../shared/access/address/reach.ts";
 import type { Shaped } from "../../shared/api/fields.ts";
 import type { loginAnswer } from "../../shared/api/node_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
-import { isLoopback } from "../platform/net/loopback.ts";
+import { isLoopback } from "../platform/net/addresses/loopback.ts";
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import type { CliArguments, VerbUsage } from "./cli_arguments.ts";

@@ -10,7 +10,7 @@
 // A proof is an HMAC over the roles, protocol, group, peer ids (which noise has checked), nonces
 // and boot ids. So it is worthless on another connection, for another peer, or sent back. Versions
 // are compared before any proof, and both sides log both. This file is pure:
-// server/platform/net/admission.ts has keys and nonces.
+// server/platform/net/admission/admission.ts has keys and nonces.
 
 import { decode, encode } from "cborg";
 import { hmac } from "@noble/hashes/hmac.js";

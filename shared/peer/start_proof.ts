@@ -6,7 +6,7 @@
 //   a twin    "I, started as `boot`, run beside the start `beside`": `beside` is the random name of
 //             the other start, so only a process that runs at the same time can sign this
 //
-// This file is pure: the keys are in server/platform/net/start_proofs.ts.
+// This file is pure: the keys are in server/platform/net/admission/start_proofs.ts.
 
 import { encode } from "cborg";
 import { bytesOf } from "../base/cbor.ts";

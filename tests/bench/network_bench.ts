@@ -18,7 +18,7 @@ import { GiB, MiB, wantsPerPeerMax } from "../../shared/base/limits.ts";
 import { createMemoryStore } from "../unit/shared/blocks/memory_store.ts";
 import { BlockDriver } from "../../server/engine/blocks/block_driver.ts";
 import type { ByteStream } from "../../shared/peer/link.ts";
-import { createHost } from "../../server/platform/net/host.ts";
+import { createHost } from "../../server/platform/net/host/host.ts";
 import type { ChannelLimits } from "../../server/platform/net/network.ts";
 
 const { values: args } = parseArgs({
@@ -174,9 +174,11 @@ async function measure(node: Node, peer: NodeId): Promise<void> {
   await timed("put", () =>
     lanes(bytes / blockBytes, async (index) => {
       const block = makeBlock(1_000 + index);
-      const outcome = await node.driver.put(peer, { ...block, kind: "leaf" }, {
-        timeoutMs: 30_000,
-      });
+      const outcome = await node.driver.put(
+        peer,
+        { ...block, kind: "leaf" },
+        { timeoutMs: 30_000 },
+      );
       if (!outcome.ok) throw new Error(`put failed: ${outcome.code}`);
     }));
   const ping = () => node.probe.request(peer, new Uint8Array(32), { timeoutMs: 10_000 });

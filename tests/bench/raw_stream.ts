@@ -5,7 +5,7 @@
 import process from "node:process";
 import { generateKeyPair } from "@libp2p/crypto/keys";
 import { asNodeId, type NodeId } from "../../shared/base/ids.ts";
-import { createHost, type Host } from "../../server/platform/net/host.ts";
+import { createHost, type Host } from "../../server/platform/net/host/host.ts";
 import type { ChannelLimits } from "../../server/platform/net/network.ts";
 import type { ByteStream } from "../../shared/peer/link.ts";
 import { createLineStream } from "../../server/apps/cluster/line_stream.ts";

@@ -9,7 +9,7 @@ import type { Source, Violation } from "./source_tree.ts";
 const simulatedCode = [
   /^server\/(engine|sync|backup|platform\/disk|transfer\/local)\//,
   /^server\/api\/(dashboard|dav|links|rest|s3)\//,
-  /^server\/platform\/net\/group_keys\.ts/,
+  /^server\/platform\/net\/admission\/group_keys\.ts/,
   /^web\/client\//,
 ];
 /** These never run in the simulator. */

@@ -15,7 +15,7 @@ const headerLinesMax = 15;
 
 /** These only pass named parts to each other. A limit would push them into spreads. */
 const wiringFiles = new Set(
-  ["node_control", "node_parts", "node_workers"].map((name) => `server/apps/node/${name}.ts`),
+  ["admin/node_control", "node_parts", "node_workers"].map((name) => `server/apps/node/${name}.ts`),
 );
 
 /** Names of files that collect dust: the tree is the index. */

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { Walk } from "../../server/engine/cluster/chord/ring_walk.ts";
 import { asNodeId } from "../../shared/base/ids.ts";
-import { createApp } from "../../server/apps/node/app.ts";
+import { createApp } from "../../server/apps/node/api/app.ts";
 import { createEventHub } from "../../server/api/app/event_hub.ts";
 import { eventStream } from "../../server/api/rest/sync/events.ts";
 import { challengeHeader, newChallenge, proofHeader } from "../../server/api/http/token_proof.ts";
@@ -13,9 +13,10 @@ import { tokenHeader } from "./token_fetch.ts";
 
 Deno.test("/health is 200 while /ready is 503 until the node is ready", async () => {
   let reason: string | null = "joining";
-  const { ask } = createFixture({}, {
-    ready: () => reason === null ? { ready: true } : { ready: false, reason },
-  });
+  const { ask } = createFixture(
+    {},
+    { ready: () => reason === null ? { ready: true } : { ready: false, reason } },
+  );
   assert.deepEqual(await (await ask("/health")).json(), { ok: true });
   const waiting = await ask("/ready");
   assert.equal(waiting.status, 503);

@@ -3,7 +3,7 @@
 import { createLinkedFiles } from "../../server/engine/access/links/linked_files.ts";
 import type { Sets } from "../../server/engine/files/sets/set_service.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../shared/cluster/membership/status.ts";
-import { createApp } from "../../server/apps/node/app.ts";
+import { createApp } from "../../server/apps/node/api/app.ts";
 import { createEventHub } from "../../server/api/app/event_hub.ts";
 import { codesOfNode, LoginCodes } from "../../server/api/http/login_codes.ts";
 import { createProver } from "../../server/api/http/token_proof.ts";

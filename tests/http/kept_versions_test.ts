@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import type { KeptRow } from "../../shared/api/version_answers.ts";
-import { guardedOrders } from "../../server/apps/node/guarded_orders.ts";
+import { guardedOrders } from "../../server/apps/node/api/guarded_orders.ts";
 import { now } from "./app_fixture.ts";
 import { postForm } from "./html_forms.ts";
 import { withRealFixture } from "./real_fixture.ts";

@@ -7,7 +7,7 @@ import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { join } from "node:path";
 import { createHttpServer } from "../../server/api/http/server.ts";
-import { isProxied } from "../../server/platform/net/loopback.ts";
+import { isProxied } from "../../server/platform/net/addresses/loopback.ts";
 import { visitorAddress } from "../../server/api/app/gateway_word.ts";
 import { ManagedCertificate } from "../../server/engine/access/https/managed_certificate.ts";
 import { createCa, signLeaf } from "../../server/engine/access/https/pool_ca.ts";

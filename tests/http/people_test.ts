@@ -2,7 +2,7 @@
 
 import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
-import { auditRoster } from "../../server/apps/node/node_accounts.ts";
+import { auditRoster } from "../../server/apps/node/engines/node_accounts.ts";
 import { resealSecrets } from "../../server/engine/access/revocation/resealing.ts";
 import { createFixture } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";

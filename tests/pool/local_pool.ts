@@ -16,7 +16,7 @@ import type { Config } from "../../server/apps/launch/config.ts";
 import { readProcessConfig } from "../../server/apps/launch/process_config.ts";
 import { startNode } from "../../server/apps/node/node.ts";
 import type { RunningNode } from "../../server/apps/node/node_process.ts";
-import { type Seat, takeSeat } from "../../server/apps/node/seat.ts";
+import { type Seat, takeSeat } from "../../server/apps/node/seat/seat.ts";
 import { createLog } from "../../server/platform/work/log.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { PeerKeys } from "../../server/platform/net/peer_keys.ts";
+import { PeerKeys } from "../../server/platform/net/admission/peer_keys.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";

@@ -6,7 +6,7 @@ import { loadBroken } from "../sim/broken_copy.ts";
 const mutants = [{
   bug: "the trash expires a day early",
   check: "trash",
-  file: "apps/node/node_catalog.ts",
+  file: "apps/node/engines/node_catalog.ts",
   from: "database, tombstoneAgeMs,",
   to: "database, tombstoneAgeMs: tombstoneAgeMs - 86_400_000,",
 }, {

@@ -5,8 +5,8 @@
 
 import { Buffer } from "node:buffer";
 import * as v from "valibot";
-import { isInRanges } from "../../platform/net/address_ranges.ts";
-import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
+import { isInRanges } from "../../platform/net/addresses/address_ranges.ts";
+import { isLoopback, isProxied } from "../../platform/net/addresses/loopback.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import { parseJsonAs } from "../../platform/work/json.ts";
 import { sealOf } from "../http/token_seal.ts";

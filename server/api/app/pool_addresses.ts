@@ -13,8 +13,8 @@ import {
 } from "../../../shared/api/pool_addresses.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { isSame, sign } from "../../engine/access/auth/signing.ts";
-import { hostsOf, httpAt } from "../../platform/net/http_address.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { hostsOf, httpAt } from "../../platform/net/addresses/http_address.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { type Challenge, newChallenge } from "../http/token_proof.ts";
 import { addressOf } from "./gateway_word.ts";

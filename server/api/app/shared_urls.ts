@@ -5,7 +5,7 @@ import { reachOf } from "../../../shared/access/address/reach.ts";
 import type { Caller } from "../../../shared/access/people/rights.ts";
 import type { PoolCaView, TrustView } from "../../../web/pages/access/trust_steps.tsx";
 import type { LinkAddress } from "../../../web/pages/base/file_view.ts";
-import { isProxied } from "../../platform/net/loopback.ts";
+import { isProxied } from "../../platform/net/addresses/loopback.ts";
 import { hostName, type HttpConfig, placeOf } from "../http/auth.ts";
 import { poolCaPath } from "../http/managed_https.ts";
 import { peerOf } from "../http/plain_request.ts";

@@ -17,8 +17,8 @@ import {
   KiB,
 } from "../../../shared/base/limits.ts";
 import { shareWithPages } from "../../../shared/peer/cross_origin.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
-import { discardPiece } from "../../platform/net/socket_buffers.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
+import { discardPiece } from "../../platform/net/sockets/socket_buffers.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { bodyChunks, type Chunks } from "./body_chunks.ts";
 import { compressResponse, shouldCompress } from "./compression.ts";
@@ -150,9 +150,10 @@ async function answer(exchange: Exchange, listener: Listener): Promise<void> {
     const responding = responseTo(exchange, listener)
       .then((response) => listener.end.finish(incoming, response, outgoing.destroyed));
     const format = lateFormatOf(incoming);
-    const plain = await (format
-      ? withHeartbeat(responding, { format, signal: signalOf(exchange) })
-      : responding);
+    const plain =
+      await (format
+        ? withHeartbeat(responding, { format, signal: signalOf(exchange) })
+        : responding);
     const response = shouldCompress(incoming, plain) ? await compressResponse(plain) : plain;
     if (!exchange.isS3) {
       shareWithPages(response, pageRequestIn(incoming));

@@ -9,7 +9,7 @@
 // logged. A path is judged as it came: an escape can only hide that no token is needed.
 
 import { isFolderPage, loginScriptPath } from "../../../shared/access/people/session_rules.ts";
-import type { DirectVisit } from "../../platform/net/lan_interfaces.ts";
+import type { DirectVisit } from "../../platform/net/addresses/lan_interfaces.ts";
 import { Buffer } from "node:buffer";
 import { ssoCallbackPath, ssoPath } from "../../../shared/access/people/sso.ts";
 import {

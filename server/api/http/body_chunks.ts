@@ -12,7 +12,7 @@ import {
   httpBodyWindowMs,
   timeoutRecheckMs,
 } from "../../../shared/base/limits.ts";
-import { adoptPiece } from "../../platform/net/socket_buffers.ts";
+import { adoptPiece } from "../../platform/net/sockets/socket_buffers.ts";
 
 /** `onFirstRead` runs once, before the first byte is asked for. */
 export interface BodyOptions {

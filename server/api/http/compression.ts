@@ -7,7 +7,7 @@
 import type { IncomingMessage } from "node:http";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
+import { isLoopback, isProxied } from "../../platform/net/addresses/loopback.ts";
 import { addVary } from "./caching.ts";
 import { fieldsOf, plainHeaders } from "./plain_headers.ts";
 import { bytesResponse, piecesResponse, wholeBodyOf } from "./responses.ts";

@@ -6,7 +6,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid } from "../../../shared/base/ids.ts";
 import type { KnownFile, WriteCondition } from "../../engine/files/pool.ts";
 import type { KeyCondition, KeyVersion } from "../../engine/files/keys/keys.ts";
-import { isProxied } from "../../platform/net/loopback.ts";
+import { isProxied } from "../../platform/net/addresses/loopback.ts";
 
 /** A CID as an entity tag. @throws never */
 export function etagOf(cid: string): string {

@@ -9,7 +9,7 @@ import { connectionsMax as peerConnectionsMax } from "../../../shared/base/conne
 import { httpConnectionsMax } from "../../../shared/base/limits.ts";
 import { Places } from "../../../shared/base/places.ts";
 import type { Log } from "../../platform/work/log.ts";
-import { addBackpressure } from "../../platform/net/tls_backpressure.ts";
+import { addBackpressure } from "../../platform/net/sockets/tls_backpressure.ts";
 
 /** node:http keeps reading requests while they wait, so a longer queue closes its connection. */
 const pipelinedMax = 256;

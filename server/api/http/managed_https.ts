@@ -7,7 +7,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { httpFilesCookie } from "../../../shared/access/people/session_rules.ts";
 import type { ManagedCertificate } from "../../engine/access/https/managed_certificate.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import { hostName } from "./auth.ts";
 import {
   allowsPlainText,

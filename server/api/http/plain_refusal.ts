@@ -4,8 +4,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { isInRanges } from "../../platform/net/address_ranges.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isInRanges } from "../../platform/net/addresses/address_ranges.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import { problemResponse } from "./problems.ts";
 import { bytesResponse } from "./responses.ts";
 import { documentOf, text } from "./xml.ts";

@@ -9,8 +9,8 @@ import { isIP, type Server, type Socket } from "node:net";
 import { nextTick } from "node:process";
 import { Server as TlsServer } from "node:tls";
 import { parseProxyHeader } from "../../../shared/access/address/proxy_header.ts";
-import { isInRanges } from "../../platform/net/address_ranges.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isInRanges } from "../../platform/net/addresses/address_ranges.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { endpointsOf } from "./http_sockets.ts";
 

@@ -6,7 +6,7 @@ import type { Server as HttpServer } from "node:http";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { httpStopGraceMs } from "../../../shared/base/limits.ts";
-import { lowPortAdvice, lowPortsEnd } from "../../platform/net/bind_check.ts";
+import { lowPortAdvice, lowPortsEnd } from "../../platform/net/sockets/bind_check.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { TlsPair } from "../../engine/access/https/pem.ts";
 import { certificatesOf, type ManagedHttps } from "./managed_https.ts";

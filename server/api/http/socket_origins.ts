@@ -2,8 +2,8 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { isHttpHost } from "../../platform/net/http_address.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isHttpHost } from "../../platform/net/addresses/http_address.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 
 /** The node that is asked. It listens at `host` and `port`. */
 interface SocketHost {

@@ -6,7 +6,7 @@
 // Strangers may use the route, and a token chosen by a user may be weak, so the key is stretched.
 
 import { toHex } from "../../../shared/base/hash.ts";
-import { stretch } from "../../platform/net/group_keys.ts";
+import { stretch } from "../../platform/net/admission/group_keys.ts";
 import { isSame, sign } from "../../engine/access/auth/signing.ts";
 
 /** Header of a request: random text. */

@@ -1,6 +1,6 @@
 // The address under which others reach a line listener, and how banners describe it.
 
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 
 /**
  * `host:port` of a listener on `host`; on all addresses, by the first that is not loopback. @throws

@@ -10,7 +10,7 @@ import { styleHash } from "../app/static_files.ts";
 import { inlineScript } from "../app/tab_bundle.ts";
 import { allowHttpsProbe, compressed } from "../app/page_answer.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 
 export interface LinkVisit {
   readonly request: Request;

@@ -13,7 +13,7 @@ import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { holderOf, holdersIn, isHeld } from "../../platform/disk/folder_lock.ts";
 import { hasRetiredSecret } from "../../platform/disk/pool_secret.ts";
 import { inheritSecret } from "../launch/inherited_secret.ts";
-import { localUrl } from "../../platform/net/http_address.ts";
+import { localUrl } from "../../platform/net/addresses/http_address.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import type { Config } from "../launch/config.ts";
 import { allocatorVariables, nodeRights } from "../launch/permissions.ts";

@@ -9,7 +9,7 @@ import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import { takeFlags } from "../launch/config.ts";
 import type { Flags } from "../../platform/program/flags.ts";
 import { readWhole } from "../../platform/program/typed_values.ts";
-import { openPort } from "../../platform/net/free_port.ts";
+import { openPort } from "../../platform/net/sockets/free_port.ts";
 
 export const clusterNodesMax = 50;
 const gatewayPortDefault = 8_000;

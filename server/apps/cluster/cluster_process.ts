@@ -7,7 +7,7 @@ import type { Config } from "../launch/config.ts";
 import { settingsHelp } from "../launch/settings_help.ts";
 import { ensureSecret, readSecret } from "../../platform/disk/secret_file.ts";
 import { createProcessLog } from "../launch/process_output.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
@@ -30,9 +30,9 @@ import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
 import { hasRetiredSecret, outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 import { choosePool } from "../../../shared/cluster/membership/pool_choice.ts";
-import { readHomeFolders } from "../node/home_folders.ts";
-import { describeStart } from "../node/neighbours.ts";
-import { takePoolSecret } from "../node/secret_choice.ts";
+import { readHomeFolders } from "../node/seat/home_folders.ts";
+import { describeStart } from "../node/seat/neighbours.ts";
+import { takePoolSecret } from "../node/seat/secret_choice.ts";
 
 const parentPollMs = 500;
 

@@ -18,7 +18,7 @@ import type { TabHash } from "../../../web/tab/tab_hash.ts";
 import { findBytes } from "../../../web/tab/taker.ts";
 import type { FileSource, FileVersion } from "../../../web/edge/file_source.ts";
 import { listBlockPage } from "../../engine/blocks/block_page.ts";
-import { adoptPiece, freeBehind } from "../../platform/net/socket_buffers.ts";
+import { adoptPiece, freeBehind } from "../../platform/net/sockets/socket_buffers.ts";
 import type { FrequentBlocks } from "./frequent_blocks.ts";
 import { digestOf } from "./memory_cache.ts";
 

@@ -8,7 +8,7 @@ import { checkHost } from "../../api/http/auth.ts";
 import { refuseTransferCoding } from "../../api/http/problems.ts";
 import { loggedOf } from "../../api/http/request_end.ts";
 import { platformResponse } from "../../api/http/responses.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
 import type { FrequentBlocks } from "./frequent_blocks.ts";

@@ -3,7 +3,7 @@
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { version } from "../../../shared/base/version.ts";
-import { localUrl } from "../../platform/net/http_address.ts";
+import { localUrl } from "../../platform/net/addresses/http_address.ts";
 import { banner, createProcessLog, isForPerson } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { within } from "../../platform/work/until_aborted.ts";

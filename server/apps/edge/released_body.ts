@@ -5,7 +5,7 @@
 import { KiB } from "../../../shared/base/limits.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { wholeBodyOf } from "../../api/http/responses.ts";
-import { freeBehind } from "../../platform/net/socket_buffers.ts";
+import { freeBehind } from "../../platform/net/sockets/socket_buffers.ts";
 
 /** Even an empty chunk takes memory, so small ones are joined if the body's length is known. */
 const joinedBytes = 256 * KiB;

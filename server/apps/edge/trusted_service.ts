@@ -2,7 +2,7 @@
 
 import { version } from "../../../shared/base/version.ts";
 import { LoginCodes } from "../../api/http/login_codes.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import { NodeSet } from "../gateway/node_set.ts";
 import { codesThrough, loginThrough, visitorsOf } from "../gateway/node_visitors.ts";
 import { serveEdge } from "./edge.ts";

@@ -3,7 +3,7 @@
 
 import type { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
-import { connectToNode } from "../../platform/net/node_socket.ts";
+import { connectToNode } from "../../platform/net/sockets/node_socket.ts";
 
 /** Far below the times after which a node or a NAT ends a silent connection. */
 const idleMs = 2_000;

@@ -34,7 +34,7 @@ import { httpsOnlyHeader, plainTextReason } from "../../api/http/plain_refusal.t
 import { unreachable } from "../../../web/client/answer_error.ts";
 import { nodeAnswer } from "../../../shared/api/node_answers.ts";
 import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
 import { within } from "../../platform/work/until_aborted.ts";

@@ -10,7 +10,7 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { pathFor } from "../../../web/client/api_call.ts";
 import { readSmall } from "../../api/http/requests.ts";
 import { hashBlock } from "../../engine/blocks/block_hash.ts";
-import { equalInConstantTime } from "../../platform/net/group_keys.ts";
+import { equalInConstantTime } from "../../platform/net/admission/group_keys.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";

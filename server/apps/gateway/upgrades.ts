@@ -11,8 +11,8 @@ import type { Duplex } from "node:stream";
 import { connectionsMax } from "../../../shared/base/connection_limits.ts";
 import { Places } from "../../../shared/base/places.ts";
 import { headersAsSent } from "../../api/http/raw_request.ts";
-import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
-import { connectToNode } from "../../platform/net/node_socket.ts";
+import { isLoopback, isProxied } from "../../platform/net/addresses/loopback.ts";
+import { connectToNode } from "../../platform/net/sockets/node_socket.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import { requestHeaders } from "./passed_headers.ts";
 

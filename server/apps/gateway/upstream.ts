@@ -14,7 +14,7 @@ import { validateHeaderName, validateHeaderValue } from "node:http";
 import { assert } from "../../../shared/base/assert.ts";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { gatewayGonePolls, gatewayPollTimeoutMs } from "../../../shared/base/limits.ts";
-import { adoptPiece, freeBehind } from "../../platform/net/socket_buffers.ts";
+import { adoptPiece, freeBehind } from "../../platform/net/sockets/socket_buffers.ts";
 import { AnswerBody } from "./answer_body.ts";
 import { AnswerParser, type AnswerParts } from "./answer_parser.ts";
 import type { ConnectionUser, NodeConnection } from "./node_connections.ts";

@@ -14,7 +14,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { escaped, withoutSecrets } from "../../../shared/base/visible.ts";
 import { trimmed, unquoted } from "../../../shared/base/pasted.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import { type Flags, hint, readArguments } from "../../platform/program/flags.ts";
 import { environmentName, type Setting, type SettingKey, settingTable } from "./setting_table.ts";
 import { settingsIn } from "./settings_file.ts";

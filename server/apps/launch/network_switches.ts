@@ -2,7 +2,7 @@
 // its addresses that the dashboard can change, and a flag or a variable wins over them.
 
 import type { NetworkSwitches } from "../../../shared/upkeep/admin/node_calls.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import { type Config, isPinned } from "./config.ts";
 import { httpsModeOf } from "./https_setup.ts";
 import type { Start } from "./start_command.ts";

@@ -4,7 +4,7 @@
 
 import { isIP } from "node:net";
 import { isAbsolute, resolve } from "node:path";
-import { readAddressRange } from "../../platform/net/address_ranges.ts";
+import { readAddressRange } from "../../platform/net/addresses/address_ranges.ts";
 import { groupDefault, MiB, replicasDefault, replicasMax } from "../../../shared/base/limits.ts";
 import {
   durationDoubt,

@@ -12,7 +12,7 @@ import {
   settingCharactersMax,
 } from "../../../shared/upkeep/admin/control_message.ts";
 import type { CallOutput, StartCommand } from "../../../shared/upkeep/admin/node_calls.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import { homeFolder, pathPlaces } from "../../platform/program/program.ts";
 import { readPath } from "../../platform/program/typed_values.ts";
 import { commandLine, type Config, isPinned, minioNames } from "./config.ts";

@@ -4,13 +4,13 @@ import { toHex } from "../../../shared/base/hash.ts";
 import { secretRefusals } from "../../../shared/peer/admission.ts";
 import { checksumsFeature } from "../../../shared/base/version.ts";
 import type { ConsensusBeginning } from "../../engine/cluster/consensus/consensus_driver.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
-import { usesDiscovery } from "./neighbours.ts";
-import type { NodeDisk } from "./node_disk.ts";
-import type { NodeNetwork } from "./node_network.ts";
-import type { Seat } from "./seat.ts";
+import { usesDiscovery } from "./seat/neighbours.ts";
+import type { NodeDisk } from "./base/node_disk.ts";
+import type { NodeNetwork } from "./base/node_network.ts";
+import type { Seat } from "./seat/seat.ts";
 
 type Founds = Extract<ConsensusBeginning, { kind: "begin" }>["founds"];
 

@@ -10,8 +10,8 @@ import type { Log } from "../../platform/work/log.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { type Drill, drillExitCode, killMarkOf, readDrill } from "../launch/drill_mark.ts";
 import { supervisorGone } from "../launch/supervisor.ts";
-import type { CommonParts } from "./engine_parts.ts";
-import { listenForStart } from "./start_requests.ts";
+import type { CommonParts } from "./base/engine_parts.ts";
+import { listenForStart } from "./base/start_requests.ts";
 
 type Seated = Pick<CommonParts, "config" | "seat" | "log">;
 

@@ -2,7 +2,7 @@
 // host name. A node learns the other names only once it has joined, so it then restarts.
 
 import { judgeName } from "../../../shared/cluster/membership/netmap.ts";
-import { confirmName, isNameProvisional, replaceName } from "./node_name.ts";
+import { confirmName, isNameProvisional, replaceName } from "./seat/node_name.ts";
 import type { NodeParts } from "./node_parts.ts";
 
 /** Watches the members' names until this node's is settled. @returns its stop function */

@@ -11,7 +11,7 @@ import { createRefusalLog } from "./refusal_log.ts";
 import { createSetBackCheck } from "../../platform/work/clock.ts";
 import { idleBeatMs } from "../../platform/work/idle_scheduler.ts";
 import { copied } from "./node_refusals.ts";
-import { auditRoster } from "./node_accounts.ts";
+import { auditRoster } from "./engines/node_accounts.ts";
 import { isBarred, isDirectAdmin } from "../../engine/access/people/seeders.ts";
 import { publishFileChange } from "./file_activity.ts";
 import type { NodeParts } from "./node_parts.ts";

@@ -7,14 +7,14 @@ import { type PoolLook, PoolNews } from "../../../shared/upkeep/health/pool_news
 import { secondMachineAdvice } from "../../../shared/upkeep/health/stale_advice.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { lineHint } from "../../api/line/line_address.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import { idlePollMs, type IdleScheduler } from "../../platform/work/idle_scheduler.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
 import { banner, isForPerson, isRelayed, newsMark, tellPerson } from "../launch/process_output.ts";
 import { supervisedVariable } from "../launch/supervisor.ts";
-import type { NodeView } from "./node_view.ts";
-import type { Seat } from "./seat.ts";
+import type { NodeView } from "./admin/node_view.ts";
+import type { Seat } from "./seat/seat.ts";
 import { outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 import { startOf } from "../launch/start_command.ts";
 

@@ -11,11 +11,11 @@ import { settingsHelp, temporaryHelp } from "../launch/settings_help.ts";
 import type { ServedCertificate } from "../../api/http/served_certificate.ts";
 import { withDiskAdvice } from "../../platform/disk/disk_failure.ts";
 import type { Log } from "../../platform/work/log.ts";
-import type { CommonParts } from "./engine_parts.ts";
+import type { CommonParts } from "./base/engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { publishWithChain, readProcessConfig } from "../launch/process_config.ts";
-import { renewSeat, type Seat, takeSeat } from "./seat.ts";
-import { noteStartingFolder, noteUsedFolder, requireUsedFolder } from "./used_folders.ts";
+import { renewSeat, type Seat, takeSeat } from "./seat/seat.ts";
+import { noteStartingFolder, noteUsedFolder, requireUsedFolder } from "./seat/used_folders.ts";
 import { announce, announceWhenReady, type NodeFace } from "./node_output.ts";
 import { createProcessLog, isForPerson, isRelayed, tellPerson } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
@@ -31,7 +31,7 @@ import { buildMarkerVariable } from "../../platform/program/built_node.ts";
 import { drillExitCode } from "../launch/drill_mark.ts";
 import { temporaryHome } from "../launch/temporary_home.ts";
 import { startOf } from "../launch/start_command.ts";
-import type { NodeView } from "./node_view.ts";
+import type { NodeView } from "./admin/node_view.ts";
 
 /**
  * An exit code, or a request to the process. "again": stop the node and start it once more.

@@ -6,9 +6,9 @@ import type { DatabaseCheck } from "../../platform/disk/database_check.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
 import { othersVote } from "../../engine/cluster/membership/opinions.ts";
 import type { Catalog } from "../../engine/names/catalog.ts";
-import type { NodeNetwork } from "./node_network.ts";
-import type { NodeView } from "./node_view.ts";
-import type { Seat } from "./seat.ts";
+import type { NodeNetwork } from "./base/node_network.ts";
+import type { NodeView } from "./admin/node_view.ts";
+import type { Seat } from "./seat/seat.ts";
 import type { Refusal } from "../../../shared/upkeep/health/readiness.ts";
 import type { ClockWatch } from "../../engine/cluster/consensus/clock_watch.ts";
 

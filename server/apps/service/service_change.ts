@@ -9,7 +9,7 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { checkPair } from "../../api/http/served_certificate.ts";
 import { holderOf } from "../../platform/disk/folder_lock.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
-import { bindObstacle, lowPortAdvice } from "../../platform/net/bind_check.ts";
+import { bindObstacle, lowPortAdvice } from "../../platform/net/sockets/bind_check.ts";
 import { tlsOf } from "../launch/process_config.ts";
 import { installedIn, requireOwnFiles, writeFiles } from "./service_files.ts";
 import type { Service, ServiceFile, ServiceManager } from "./service_manager.ts";

@@ -39,9 +39,9 @@ import {
 import { shellCommand } from "../../../shared/base/shell.ts";
 import { serviceVariable } from "../launch/start_command.ts";
 import { choosePool } from "../../../shared/cluster/membership/pool_choice.ts";
-import { readHomeFolders } from "../node/home_folders.ts";
-import { describeStart } from "../node/neighbours.ts";
-import { severalPoolsRefusal, stoppedPoolRefusal } from "../node/pool_refusals.ts";
+import { readHomeFolders } from "../node/seat/home_folders.ts";
+import { describeStart } from "../node/seat/neighbours.ts";
+import { severalPoolsRefusal, stoppedPoolRefusal } from "../node/seat/pool_refusals.ts";
 
 const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
        skyring service install sync DIR [FOLDER] [FLAGS OF SYNC]

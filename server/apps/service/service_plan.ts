@@ -24,7 +24,7 @@ import {
 } from "../launch/config.ts";
 import { environmentName, type Setting, settingTable } from "../launch/setting_table.ts";
 import { readPath, variableValue } from "../../platform/program/typed_values.ts";
-import { lowPortsEnd } from "../../platform/net/bind_check.ts";
+import { lowPortsEnd } from "../../platform/net/sockets/bind_check.ts";
 import { publicHostOf } from "../launch/https_setup.ts";
 import type { Listener, Service } from "./service_manager.ts";
 

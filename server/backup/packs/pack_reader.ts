@@ -13,7 +13,7 @@ import { DagWalk, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import { matches } from "../../engine/blocks/store/verified_store.ts";
 import { type BlockSource, unlessDamaged } from "../../engine/upkeep/rescue/backup_port.ts";
 import type { ContentPart } from "../../engine/upkeep/rescue/found_blocks.ts";
-import { adoptPiece, discardPiece } from "../../platform/net/socket_buffers.ts";
+import { adoptPiece, discardPiece } from "../../platform/net/sockets/socket_buffers.ts";
 import { Batches } from "../../platform/work/batches.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { type BackupKey, unseal } from "./backup_key.ts";

@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { KiB, MiB } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
-import { discardPiece } from "../../platform/net/socket_buffers.ts";
+import { discardPiece } from "../../platform/net/sockets/socket_buffers.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { seal } from "./backup_key.ts";
 import { entryOf, type IndexEntry, type Pack } from "./pack_index.ts";

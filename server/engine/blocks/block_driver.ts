@@ -42,7 +42,7 @@ import {
   createDemandLinks,
   type DemandLinks,
   heavyBytes,
-} from "../../platform/net/demand_links.ts";
+} from "../../platform/net/streams/demand_links.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import { startNodeHash } from "./block_hash.ts";
 import { Forwarder, type GiveOrder } from "./forwarder.ts";

@@ -2,7 +2,7 @@
 // members a question to all of them. Records may be old, so each provider is asked first.
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
-import type { Providers } from "../../platform/net/providers.ts";
+import type { Providers } from "../../platform/net/host/providers.ts";
 import { heldBy, type HoldersPorts } from "./holders.ts";
 
 /** Finds members that hold a block. It never rejects: without an answer, it finds none. */

@@ -34,7 +34,7 @@ import type { LinkedContent } from "./link.ts";
 import { shardTakers } from "./place.ts";
 import { SentCopies } from "./send_copies.ts";
 import type { TransferShare, TransferShares } from "./transfer_shares.ts";
-import { freeBehind } from "../../platform/net/socket_buffers.ts";
+import { freeBehind } from "../../platform/net/sockets/socket_buffers.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 

@@ -8,7 +8,7 @@ import { type ListingPlan, planListing } from "../../../shared/cluster/membershi
 import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { voterCount } from "../../../shared/cluster/ring/voters.ts";
 import type { StreamPort } from "../../platform/net/stream_port.ts";
-import { unlessStalled } from "../../platform/net/timing_driver.ts";
+import { unlessStalled } from "../../platform/net/streams/timing_driver.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Netmap } from "../cluster/membership/netmap.ts";
 import type { Reach } from "../cluster/membership/reach.ts";

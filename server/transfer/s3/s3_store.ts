@@ -17,7 +17,7 @@ import { childrenOf, type Element, parseXml, textOf } from "../../api/http/xml.t
 import { type S3Login, signedHeaders } from "./signed_headers.ts";
 import { refusalError } from "./store_errors.ts";
 import { agentFor, type Environment } from "./store_proxy.ts";
-import { addBackpressure } from "../../platform/net/tls_backpressure.ts";
+import { addBackpressure } from "../../platform/net/sockets/tls_backpressure.ts";
 
 /** One request. Without a bucket it goes to the store itself. */
 export interface S3Ask {

@@ -4,7 +4,7 @@
 import { Agent as PlainAgent } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import { BlockList, isIP } from "node:net";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 
 /** Reads an environment variable. */
 export type Environment = (name: string) => string | undefined;

@@ -9,7 +9,7 @@ import {
   parseChangeCursor,
 } from "../../../server/engine/team/changes/change_cursor.ts";
 import { readIfThere } from "../../../server/platform/disk/durable_file.ts";
-import { credentialKeysOf } from "../../../server/platform/net/group_keys.ts";
+import { credentialKeysOf } from "../../../server/platform/net/admission/group_keys.ts";
 import { encodeInvite } from "../../../shared/peer/invite.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { forEachCrashPoint } from "../../crash_points.ts";

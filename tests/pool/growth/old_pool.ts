@@ -3,7 +3,7 @@
 
 import { CredentialUpkeep } from "../../../server/engine/access/revocation/credential_upkeep.ts";
 import { Keyring } from "../../../server/engine/cluster/membership/keyring.ts";
-import { credentialKeysOf } from "../../../server/platform/net/group_keys.ts";
+import { credentialKeysOf } from "../../../server/platform/net/admission/group_keys.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { LocalPool } from "../local_pool.ts";
 

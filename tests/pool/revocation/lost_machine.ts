@@ -2,7 +2,7 @@
 // scenario runs on simulated nodes, and on processes.
 
 import assert from "node:assert/strict";
-import { PeerKeys } from "../../../server/platform/net/peer_keys.ts";
+import { PeerKeys } from "../../../server/platform/net/admission/peer_keys.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";

@@ -6,7 +6,7 @@ import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { has } from "../../../shared/cluster/consensus/roster_change.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { pointOf } from "../../../shared/cluster/ring/points.ts";
-import { createTimings } from "../../../server/apps/node/node_timings.ts";
+import { createTimings } from "../../../server/apps/node/base/node_timings.ts";
 import { jobMigrations } from "../../../server/engine/upkeep/admin/jobs.ts";
 import { BlockDriver } from "../../../server/engine/blocks/block_driver.ts";
 import { fetchBlock } from "../../../server/engine/blocks/pull.ts";

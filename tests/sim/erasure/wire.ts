@@ -9,7 +9,7 @@ import type { ByteStream, StreamListener } from "../../../shared/peer/link.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Channel, ChannelHandler } from "../../../server/platform/net/network.ts";
 import type { StreamPort } from "../../../server/platform/net/stream_port.ts";
-import { createTimingDriver } from "../../../server/platform/net/timing_driver.ts";
+import { createTimingDriver } from "../../../server/platform/net/streams/timing_driver.ts";
 
 /** What one process has of the network. */
 export interface Socket {

@@ -3,19 +3,19 @@
 // directly to each connected node, and the DHT finds nothing.
 
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
-import { createChannel, type OwnedChannel } from "../../../server/platform/net/channel.ts";
+import { createChannel, type OwnedChannel } from "../../../server/platform/net/streams/channel.ts";
 import { notAdmitted, unreachable } from "../../../server/platform/net/dial_refusal.ts";
-import type { HostOptions } from "../../../server/platform/net/host.ts";
+import type { HostOptions } from "../../../server/platform/net/host/host.ts";
 import type { ChannelLimits, PeerEvent } from "../../../server/platform/net/network.ts";
-import { createPeerTurns } from "../../../server/platform/net/peer_turns.ts";
-import { createTimingDriver } from "../../../server/platform/net/timing_driver.ts";
+import { createPeerTurns } from "../../../server/platform/net/streams/peer_turns.ts";
+import { createTimingDriver } from "../../../server/platform/net/streams/timing_driver.ts";
 import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
 import type { Caller } from "../../../shared/peer/caller.ts";
 import { Pipe } from "./pipe.ts";
 import { PeerStream } from "./peer_stream.ts";
 import { currentProcess, type Process } from "./world.ts";
-import { deriveGroupKeys, includesKey } from "../../../server/platform/net/group_keys.ts";
-import { PeerKeys } from "../../../server/platform/net/peer_keys.ts";
+import { deriveGroupKeys, includesKey } from "../../../server/platform/net/admission/group_keys.ts";
+import { PeerKeys } from "../../../server/platform/net/admission/peer_keys.ts";
 import { type RefusalReason, secretsMax } from "../../../shared/peer/admission.ts";
 import { ownSpeech, type Speaks } from "../../../shared/peer/speech.ts";
 

@@ -7,9 +7,9 @@ import {
   Arrivals,
   machineForm,
 } from "../../../../web/pages/pool/nodes/add_machine.tsx";
-import { urlAddress } from "../../../platform/net/address.ts";
-import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
-import { isLoopback } from "../../../platform/net/loopback.ts";
+import { urlAddress } from "../../../platform/net/addresses/address.ts";
+import { isPublicAddress } from "../../../platform/net/addresses/entry_addresses.ts";
+import { isLoopback } from "../../../platform/net/addresses/loopback.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { originsFor, poolCaOf } from "../../app/shared_urls.ts";

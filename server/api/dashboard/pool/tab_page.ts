@@ -9,7 +9,7 @@ import { socketUrl } from "../../../../shared/peer/socket_address.ts";
 import { workerPath } from "../../../../web/pages/base/frame.tsx";
 import { TabPage } from "../../../../web/pages/pool/nodes/tab.tsx";
 import type { Served } from "../../../../web/tab/messages.ts";
-import { isProxied } from "../../../platform/net/loopback.ts";
+import { isProxied } from "../../../platform/net/addresses/loopback.ts";
 import { isSecure } from "../../http/auth.ts";
 import { gatewayHeader, readWord } from "../../app/gateway_word.ts";
 import { bytesResponse } from "../../http/responses.ts";

@@ -4,7 +4,7 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
-import { freeBehind } from "../../../platform/net/socket_buffers.ts";
+import { freeBehind } from "../../../platform/net/sockets/socket_buffers.ts";
 
 /** The `BytesReader` of `@ipld/car`. Every result is a copy. Methods throw as the body does. */
 export class CarReader {

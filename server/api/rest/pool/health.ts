@@ -9,7 +9,7 @@ import type { App } from "../../app/routes.ts";
 import { serve } from "../../app/serve.ts";
 import { inOtherForm, jsonResponse } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
-import { isLoopback, isProxied } from "../../../platform/net/loopback.ts";
+import { isLoopback, isProxied } from "../../../platform/net/addresses/loopback.ts";
 import { problemResponse } from "../../http/problems.ts";
 import { addressProofHeader, unknownHost } from "../../../../shared/api/pool_addresses.ts";
 import { proveAddress, proveLogin } from "../../app/pool_addresses.ts";
@@ -24,9 +24,7 @@ export function routeHealth(app: App, services: Services): void {
     });
     const proofs = challenge &&
       (proveAddress(challenge, services.addressKeys()) || await proveLogin(challenge, services));
-    return jsonResponse({ ok: true }, {
-      headers: proofs ? { [addressProofHeader]: proofs } : {},
-    });
+    return jsonResponse({ ok: true }, { headers: proofs ? { [addressProofHeader]: proofs } : {} });
   });
   serve(app, healthApi.checkReady, async ({ request, connection }) => {
     const client = connection?.remoteAddress ?? "";

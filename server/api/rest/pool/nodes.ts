@@ -15,8 +15,8 @@ import {
   type StatusSnapshot,
 } from "../../../../shared/cluster/membership/status.ts";
 import { isOlderRelease } from "../../../../shared/base/version.ts";
-import { httpFrom } from "../../../platform/net/http_address.ts";
-import { isLoopback, isProxied } from "../../../platform/net/loopback.ts";
+import { httpFrom } from "../../../platform/net/addresses/http_address.ts";
+import { isLoopback, isProxied } from "../../../platform/net/addresses/loopback.ts";
 import type { PeerInfo } from "../../../platform/net/network.ts";
 import type { Page, Services } from "../../app/services.ts";
 import { createTrafficLog } from "./traffic_log.ts";
@@ -38,18 +38,18 @@ export function routeNodes(app: App, services: Services): void {
     return jsonResponse({ ...own, oldestVersion, roster: { ...status.roster, lineage }, jobs });
   });
   serve(app, nodeApi.listNodes, ({ query, request, connection }) => {
-    const rows = seenFrom({ request, connection }, {
-      here: services.status(),
-      nodes: services.nodes(),
-    });
+    const rows = seenFrom(
+      { request, connection },
+      { here: services.status(), nodes: services.nodes() },
+    );
     return listOf(rows, { query, keyOf: (node) => node.id });
   });
   serve(app, nodeApi.getNode, ({ params, request, connection }) => {
     const { id } = params;
-    const rows = seenFrom({ request, connection }, {
-      here: services.status(),
-      nodes: services.nodes(),
-    });
+    const rows = seenFrom(
+      { request, connection },
+      { here: services.status(), nodes: services.nodes() },
+    );
     const node = rows.find((each) => each.id === id || each.name === id) ??
       rows.find((each) => endsAs(each.id, id));
     if (node === undefined) throw new SkyringError("not_found", "Cannot find that node");

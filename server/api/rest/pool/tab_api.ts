@@ -11,7 +11,7 @@ import { untiedTicketLifeMs } from "../../../../shared/base/limits.ts";
 import { encodeTicket } from "../../../../shared/peer/ticket_text.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { PeerInfo } from "../../../platform/net/network.ts";
-import { isDirect } from "../../../platform/net/direct_visits.ts";
+import { isDirect } from "../../../platform/net/addresses/direct_visits.ts";
 import { serve } from "../../app/serve.ts";
 import { listOf } from "./nodes.ts";
 import { parseCid, readJson } from "../../http/requests.ts";

@@ -14,7 +14,7 @@ import {
   holdersIn,
 } from "../../../platform/disk/folder_lock.ts";
 import { readSecret } from "../../../platform/disk/secret_file.ts";
-import { isLoopback } from "../../../platform/net/loopback.ts";
+import { isLoopback } from "../../../platform/net/addresses/loopback.ts";
 import { gatewayFolder } from "../../gateway/gateway_folder.ts";
 import {
   itemsOf,

@@ -7,7 +7,7 @@ import { hasCode } from "../../../../shared/base/errors.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
 import { probeNode } from "../../../../web/client/node_probe.ts";
 import { type FollowState, SkyringClient } from "../../../../web/client/skyring_client.ts";
-import { isLoopback } from "../../../platform/net/loopback.ts";
+import { isLoopback } from "../../../platform/net/addresses/loopback.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";

@@ -14,7 +14,7 @@ import type { AddressStatus } from "../../../../shared/api/address_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { addressFolder } from "../../../../shared/names/own_names.ts";
-import { isLoopback } from "../../../platform/net/loopback.ts";
+import { isLoopback } from "../../../platform/net/addresses/loopback.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 
 const shape = v.object({

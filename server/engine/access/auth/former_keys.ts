@@ -3,7 +3,7 @@
 // carry-over will store for it. A former key is thus accepted only for a recorded credential that
 // was created with it, and whoever knows that key cannot create another.
 
-import type { CredentialKeys } from "../../../platform/net/group_keys.ts";
+import type { CredentialKeys } from "../../../platform/net/admission/group_keys.ts";
 import type { FormerKeys } from "../../cluster/membership/keyring.ts";
 import { hasMarkOf } from "./stored_keys.ts";
 

@@ -2,7 +2,7 @@
 // constraints, so a device that trusts the CA still rejects its signature for any public site.
 
 import { isIP } from "node:net";
-import { isInRanges } from "../../../platform/net/address_ranges.ts";
+import { isInRanges } from "../../../platform/net/addresses/address_ranges.ts";
 
 /** Domains outside the public DNS. Bare host names are excluded, since one could be a TLD. */
 export const privateDomains: readonly string[] = [

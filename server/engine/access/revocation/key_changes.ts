@@ -9,7 +9,7 @@ import {
   httpsFolder,
   notifyFolder,
 } from "../../../../shared/names/own_names.ts";
-import type { CredentialKeys } from "../../../platform/net/group_keys.ts";
+import type { CredentialKeys } from "../../../platform/net/admission/group_keys.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { FormerKeys } from "../../cluster/membership/keyring.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";

@@ -4,7 +4,7 @@
 
 import { Buffer } from "node:buffer";
 import type { CredentialRow } from "../../../../shared/api/revocation_answers.ts";
-import type { CredentialKeys } from "../../../platform/net/group_keys.ts";
+import type { CredentialKeys } from "../../../platform/net/admission/group_keys.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import type { OwnRecord } from "../../files/own/record_index.ts";
 import { madeKeys, revokeUnaudited } from "../auth/access_keys.ts";

@@ -5,7 +5,7 @@
 
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import type { SignedStart } from "../../../../shared/peer/start_proof.ts";
-import type { StartMarks } from "../../../platform/net/start_proofs.ts";
+import type { StartMarks } from "../../../platform/net/admission/start_proofs.ts";
 import type { Database, Migrations } from "../../../platform/disk/database.ts";
 import {
   type Identity,

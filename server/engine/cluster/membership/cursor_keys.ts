@@ -7,7 +7,7 @@
 import { Buffer } from "node:buffer";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import type { CursorGrace } from "../../../platform/disk/cursor_grace.ts";
-import { credentialKeysOf } from "../../../platform/net/group_keys.ts";
+import { credentialKeysOf } from "../../../platform/net/admission/group_keys.ts";
 
 /**
  * How long cursors from before the first secret stay valid. A laptop can return from a trip in this

@@ -24,8 +24,8 @@ import {
   deriveGroupKeys,
   type GroupKeys,
   includesKey,
-} from "../../../platform/net/group_keys.ts";
-import type { Host } from "../../../platform/net/host.ts";
+} from "../../../platform/net/admission/group_keys.ts";
+import type { Host } from "../../../platform/net/host/host.ts";
 import { cursorGraceOf, type CursorKeys, cursorKeysOf } from "./cursor_keys.ts";
 import {
   openRevocation,

@@ -14,8 +14,8 @@ import type { Liveness, NodeSnapshot } from "../../../../shared/cluster/membersh
 import type { LivenessEvent, SwimDriver } from "./swim_driver.ts";
 import { createUndecided, type Undecided } from "./undecided.ts";
 import type { Goodbyes } from "./goodbyes.ts";
-import { hostsOf, httpAt } from "../../../platform/net/http_address.ts";
-import { isLoopback } from "../../../platform/net/loopback.ts";
+import { hostsOf, httpAt } from "../../../platform/net/addresses/http_address.ts";
+import { isLoopback } from "../../../platform/net/addresses/loopback.ts";
 import type { PeerInfo } from "../../../platform/net/network.ts";
 import type { RingView } from "../../blocks/place.ts";
 import { within } from "../../../platform/work/until_aborted.ts";

@@ -11,7 +11,7 @@ import { hasCode } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { rosterMembersMax } from "../../../../shared/base/limits.ts";
 import type { PeerTiming } from "../../../../shared/peer/peer_timing.ts";
-import { unlessStalled } from "../../../platform/net/timing_driver.ts";
+import { unlessStalled } from "../../../platform/net/streams/timing_driver.ts";
 
 export interface Reach {
   /** Whether a member has not answered yet since it was doubted. */

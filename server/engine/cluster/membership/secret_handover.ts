@@ -22,9 +22,9 @@ import {
   readGeneratedSecret,
   storeGeneratedSecret,
 } from "../../../platform/disk/generated_secret.ts";
-import { deriveGroupKeys } from "../../../platform/net/group_keys.ts";
-import type { Host } from "../../../platform/net/host.ts";
-import type { FailedHandshake, Handover } from "../../../platform/net/peer_keys.ts";
+import { deriveGroupKeys } from "../../../platform/net/admission/group_keys.ts";
+import type { Host } from "../../../platform/net/host/host.ts";
+import type { FailedHandshake, Handover } from "../../../platform/net/admission/peer_keys.ts";
 import type { Log } from "../../../platform/work/log.ts";
 import { Semaphore } from "../../../platform/work/semaphore.ts";
 import type { Keyring } from "./keyring.ts";

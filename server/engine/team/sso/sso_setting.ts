@@ -13,7 +13,7 @@ import { assertAdmin, type PeoplePorts } from "../../access/people/user_changes.
 import { ssoCallbackPath } from "../../../../shared/access/people/sso.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { unquoted } from "../../../../shared/base/pasted.ts";
-import { isLoopback } from "../../../platform/net/loopback.ts";
+import { isLoopback } from "../../../platform/net/addresses/loopback.ts";
 import { checkProvider, isForAnyTenant, type Provider } from "./provider.ts";
 import { keepPauses, moveLinks } from "./sso_users.ts";
 

@@ -22,8 +22,8 @@ import {
   needsOfflineSurvivor,
   withMachines,
 } from "../../../../shared/upkeep/admin/revocation_plan.ts";
-import { hostsOf } from "../../../platform/net/http_address.ts";
-import { isLoopback } from "../../../platform/net/loopback.ts";
+import { hostsOf } from "../../../platform/net/addresses/http_address.ts";
+import { isLoopback } from "../../../platform/net/addresses/loopback.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
 import { hashOfToken } from "../../access/auth/credentials.ts";
 import type { CredentialUpkeep } from "../../access/revocation/credential_upkeep.ts";

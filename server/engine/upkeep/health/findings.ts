@@ -9,9 +9,9 @@ import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import { isFault } from "../../../../shared/upkeep/health/problem.ts";
 import { kindOf } from "../../../../shared/upkeep/health/problem_kinds.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { urlAddress } from "../../../platform/net/address.ts";
-import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
-import { hostsOf } from "../../../platform/net/http_address.ts";
+import { urlAddress } from "../../../platform/net/addresses/address.ts";
+import { isPublicAddress } from "../../../platform/net/addresses/entry_addresses.ts";
+import { hostsOf } from "../../../platform/net/addresses/http_address.ts";
 import { describeScrubPeriods } from "../../../../shared/upkeep/health/schedule_problems.ts";
 
 type Health = Pick<Shaped<typeof healthAnswer>, "problems" | "room" | "scrubs" | "summary">;

@@ -8,7 +8,7 @@ import { MiB } from "../../../../shared/base/limits.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
 import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
-import type { Providers } from "../../../platform/net/providers.ts";
+import type { Providers } from "../../../platform/net/host/providers.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { RingView } from "../../blocks/place.ts";
 import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";

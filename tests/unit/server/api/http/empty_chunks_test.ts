@@ -6,7 +6,7 @@ import { get } from "node:https";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createHttpServer } from "../../../../../server/api/http/server.ts";
-import { makeCertificate } from "../../../../../server/platform/net/certificate.ts";
+import { makeCertificate } from "../../../../../server/platform/net/tls/certificate.ts";
 import { utf8Of } from "../../../../../shared/base/bytes.ts";
 
 async function* slowly(chunks) {

@@ -10,7 +10,7 @@ import { buffer, text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { acceptProxyProtocol } from "../../../../../server/api/http/proxy_protocol.ts";
 import { acceptTls } from "../../../../../server/api/http/tls_detection.ts";
-import { makeCertificate } from "../../../../../server/platform/net/certificate.ts";
+import { makeCertificate } from "../../../../../server/platform/net/tls/certificate.ts";
 import { parseProxyHeader } from "../../../../../shared/access/address/proxy_header.ts";
 
 const host = "127.0.0.1";
@@ -79,10 +79,12 @@ async function upload(
 
 Deno.test("requests get the visitor's address on plain, TLS and shared ports", async () => {
   for (
-    const [kind, open] of [["plain", connect], ["shared", connect], ["shared", connectTls], [
-      "TLS",
-      connectTls,
-    ]]
+    const [kind, open] of [
+      ["plain", connect],
+      ["shared", connect],
+      ["shared", connectTls],
+      ["TLS", connectTls],
+    ]
   ) {
     for (const header of [version1, version2]) {
       assert.equal(await upload({ kind, open, header }), "203.0.113.9", kind);

@@ -8,7 +8,7 @@ import { connect, createServer as createTcpServer } from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { acceptTls } from "../../../../../server/api/http/tls_detection.ts";
-import { makeCertificate } from "../../../../../server/platform/net/certificate.ts";
+import { makeCertificate } from "../../../../../server/platform/net/tls/certificate.ts";
 import { KiB, MiB } from "../../../../../shared/base/limits.ts";
 
 const host = "127.0.0.1";

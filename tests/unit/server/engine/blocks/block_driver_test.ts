@@ -16,7 +16,7 @@ import {
 import { storedIdOf } from "../../../../../shared/blocks/shard_id.ts";
 import { encodeShard } from "../../../../../server/engine/blocks/shards/coder.ts";
 import { atOwnPoint } from "../../../../../server/engine/blocks/store/own_point.ts";
-import type { Host } from "../../../../../server/platform/net/host.ts";
+import type { Host } from "../../../../../server/platform/net/host/host.ts";
 import { makeBlock } from "./made_block.ts";
 import { makeRawPeer, rawDial, record } from "../../platform/net/raw_peer.ts";
 import {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
-import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
+import { createTimings } from "../../../../../server/apps/node/base/node_timings.ts";
 import { createBucketRules } from "../../../../../server/engine/files/buckets/bucket_rules.ts";
 import { Activity } from "../../../../../server/engine/files/activity.ts";
 import { Lineage } from "../../../../../shared/files/lineage.ts";

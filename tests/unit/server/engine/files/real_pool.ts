@@ -4,7 +4,7 @@ import { DatabaseSync } from "node:sqlite";
 import { linkHooksOf } from "../../../../../server/engine/access/links/linked_files.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import type { Value } from "../../../../../shared/cluster/consensus/value.ts";
-import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
+import { createTimings } from "../../../../../server/apps/node/base/node_timings.ts";
 import {
   type Buckets,
   createBucketRules,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { lockFolder } from "../../../../../server/platform/disk/folder_lock.ts";
 import { ensureSecret } from "../../../../../server/platform/disk/secret_file.ts";
 import { createLog } from "../../../../../server/platform/work/log.ts";
-import { openNodeDisk } from "../../../../../server/apps/node/node_disk.ts";
+import { openNodeDisk } from "../../../../../server/apps/node/base/node_disk.ts";
 
 /** Files below a folder that other users of the machine can read. */
 async function readable(folder: string): Promise<string[]> {

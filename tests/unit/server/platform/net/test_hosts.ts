@@ -7,7 +7,7 @@ import {
   createHost,
   type Host,
   type HostOptions,
-} from "../../../../../server/platform/net/host.ts";
+} from "../../../../../server/platform/net/host/host.ts";
 import { ignoreStalls } from "../../../../stalls.ts";
 
 /** The options of a host that tests change. */

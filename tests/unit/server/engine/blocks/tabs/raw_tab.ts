@@ -24,9 +24,9 @@ import { dialExchange } from "../../../../../../shared/peer/admission_dial.ts";
 import { serveBlocks } from "../../../../../../shared/peer/block_server.ts";
 import { createMailbox } from "../../../../../../shared/peer/mailbox.ts";
 import { channelProtocol } from "../../../../../../shared/peer/protocol.ts";
-import { equalInConstantTime } from "../../../../../../server/platform/net/group_keys.ts";
+import { equalInConstantTime } from "../../../../../../server/platform/net/admission/group_keys.ts";
 import { startNodeHash } from "../../../../../../server/engine/blocks/block_hash.ts";
-import { websocketTransport } from "../../../../../../server/platform/net/websocket_transport.ts";
+import { websocketTransport } from "../../../../../../server/platform/net/websockets/websocket_transport.ts";
 
 export interface RawTabOptions {
   readonly group: string;

@@ -11,7 +11,7 @@ import { createMemoryStore } from "../../../../shared/blocks/memory_store.ts";
 import { systemClock } from "../../../../../../server/platform/work/clock.ts";
 import { TabBlocks } from "../../../../../../server/engine/blocks/tabs/tab_blocks.ts";
 import { BlockDriver } from "../../../../../../server/engine/blocks/block_driver.ts";
-import type { Host } from "../../../../../../server/platform/net/host.ts";
+import type { Host } from "../../../../../../server/platform/net/host/host.ts";
 import {
   blockFrame,
   decodeHave,

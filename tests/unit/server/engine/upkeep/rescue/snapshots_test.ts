@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { openNodeDisk } from "../../../../../../server/apps/node/node_disk.ts";
+import { openNodeDisk } from "../../../../../../server/apps/node/base/node_disk.ts";
 import { putEntry } from "../../../../../../server/engine/names/catalog_table.ts";
 import {
   noFindings,
