@@ -78,10 +78,10 @@ async function poolKeys(
   { client, output, isEncrypted }: SnapshotPorts,
 ): Promise<PoolKeys | undefined> {
   try {
-    const { keys, hasSecret } = await callApi(client, backupApi.exportPoolKeys, {
+    const { keys } = await callApi(client, backupApi.exportPoolKeys, {
       isRepeatable: true,
     });
-    return isEncrypted || !hasSecret ? keys : undefined;
+    return isEncrypted ? keys : undefined;
   } catch (error) {
     if (!hasCode(error, "forbidden")) throw error;
     if (isEncrypted) {

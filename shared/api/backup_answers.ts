@@ -42,10 +42,10 @@ export const poolKeysShape = v.object({
 /** What opens the sealed records of a pool, also in another one. */
 export type PoolKeys = v.InferOutput<typeof poolKeysShape>;
 
-/** The keys of a pool. `hasSecret` is false only on 0.10.0, where they may follow from its ID. */
+/** The keys of a pool. `hasSecret` is always true, and the backup of 0.11.0 requires it. */
 export const poolKeysAnswer = answer(
   "PoolKeys",
-  v.object({ keys: poolKeysShape, hasSecret: v.boolean() }),
+  v.object({ keys: poolKeysShape, hasSecret: v.optional(v.boolean()) }),
 );
 
 /** Limits of one request for several blocks. A larger block needs a request of its own. */

@@ -1,9 +1,8 @@
 // How a read by name opts in to an answer that no quorum has confirmed, and how it is refused.
 //
-// Nodes of 0.10.0 send such answers unasked, so clients, gateways and edge nodes check for them.
+// A node with --stale-reads sends such answers unasked, so the client library checks for them.
 
 import { SkyringError } from "../base/errors.ts";
-import { isOlderRelease } from "../base/version.ts";
 import { switchValue } from "./parameters.ts";
 
 /** The method and the path with its query. */
@@ -57,10 +56,4 @@ export function isUnaskedStale(target: Target, headers: Fields): boolean {
     new RegExp(`\\?(?:.*&)?${name}=([^&]*)`).exec(target.path)?.[1];
   const isFixed = given("version") !== undefined || isFixedVersionId(given("version-id"));
   return !isFixed && switchValue(given("stale") ?? null) !== true;
-}
-
-/** The same for a proxy, which passes on what a node's --stale-reads has allowed. */
-export function isUnallowedStale(target: Target, headers: Fields): boolean {
-  return isUnaskedStale(target, headers) &&
-    isOlderRelease(headers.get("skyring-version") ?? "", { than: "0.11.0" });
 }

@@ -120,7 +120,7 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
 const scopeHeader = "skyring-move";
 const audienceHeader = "skyring-audience";
 const displacedHeader = "skyring-displaced";
-/** Stores `endedAt`. A node of 0.10.0 that restores the version copies it to the current file. */
+/** Stores `endedAt`. A current file has it only if 0.10.0 has restored the version. */
 export const currentUntilHeader = "skyring-current-until";
 
 const mtime = v.pipe(v.number(), v.integer(), v.minValue(-timeMax), v.maxValue(timeMax));

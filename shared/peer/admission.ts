@@ -32,7 +32,6 @@ export const secretsMax = 2;
 /** Why a peer was not admitted. Both sides log it. */
 export const refusalReasons = [
   "no_secret", // this node has a secret, and the peer proved none
-  "secret_here_missing", // sent only by a node of 0.10.0 that has no secret
   "wrong_secret", // no proof matches
   "not_loopback", // the same, to a peer on another machine
   "bad_ticket",
@@ -51,7 +50,6 @@ export type RefusalReason = typeof refusalReasons[number];
 /** The reasons that mean that two nodes have no secret in common. */
 export const secretRefusals: readonly RefusalReason[] = [
   "no_secret",
-  "secret_here_missing",
   "wrong_secret",
 ];
 

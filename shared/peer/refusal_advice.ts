@@ -17,7 +17,6 @@ export function explainRefusal({ code, by, isRevoked }: PeerRefusal, peer: strin
   const [refuser, refused] = by === "us" ? ["this node", peer] : [peer, "this node"];
   switch (code) {
     case "no_secret":
-    case "secret_here_missing":
     case "not_loopback":
       return `${peer} runs an older release without a pool secret; upgrade it, and if it is in ` +
         `another pool, restart the node that should join with ${invitation}`;

@@ -79,7 +79,6 @@ const folders: readonly Sample[] = [
   ["POST /ui/forms/files/folder", { folder: "$dir/", name: "into" }],
   ["POST /api/moves", { from: "$dir/f/", to: "$dir/g/" }],
   ["POST /api/copy", { from: "$dir/g/", to: "$dir/h/" }, { id: "job.id" }],
-  ["GET /api/copy/$id"],
   ["GET /api/jobs/$id"],
   ["GET /ui/job?id=$id"],
   ["GET /ui/part/job?id=$id"],
@@ -113,7 +112,6 @@ const folders: readonly Sample[] = [
   ["DELETE /api/attachments?folder=$dir/into/h/"],
   ["POST /ui/forms/files/detach", { folder: "$dir/into/h/" }],
   ["POST /api/undo", { folder: "office/small", at: "$start" }, { id: "id" }],
-  ["GET /api/undo/$id"],
   ["GET /ui/undo-job?id=$id&folder=office/small/&at=$start"],
   ["GET /ui/part/undo-job?id=$id&folder=office/small/&at=$start"],
   ["POST /ui/forms/undo/restore", { folder: "office/small/", at: "$start" }],
@@ -134,10 +132,11 @@ const links: readonly Sample[] = [
   ["PATCH /api/links/$id", { expires }],
   ["POST /ui/forms/links/renew", { link: "$id", days: 2 }],
   ["DELETE /api/links/$id"],
-  ["POST /api/links", { kind: "folder", names: ["$dir/"], crowd: true, expires }, {
-    url: "url",
-    id: "id",
-  }],
+  [
+    "POST /api/links",
+    { kind: "folder", names: ["$dir/"], crowd: true, expires },
+    { url: "url", id: "id" },
+  ],
   ["GET $url"],
   ["GET /ui/part/crowd?id=$id"],
   ["POST /api/links", { kind: "upload", names: ["$dir/"], bytesMax: 99, expires }, { url: "url" }],
@@ -184,16 +183,22 @@ const accounts: readonly Sample[] = [
   ...["DELETE /api/users/$me/keys/$id", "POST /ui/forms/user-keys/revoke"]
     .flatMap((
       request,
-    ): Sample[] => [["POST /api/users/$me/keys", { label: "a" }, { id: "id" }], [request, {
-      name: "$me",
-      id: "$id",
-    }]]),
+    ): Sample[] => [
+      ["POST /api/users/$me/keys", { label: "a" }, { id: "id" }],
+      [request, {
+        name: "$me",
+        id: "$id",
+      }],
+    ]),
   ...["DELETE /api/access/$id", "POST /ui/forms/access-keys/revoke"]
     .flatMap((
       request,
-    ): Sample[] => [["POST /api/access", { bucket: "office" }, { id: "id" }], [request, {
-      id: "$id",
-    }]]),
+    ): Sample[] => [
+      ["POST /api/access", { bucket: "office" }, { id: "id" }],
+      [request, {
+        id: "$id",
+      }],
+    ]),
   ["POST /ui/forms/access-keys/create", { rights: "read", bucket: "anna", days: 1 }],
   ["POST /api/users", { name: "$new" }],
   ["PATCH /api/users/$new", { maySeed: true }],

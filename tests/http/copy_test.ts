@@ -13,7 +13,7 @@ import { testToken } from "./token_fetch.ts";
 const offers = { from: "team/offers/", to: "team/2026/" };
 
 async function finishedJob(ask: Ask, id: string): Promise<JobSnapshot> {
-  const read = async (): Promise<JobSnapshot> => (await ask(`GET /api/copy/${id}`)).json;
+  const read = async (): Promise<JobSnapshot> => (await ask(`GET /api/jobs/${id}`)).json;
   await until("the end of the copy", async () => jobEnded(await read()), { everyMs: 5 });
   return await read();
 }

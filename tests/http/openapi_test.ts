@@ -170,17 +170,10 @@ async function* allRequests(ask: Fixture["ask"]): AsyncGenerator<typeof requests
   const { url } = items.find(({ kind }: { kind: string }) => kind === "upload");
   yield ["PATCH /api/links/{id}", `/api/links/${items[0].id}`, { expires: "2023-11-16T00:00:00Z" }];
   yield ["PUT /s/{grant}/{name}", `${url}a`];
-  const body = JSON.stringify({ folder: "media", at: 8e15 });
-  const headers = { "content-type": "application/json" };
   yield* partRequests(ask, { at: "/api/parts", path: "/api/parts" });
   yield* partRequests(ask, { at: "/s/parts/{grant}", path: `/s/parts${url.slice(2, -1)}` });
-  const { id } = await (await ask("/api/undo", { method: "POST", headers, body })).json();
-  yield ["GET /api/undo/{id}", `/api/undo/${id}`];
   await (await ask("/api/files/original/a", { method: "PUT", body: "x" })).text();
   yield ["POST /api/copy", "/api/copy", { from: "original/a", to: "original/b" }];
-  const folders = JSON.stringify({ from: "original/", to: "copied/" });
-  const { job } = await (await ask("/api/copy", { method: "POST", headers, body: folders })).json();
-  yield ["GET /api/copy/{id}", `/api/copy/${job.id}`];
 }
 
 /** An upload of one part, whose content is the `x` of every PUT. */

@@ -39,7 +39,7 @@ export async function textOf(ask: Ask, name: string): Promise<string> {
 export async function restore(ask: Ask, body: object): Promise<void> {
   const { status, json, text } = await ask("POST /api/undo", { body });
   assert.equal(status, 202, text);
-  const job = async () => (await ask(`GET /api/undo/${json.id}`)).json;
+  const job = async () => (await ask(`GET /api/jobs/${json.id}`)).json;
   await until("the restore", async () => (await job()).state !== "running", { everyMs: 5 });
   assert.equal((await job()).state, "done", JSON.stringify(await job()));
 }

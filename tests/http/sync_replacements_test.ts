@@ -307,7 +307,7 @@ Deno.test("the pause after an undo holds even if the shared folder looks replace
     await run(...once, "--force");
     change(root, "ransom-note", "pay");
     const { id } = await order("POST /api/undo", { folder: "team", at, trashNewer: true });
-    await until("the undo", async () => (await order(`GET /api/undo/${id}`)).state === "done");
+    await until("the undo", async () => (await order(`GET /api/jobs/${id}`)).state === "done");
     assert.match(await failureOf(bench, ...once), /--after-undo replace/);
     await run(...once, "--after-undo", "replace");
     const expected = names.map((name) => `team/offers/${name}`);

@@ -58,7 +58,7 @@ function afterUndo(use: (scene: Scene) => Promise<void>): Promise<void> {
           Deno.renameSync(join(here, "sub"), join(here, "sub.locked"));
           const { id } = await order("POST /api/undo", { folder: "team", at, trashNewer: true });
           const job = await until("the end of the undo", async () => {
-            const job = await order(`GET /api/undo/${id}`);
+            const job = await order(`GET /api/jobs/${id}`);
             return !["waiting", "running"].includes(job.state) && job;
           });
           assert.equal(job.state, "done", job.error?.detail);

@@ -40,7 +40,7 @@ simulatedTest(
     await second.json("/api/files/team/319", { method: "PUT", body: "edited" });
 
     const stateAt = async (node: LocalNode) =>
-      await (await node.fetch(`/api/undo/${id}`)).json().catch(() => ({}));
+      await (await node.fetch(`/api/jobs/${id}`)).json().catch(() => ({}));
     await until("the end of the job", async () => (await stateAt(second)).state === "failed", {
       detail: () => pool.logs(),
     });

@@ -55,11 +55,6 @@ export function missingIn(later: unknown, earlier: unknown, path = ""): string[]
     if (key === "required" && Array.isArray(value) && path.includes("/requestBody/")) {
       return missingIn(value, Reflect.get(later, key) ?? [], `${path}/newly required`);
     }
-    // 0.10.0 describes most parameters as optional strings, whatever the node accepts.
-    if (key === "parameters" && Array.isArray(value)) {
-      const places = value.map(({ name, in: place }) => ({ name, in: place }));
-      return missingIn(Reflect.get(later, key), places, `${path}/${key}`);
-    }
     return isProse ? [] : missingIn(Reflect.get(later, key), value, `${path}/${key}`);
   });
 }

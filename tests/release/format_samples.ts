@@ -148,9 +148,7 @@ const controlRequests = [
   { kind: "resize", bytes: 9, dryRun: false, force: true },
   ...["jobs", "cancel"].map((kind) => ({ kind, id })),
   { kind: "told", job },
-  ...["time", "look", "release", "settings", "stamp"].map((kind) => ({ kind })),
-  { kind: "trustedTime" },
-  { kind: "uptime" },
+  ...["look", "release", "settings", "stamp"].map((kind) => ({ kind })),
   { kind: "clock" },
 ];
 // deno-fmt-ignore
@@ -356,7 +354,6 @@ export const samples = {
     kill: { kind: "stop", dryRun: false, kill: true },
     drill: { kind: "stop", dryRun: false, kill: true, downtimeMs: 60_000 },
     erase: { kind: "leave", dryRun: false, force: false, erase: true },
-    estimate: { kind: "stop", dryRun: true, mayEstimate: true },
   },
   "control reply": {
     ...byKind(controlReplies),

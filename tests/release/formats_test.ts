@@ -9,7 +9,11 @@ import { type Sample, samplesByName } from "./format_codecs.ts";
 import { lastRelease, releases, succeed } from "./releases.ts";
 
 /** Messages that neither this program nor the last release sends. Stored data is never listed. */
-const retired = new Set(["control request: collect"]);
+const retired = new Set(
+  ["collect", "time", "trustedTime", "uptime", "estimate"].map((kind) =>
+    `control request: ${kind}`
+  ),
+);
 
 /** The samples that a release has written, each with its bytes. */
 function writtenBy(release: string): (Sample & { name: string; hex: string })[] {

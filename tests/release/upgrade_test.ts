@@ -20,13 +20,9 @@ import { assertNoHarm } from "./stored/kind.ts";
 
 /** The routes, fields and flags that this release removes. The changelog explains each. */
 const breaks: readonly string[] = [
-  "/paths//api/shares/post/requestBody/content/application/json/schema/anyOf",
-  "/paths//api/shares/post/responses/201/content/application/json/schema/$ref",
-  "/paths//api/syncs/post/requestBody/content/application/json/schema/properties/details/" +
-  "properties/shares/properties/selectionId",
-  ...["type", "properties", "required"].map((part) => `/components/schemas/Ring/${part}`),
-  "/components/schemas/Share",
-  "/components/schemas/SyncUpdate/properties/instructions/properties/selection",
+  "/paths//api/copy/{id}",
+  "/paths//api/undo/{id}",
+  "/components/schemas/PoolKeys/required",
 ];
 
 const withFeature: Program = { checkout, entry: "tests/release/feature_node.ts" };

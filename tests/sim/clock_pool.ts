@@ -25,8 +25,6 @@ export interface NodeOptions {
   readonly host: Host;
   /** What a time namespace adds to the host's uptime. */
   readonly uptimeOffsetMs: number;
-  /** Whether it follows the rules of 0.10.0. */
-  readonly isOld: boolean;
 }
 
 /** Each node has a zone of its own. */
@@ -60,7 +58,7 @@ export class ClockNode {
   }
 
   start(): void {
-    const { pool, wall, uptime, options: { host, isOld } } = this;
+    const { pool, wall, uptime, options: { host } } = this;
     const running = () => pool.trueMs;
     const clock = this.clock = new TrustedClock({
       saved: this.saved ??= firstEvidence(wall()),
@@ -76,9 +74,9 @@ export class ClockNode {
     this.#watch = new ClockWatch({
       peers: () => others(pool.running),
       members: () => others(pool.nodes),
-      ask: (peer) => peer.answer(isOld || peer.options.isOld ? "time" : "clock"),
+      ask: (peer) => peer.answer("clock"),
       isElsewhere: () => true,
-      trustedClock: isOld ? this.#oldRules(clock) : clock,
+      trustedClock: clock,
       clock: { follow() {} },
       now: wall,
       monotonic: running,
@@ -96,38 +94,13 @@ export class ClockNode {
     this.clock = this.#watch = undefined;
   }
 
-  /** Receives the others' reports, compares the clocks, and saves what has changed. */
+  /** Compares the clocks, and saves what has changed. */
   async compare(): Promise<void> {
-    for (const { clock, options } of this.pool.running) {
-      // Between current nodes, nothing may depend on a report, which can be late or shortened.
-      if (options.isOld || this.options.isOld) this.clock.observe(clock.report());
-    }
     await this.#watch.worker().step(signal);
-    if (this.options.isOld) await this.#confirmAsOld();
     await this.clock.review();
   }
 
   async answer(kind: string) {
     return decodeControlReply(await this.#handle("", encodeControlRequest({ kind }))).body;
-  }
-
-  /** The watch of an old node only detects a fault. */
-  #oldRules(clock: TrustedClock) {
-    const [evidence, hasGap] = [() => clock.evidence(), () => false];
-    return { follow() {}, observe() {}, suspect() {}, evidence, hasGap, trusted: clock.trusted };
-  }
-
-  async #confirmAsOld(): Promise<void> {
-    const { timeGap, isSuspect } = this.clock.evidence();
-    // It takes a gap that it has adopted for a step.
-    const isStep = isSuspect || this.saved.confirmedMs === 0;
-    for (const peer of this.pool.running) {
-      if (peer === this || peer.wall() !== this.wall() || !this.mayDelete) continue;
-      const { at } = await peer.answer(isStep ? "trustedTime" : "uptime");
-      const isWitness = isStep ? at === this.wall() : at > 0 && at !== this.uptime();
-      if (timeGap !== undefined && !isWitness) continue;
-      this.clock.follow(() => "confirmed");
-      this.clock.follow(() => "unknown");
-    }
   }
 }

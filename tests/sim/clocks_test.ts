@@ -26,13 +26,11 @@ class Story {
       { skewMs: 0, bootedAt: pool.trueMs - (index + 1) * day, boots: 0 }
     ));
     const containers = Array.from({ length: prng.int(2) + +(hosts.length === 1) }, () => hosts[0]);
-    // Two nodes of 0.10.0 confirm each other, and so do its containers.
-    const old = containers.length === 0 && prng.chance(0.5) ? 0 : -1;
     for (const [index, host] of [...hosts, ...containers].entries()) {
       const uptimeOffsetMs = index < hosts.length ? 0 : prng.int(2) * index * hour;
-      const options = { id: `n${index}`, host, uptimeOffsetMs, isOld: index === old };
+      const options = { id: `n${index}`, host, uptimeOffsetMs };
       pool.nodes.push(new ClockNode(pool, options));
-      this.log.push(`n${index} on host ${hosts.indexOf(host)}${options.isOld ? ", 0.10.0" : ""}`);
+      this.log.push(`n${index} on host ${hosts.indexOf(host)}`);
     }
   }
 
@@ -46,8 +44,7 @@ class Story {
     for (const node of this.prng.shuffle(this.pool.running)) {
       await node.compare();
       const meetsRight = this.pool.running.some((other) => other.wall() < node.wall());
-      // A node of 0.10.0 does not remember what it has met.
-      if (meetsRight && !node.options.isOld) this.knowers.add(node);
+      if (meetsRight) this.knowers.add(node);
       this.judge(node);
     }
   }
@@ -135,8 +132,7 @@ async function takeHoliday(story: Story): Promise<void> {
   }
   story.log.push("holiday");
   await story.startAll();
-  const isCurrent = pool.nodes.every(({ options }) => !options.isOld);
-  if (hosts.size > 1 && isCurrent) story.assertAllBelieve("after a holiday");
+  if (hosts.size > 1) story.assertAllBelieve("after a holiday");
 }
 
 async function play(story: Story): Promise<void> {

@@ -98,8 +98,7 @@ export function pathFor<Of extends Endpoint>(
 
 /** The values of a query as a node reads them. */
 export function queryTexts(query: Values): Record<string, string> {
-  // Nodes of 0.10.0 ignore a switch that is spelled `true`. One that is off is omitted, because a
-  // node that does not know it would refuse the request.
+  // A switch that is off is omitted, because a node that does not know it would refuse the request.
   const set = Object.entries(query).filter(([, value]) => value !== undefined && value !== false);
   return Object.fromEntries(set.map(([name, value]) => [name, value === true ? "1" : `${value}`]));
 }

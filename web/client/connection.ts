@@ -136,8 +136,7 @@ export function connect(
   };
   const checkPool = async (need: ReleaseNeed, { signal, patienceMs, onWait }: CallOptions) => {
     const { value } = await askJson("GET", "/api/status", { signal, patienceMs, onWait });
-    // A node of 0.10.0 reports only its own version.
-    const refusal = tooOld(String(value["oldestVersion"] ?? value["version"]), need);
+    const refusal = tooOld(String(value["oldestVersion"]), need);
     if (refusal) throw refusal;
   };
   return {

@@ -39,7 +39,7 @@ interface JobWaiting extends CallOptions {
 
 /** How long a node waits for a job before it responds with the progress. */
 const jobWaitMs = 1_000;
-/** The shortest time between two requests. A node of 0.10.0 responds to getJob without waiting. */
+/** The shortest time between two requests. A request that fails may do so at once. */
 const paceMs = 250;
 /** Long enough for the job's node to restart, or for another node to take the job over. */
 const silenceMsDefault = 120_000;

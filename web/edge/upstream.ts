@@ -3,8 +3,6 @@
 // A slow response alone is no failure: an archive or a long poll can take minutes. When a node is
 // silent, a request for its /health decides whether to keep waiting.
 
-import { problemOf } from "../../shared/api/problem_document.ts";
-import { isUnallowedStale, staleRefusal } from "../../shared/api/stale_reads.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { isProxyOutage } from "../../shared/peer/forwarded_headers.ts";
 import type { Warn } from "./warnings.ts";
@@ -80,8 +78,7 @@ export async function sendRead(upstream: Upstream, request: NodeRequest): Promis
     const watch = <T>(work: Promise<T>) =>
       abortIfDead(work, { ...request, upstream, origin, stop });
     try {
-      const sent = await watch(send(upstream, { ...request, origin, signal, body: null }));
-      const response = refuseIfStale(request, sent);
+      const response = await watch(send(upstream, { ...request, origin, signal, body: null }));
       discard(last?.response);
       last = { response, origin, watch };
       if (response.status < 502) break;
@@ -122,15 +119,6 @@ export async function sendWrite(upstream: Upstream, request: NodeRequest): Promi
 /** Releases the connection of a response whose body is not needed. */
 export function discard(response: Response | undefined): void {
   response?.body?.cancel().catch(() => undefined);
-}
-
-function refuseIfStale({ method, target: path }: NodeRequest, response: Response): Response {
-  if (!isUnallowedStale({ method, path }, response.headers)) return response;
-  discard(response);
-  const { json, status, headers } = problemOf(staleRefusal("this file"));
-  // The version shows that a node has responded, and not a proxy in its place.
-  const version = { "skyring-version": response.headers.get("skyring-version") ?? "" };
-  return new Response(json, { status, headers: { ...headers, ...version } });
 }
 
 function noteOutage({ nodes }: Upstream, { response, origin }: Omit<NodeResponse, "watch">): void {

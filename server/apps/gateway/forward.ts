@@ -12,7 +12,6 @@
 // connection has broken, the same node may get the request again, over a new one.
 
 import { bytesResponse, piecesResponse } from "../../api/http/responses.ts";
-import { isUnallowedStale, staleRefusal } from "../../../shared/api/stale_reads.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { gatewayAnswerBytesMax } from "../../../shared/base/limits.ts";
 import { isProxyOutage } from "../../../shared/peer/forwarded_headers.ts";
@@ -118,7 +117,7 @@ async function askInTurn(passage: Carried): Promise<Response> {
   const { nodes, safe, spread } = passage;
   const tried = new Set<KnownNode>();
   let refusal: Refusal | undefined;
-  let [refusals, isOutdated] = [0, false];
+  let refusals = 0;
   /** This node may have made the change without an answer, so a later refusal proves nothing. */
   let silent: Silence | undefined;
   for (let reuses = mayRepeat(passage);;) {
@@ -129,12 +128,6 @@ async function askInTurn(passage: Carried): Promise<Response> {
     try {
       const answer = await askNode(passage, { node, reuses });
       if (safe) refuseProxyOutage(answer);
-      if (isUnallowedStale(passage, answer.headers)) {
-        answer.body.drop();
-        leave();
-        isOutdated = true;
-        continue;
-      }
       if (safe) await refuseOther(passage, answer);
       if (silent !== undefined && answer.status >= 300) {
         answer.body.drop();
@@ -163,7 +156,6 @@ async function askInTurn(passage: Carried): Promise<Response> {
     }
   }
   if (silent !== undefined) throw brokenOff(passage, silent);
-  if (isOutdated) throw staleRefusal("this file");
   if (refusal !== undefined) return refusal.response;
   throw new SkyringError(
     "not_ready",

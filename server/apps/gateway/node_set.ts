@@ -505,8 +505,5 @@ export class NodeSet {
 }
 
 function proofsIn(headers: Headers): string[] {
-  // A node of 0.10.0 sends the proofs for its further tokens in a second header.
-  return [proofHeader, "skyring-other-proofs"].flatMap((name) =>
-    headers.get(name)?.split(",") ?? []
-  );
+  return headers.get(proofHeader)?.split(",") ?? [];
 }

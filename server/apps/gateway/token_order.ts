@@ -6,12 +6,8 @@ import { readForm } from "../../api/app/form_fields.ts";
 import { readJson } from "../../api/http/requests.ts";
 import type { NodeSet } from "./node_set.ts";
 
-/** The API's route, the dashboard's form with its field `token`, and the form of 0.10.0. */
-export const tokenOrders: readonly string[] = [
-  "PUT /api/token",
-  "POST /ui/forms/token/use",
-  "POST /ui/token",
-];
+/** The API's route, and the dashboard's form with its field `token`. */
+export const tokenOrders: readonly string[] = ["PUT /api/token", "POST /ui/forms/token/use"];
 
 /** Passes `PUT /api/token` on, or the dashboard's form. @throws as `pass`; bad_request */
 export async function passTokenOrder(

@@ -132,8 +132,7 @@ function dial(node: KnownNode): Promise<Socket | undefined> {
 function headOf(incoming: IncomingMessage, node: KnownNode): string {
   const url = new URL(node.base);
   const given = new Headers(headersAsSent(incoming));
-  // The node must not take a remote client for a local one. Without a pool secret, a node of 0.10.0
-  // would admit it.
+  // The node must not take a remote client for a local one.
   const mark = isLocal(incoming) ? {} : { forwarded: "for=unknown" };
   const lines = Object.entries({ ...requestHeaders(given), ...mark })
     .map(([name, value]) => `${name}: ${value}\r\n`);

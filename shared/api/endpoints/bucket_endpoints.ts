@@ -50,7 +50,7 @@ export const bucketApi = declareApi("Buckets", {
     params,
     query: {
       force,
-      // `skyring bucket --former-access` of 0.10.0 sends it even without --create.
+      // `skyring bucket --former-access` of 0.11.0 sends it even without --create.
       formerAccess: optional(formerAccessField, "Has no effect"),
     },
     body: bucketChangeShape,

@@ -5,13 +5,6 @@ import { text, whole } from "../fields.ts";
 import { jobAnswer, jobListAnswer, startedJobAnswer } from "../job_answers.ts";
 import { jobWaitMsMax, onOff, pageParameters, required, withDefault } from "../parameters.ts";
 
-const oneJob = {
-  access: "member",
-  params: { id: required(text, "The job's ID") },
-  query: { wait: withDefault(whole(0, jobWaitMsMax), 0, "How long to wait for its end, in ms") },
-  gives: jobAnswer,
-} as const;
-
 /** The operations, by their IDs. */
 export const jobApi = declareApi("Jobs", {
   listJobs: {
@@ -22,12 +15,13 @@ export const jobApi = declareApi("Jobs", {
     gives: jobListAnswer,
   },
   getJob: {
-    ...oneJob,
     at: "GET /api/jobs/:id",
     summary: "One job; `wait` delays the response until it ends",
+    access: "member",
+    params: { id: required(text, "The job's ID") },
+    query: { wait: withDefault(whole(0, jobWaitMsMax), 0, "How long to wait for its end, in ms") },
+    gives: jobAnswer,
   },
-  getCopyJob: { ...oneJob, at: "GET /api/copy/:id", summary: "Another name for /api/jobs/{id}" },
-  getUndoJob: { ...oneJob, at: "GET /api/undo/:id", summary: "Another name for /api/jobs/{id}" },
   cancelJob: {
     at: "DELETE /api/jobs/:id",
     summary: "Cancels a job",

@@ -46,6 +46,7 @@ export const linkApi = declareApi("Links", {
     at: "POST /api/links",
     summary: "Creates a link that shares files, shares a folder, or accepts uploads",
   },
+  // `skyring share` of 0.11.0 calls it.
   createShare: { ...creation, at: "POST /api/shares", summary: "Another name for /api/links" },
   listLinks: {
     at: "GET /api/links",

@@ -67,7 +67,7 @@ export const trashApi = declareApi("Trash", {
       ...waitParameters,
       held: onOff("Also purges the files that a hold protects; only for admins"),
       until: optional(timeInput, "Keeps the files that were deleted after this time, in ms"),
-      // The library of 0.10.0 sends it if its caller passes the options of a restore.
+      // The library of 0.11.0 sends it if its caller passes the options of a restore.
       confirm: onOff("Has no effect"),
     },
     gives: trashDoneAnswer,

@@ -37,8 +37,7 @@ export interface Witness {
   readonly agrees: boolean;
   /** Whether the zones place it on another machine. */
   readonly isElsewhere: boolean;
-  /** Undefined for a node of 0.10.0, which may believe a time that another member doubts. */
-  readonly evidence: ClockEvidence | undefined;
+  readonly evidence: ClockEvidence;
 }
 
 /** The result of one comparison. */
@@ -59,19 +58,19 @@ const uptimeStepMs = 1_000;
 export function isClockConfirmed(comparison: Comparison): boolean {
   const { own, trustedMs, witnesses, isComplete } = comparison;
   const elsewhere = witnesses.filter(({ agrees, isElsewhere }) => agrees && isElsewhere);
-  const believers = elsewhere.filter(({ evidence }) => evidence?.timeGap === undefined);
+  const believers = elsewhere.filter(({ evidence }) => evidence.timeGap === undefined);
   if (own.timeGap === undefined) return believers.length > 0;
   const sawGapPass = ({ evidence }: Witness): boolean =>
-    evidence !== undefined && evidence.sinceMs <= trustedMs + reportedGapErrorMs;
+    evidence.sinceMs <= trustedMs + reportedGapErrorMs;
   if (believers.some(sawGapPass)) return true;
   const isUnanimous = isComplete && !own.isSuspect &&
-    witnesses.every(({ agrees, evidence }) => agrees && evidence?.isSuspect === false);
+    witnesses.every(({ agrees, evidence }) => agrees && !evidence.isSuspect);
   return isUnanimous && elsewhere.some((witness) => hasOwnClock(witness, comparison));
 }
 
 /** Whether a member gives reason to suspect the time `wallMs`, which follows a gap. */
 export function castsSuspicion(witness: Witness, wallMs: number): boolean {
-  if (witness.agrees) return witness.evidence?.isSuspect === true;
+  if (witness.agrees) return witness.evidence.isSuspect;
   return isClockSet(witness.wallMs) && wallMs - witness.wallMs > believedGapMsMax;
 }
 
@@ -80,7 +79,7 @@ export function castsSuspicion(witness: Witness, wallMs: number): boolean {
  * own and others a boot ID, so both must differ.
  */
 function hasOwnClock({ evidence }: Witness, { own, tookMs }: Comparison): boolean {
-  if (own.uptimeMs === undefined || evidence?.uptimeMs === undefined) return false;
+  if (own.uptimeMs === undefined || evidence.uptimeMs === undefined) return false;
   if (own.bootId !== undefined && own.bootId === evidence.bootId) return false;
   const youngerMs = own.uptimeMs - evidence.uptimeMs;
   return youngerMs < -uptimeStepMs || youngerMs > tookMs + uptimeStepMs;

@@ -208,7 +208,7 @@ export const nodeReportShape = v.object({
   noRelay: fact(v.literal(true)),
   /** Present with --https; "lan" if its own addresses have HTTPS too. It then has no `mdns`. */
   httpsOnly: fact(v.picklist(["public", "lan"])),
-  /** Whether the node runs with --stale-reads. A node of 0.10.0 does not say, and always does. */
+  /** Whether the node runs with --stale-reads. A shortened report omits it. */
   staleReads: fact(v.boolean()),
   /** Present while other sites can find the pool only at the IP address of this node's router. */
   needsDns: fact(v.literal(true)),

@@ -86,23 +86,21 @@ const setting = v.strictObject({
 export type NodeSetting = v.InferOutput<typeof setting>;
 
 const flag = v.boolean();
-/** Nodes of 0.10.0 send `mayEstimate`, which has no effect. */
-const preview = { dryRun: flag, mayEstimate: v.exactOptional(v.literal(true)) };
 const request = v.variant("kind", [
   v.strictObject({
     kind: v.literal("leave"),
-    ...preview,
+    dryRun: flag,
     force: flag,
     erase: v.exactOptional(v.literal(true)),
   }),
   /** With `kill`, the node exits without shutting down. It restarts after `downtimeMs`. */
   v.strictObject({
     kind: v.literal("stop"),
-    ...preview,
+    dryRun: flag,
     kill: v.exactOptional(v.literal(true)),
     downtimeMs: v.exactOptional(downtimeShape),
   }),
-  v.strictObject({ kind: v.literal("resize"), bytes: whole, ...preview, force: flag }),
+  v.strictObject({ kind: v.literal("resize"), bytes: whole, dryRun: flag, force: flag }),
   /** Jobs of the asked node; of one id when given. */
   v.strictObject({ kind: v.literal("jobs"), id: v.nullable(jobId) }),
   v.strictObject({ kind: v.literal("cancel"), id: jobId }),
@@ -110,12 +108,8 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("told"), job: jobShape }),
   /** Its time, and what it knows about its clock. */
   v.strictObject({ kind: v.literal("clock") }),
-  v.strictObject({ kind: v.literal("time") }),
   /** The time of the newest stamp that the asked node knows. */
   v.strictObject({ kind: v.literal("stamp") }),
-  /** From 0.10.0: its time and its machine's uptime in ms; 0 if it cannot vouch for its clock. */
-  v.strictObject({ kind: v.literal("trustedTime") }),
-  v.strictObject({ kind: v.literal("uptime") }),
   /** What the asked node does now. */
   v.strictObject({ kind: v.literal("look") }),
   /** How the asked node was started. */

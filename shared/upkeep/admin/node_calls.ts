@@ -30,8 +30,8 @@ const networkChange = v.object({
 /** A node's network settings, and what the switches in the call's input would do to them. */
 const networkState = v.object({
   bootId: text,
-  /** False only on a node of 0.10.0. */
-  hasSecret: flag,
+  /** Always true. Nodes of 0.11.0 require it. */
+  hasSecret: v.optional(flag),
   /** Whether it listens beyond loopback. */
   isOpen: flag,
   /** Whether it runs with --public. */
@@ -48,7 +48,7 @@ const networkState = v.object({
   isSwitchable: flag,
   /** False with `--control self`. */
   obeysOthers: flag,
-  /** What turning a trial into a real pool needs to know. A node of 0.10.0 omits it. */
+  /** What turning a trial into a real pool needs to know. */
   setup: v.optional(v.object({
     /** The same for all nodes on one disk of one machine. */
     disk: text,
@@ -123,8 +123,8 @@ export const nodeCalls = {
   "disk.command": {
     isRead: true,
     input: v.object({ folder: v.pipe(text, v.maxLength(1_024)), bytes: v.optional(number) }),
-    /** Without `setsSize`, the dashboard of 0.10.0 says that the command sets no size. */
-    output: v.object({ ...startCommand.entries, setsSize: flag }),
+    /** Nodes of 0.11.0 require `setsSize`, which is always true. */
+    output: v.object({ ...startCommand.entries, setsSize: v.optional(flag) }),
   },
   /** The command that restarts the nodes of this machine with other flags for HTTPS. */
   "https.command": {

@@ -53,7 +53,6 @@ export function newerAcceptance(
 ): Acceptance | undefined {
   if (one === undefined || other === undefined) return one ?? other;
   if (one.version !== other.version) return one.version > other.version ? one : other;
-  // A node of 0.10.0 passes an acceptance on without `only`, so the one that has it wins.
   const textOf = ({ members, lineage, epoch, only }: Acceptance) =>
     `${members} ${lineage} ${epoch}${only ? ` ${only.epoch} ${only.codes}` : ""}`;
   return textOf(one) >= textOf(other) ? one : other;

@@ -9,7 +9,6 @@
 // It reads only the members' profiles, so its cost does not depend on the number of blocks.
 
 import { swimPeriodMs, swimSuspicionMinMs } from "../../base/limits.ts";
-import { isOlderRelease } from "../../base/version.ts";
 import { isGone } from "../../cluster/membership/status.ts";
 import { enoughCopies, fullMark } from "../replication/copy_count.ts";
 import { isEpochAccepted } from "./acceptance.ts";
@@ -204,8 +203,7 @@ function isComplete(pool: Pool): boolean {
 /** Whether every count began after the full members were back, and had reported being full. */
 function hasCountedFullMembers({ members }: Pool): boolean {
   const full = members.filter(({ phase }) => phase.phase === "full").map(({ id }) => id);
-  return members.every(({ id, copies, version }) =>
-    isOlderRelease(version, { than: "0.11.0" }) ||
+  return members.every(({ id, copies }) =>
     copies?.full === fullMark(full.filter((other) => other !== id))
   );
 }

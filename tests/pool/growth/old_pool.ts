@@ -1,5 +1,5 @@
 // Data folders as a pool of 0.10.0 left them if it had no secret: its links and keys follow from
-// its lineage. tests/release/ upgrades the real program.
+// its lineage. tests/release/frozen/ has such a pool of the real program.
 
 import { CredentialUpkeep } from "../../../server/engine/access/revocation/credential_upkeep.ts";
 import { Keyring } from "../../../server/engine/cluster/membership/keyring.ts";

@@ -121,11 +121,11 @@ const undoOneAuthor: Step = {
       async perform(visitor) {
         const { stage, url, lines } = visitor;
         const at = await stage.pause();
-        const writes = [[attacker, damaged, junk], [attacker, edited, junk], [
-          colleague,
-          edited,
-          edit,
-        ]];
+        const writes = [
+          [attacker, damaged, junk],
+          [attacker, edited, junk],
+          [colleague, edited, edit],
+        ];
         for (const [who, name, body] of writes as [Credential, string, Content][]) {
           const put = await new Visitor(stage, { who, url, lines }).api("PUT", filePath(name), {
             body,
@@ -388,7 +388,7 @@ async function restore(
   // A form of somebody whose login has ended leads to the login.
   if (!begun.ok || way !== "api" && !next.startsWith("/ui/undo-job")) return { ok: false };
   const id = way === "api" ? JSON.parse(begun.text).id : /\bid=(\w+)/.exec(next)?.[1];
-  const { state, note } = await untilJobEnds(visitor, `/api/undo/${id}`);
+  const { state, note } = await untilJobEnds(visitor, `/api/jobs/${id}`);
   if (state !== "done") throw new Violation("result", `the restore has ${state}: ${note}`);
   return begun;
 }

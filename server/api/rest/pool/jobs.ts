@@ -26,12 +26,10 @@ export function routeJobs(app: App, services: Services): void {
     const includesEnded = caller.kind !== "user" || query.ended;
     return listOf(includesEnded ? actions.jobs() : actions.jobsOf(caller), { query, keyOf });
   });
-  for (const endpoint of [jobApi.getJob, jobApi.getCopyJob, jobApi.getUndoJob]) {
-    serve(app, endpoint, async ({ params, query, request: { signal } }) => {
-      const read = () => actions.job(params.id);
-      return jsonResponse(await awaitEnd(read, { waitMs: query.wait, signal }));
-    });
-  }
+  serve(app, jobApi.getJob, async ({ params, query, request: { signal } }) => {
+    const read = () => actions.job(params.id);
+    return jsonResponse(await awaitEnd(read, { waitMs: query.wait, signal }));
+  });
   serve(app, jobApi.cancelJob, async ({ params }) => jsonResponse(await actions.cancel(params.id)));
   serve(app, jobApi.collect, async ({ query }) => startedJob(await actions.collect(query)));
   serve(app, jobApi.verifyBlocks, async () => startedJob(await actions.checkAll()));

@@ -58,8 +58,6 @@ async function askClock(
   control: Control,
   { peer, signal }: { readonly peer: NodeId; readonly signal: AbortSignal },
 ): Promise<MemberClock | undefined> {
-  const ask = (kind: "clock" | "time") => control.ask(peer, { kind }, { timeoutMs: askMs, signal });
-  // A node of 0.10.0 refuses the first request.
-  const reply = await undefinedIf("bad_message", ask("clock")) ?? await ask("time");
-  return reply.kind === "clock" || reply.kind === "time" ? reply : undefined;
+  const reply = await control.ask(peer, { kind: "clock" }, { timeoutMs: askMs, signal });
+  return reply.kind === "clock" ? reply : undefined;
 }

@@ -107,7 +107,7 @@ const user = v.looseObject({
   })),
   /** Set when the provider refuses them, or their link ends during a pause. A login clears it. */
   keysPaused: v.optional(v.boolean()),
-  /** When the provider last refused them. It is outside `sso`, from which 0.10.0 would drop it. */
+  /** When the provider last refused them. */
   refusedAt: v.optional(v.number()),
   /** The id of the last removed user whose folders they inherited. */
   inheritedFrom: v.optional(v.string()),

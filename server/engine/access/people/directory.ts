@@ -159,7 +159,7 @@ export function hasItsMaker(
  */
 export function isRefused({ refusedAt, sso: link }: StoredUser, directory: Directory): boolean {
   const hasProvider = directory.sso !== undefined || directory.isSsoUnreadable;
-  // A node of 0.10.0 admits a user without clearing `refusedAt`.
+  // Release 0.10.0 admitted users without clearing `refusedAt`.
   return hasProvider && link !== undefined && refusedAt !== undefined && refusedAt >= link.seenAt;
 }
 

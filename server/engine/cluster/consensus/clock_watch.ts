@@ -23,10 +23,10 @@ import type { StepReport, WorkerOptions } from "../../../platform/work/workers.t
 import type { ClockVerdict } from "../../../../shared/base/trusted_time.ts";
 import type { TrustedClock } from "./trusted_clock.ts";
 
-/** A member's time in ms since the epoch. A node of 0.10.0 sends no evidence. */
+/** A member's time in ms since the epoch. */
 export interface MemberClock {
   readonly at: number;
-  readonly evidence?: ClockEvidence;
+  readonly evidence: ClockEvidence;
 }
 
 export interface ClockWatchOptions {
@@ -175,7 +175,7 @@ export class ClockWatch {
   #weigh(responses: ReadonlyMap<NodeId, Witness>, tookMs: number): boolean {
     const { members, trustedClock, now } = this.#options;
     const witnesses = [...responses.values()];
-    for (const { evidence } of witnesses) if (evidence) trustedClock.observe(evidence);
+    for (const { evidence } of witnesses) trustedClock.observe(evidence);
     const doubter = witnesses.find((witness) => castsSuspicion(witness, now()));
     const isAlone = !witnesses.some(({ agrees }) => agrees);
     if (doubter) trustedClock.suspect(isAlone ? doubter.wallMs : undefined);
@@ -193,9 +193,10 @@ export class ClockWatch {
     const witnesses = new Map<NodeId, Witness>();
     const ahead = (await Promise.all(asked.map(async (peer) => {
       const from = monotonic();
-      const { at, evidence } = await ask(peer, signal) ?? {};
+      const member = await ask(peer, signal);
       // Nobody knows at which moment of a long wait the member read its clock.
-      if (at === undefined || monotonic() - from > offMsMin) return undefined;
+      if (member === undefined || monotonic() - from > offMsMin) return undefined;
+      const { at, evidence } = member;
       readings.push({ ms: at, at: monotonic() });
       const aheadMs = now() - at - (monotonic() - from) / 2;
       const agrees = Math.abs(aheadMs) <= offMsMin;

@@ -1,8 +1,8 @@
 // The CRC-32 checksums of register rows and catalog rows. Each covers the row's key, and one group
 // of columns that is written together. An update of one group therefore never certifies another.
 //
-// A row has no checksums until its pool has the feature, because 0.10.0 would change the row and
-// keep them. Such a row passes every check, until record_scrub.ts adds them.
+// A row has no checksums until its pool has the feature. Such a row passes every check, until
+// record_scrub.ts adds them.
 
 import { crc32 } from "node:zlib";
 import { checksumsFeature } from "../../../../shared/base/version.ts";

@@ -32,7 +32,7 @@ export const sourceRequest = v.object({
 export const sourcePage = v.nullable(v.object({
   items: v.array(v.object({
     ...changesAnswer.entries.items.item.entries,
-    /** Since when a deleted name has had no file. A node of 0.10.0 omits it. */
+    /** Since when a deleted name has had no file. */
     deletedAt: v.optional(v.number()),
     /** Whether no listing has ever shown the name, so that no client can have a file there. */
     wasNeverListed: v.optional(v.boolean()),

@@ -13,7 +13,6 @@ import {
   jobsToldMax,
 } from "../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
-import { gapWaitMs } from "../../../../shared/base/trusted_time.ts";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import {
   type ControlReply,
@@ -159,8 +158,6 @@ export class Control {
   #follow(from: NodeId, request: ControlRequest): Promise<ControlReply> | ControlReply {
     const { open, name, obey, jobs, now } = this.#options;
     switch (request.kind) {
-      case "time":
-        return { kind: "time", at: Math.max(0, Math.round(now())) };
       case "clock": {
         // The evidence is read last, so that it includes any jump that `at` shows.
         const at = Math.max(0, Math.round(now()));
@@ -168,14 +165,6 @@ export class Control {
       }
       case "stamp":
         return { kind: "time", at: this.#options.lastStampMs() };
-      case "trustedTime":
-      case "uptime": {
-        // The asker would take a doubted clock, or that of a new data folder, as a confirmation.
-        const at = Math.round(now());
-        const { timeGap, sinceMs, uptimeMs = 0 } = this.#options.clockEvidence();
-        if (timeGap !== undefined || at - sinceMs < gapWaitMs) return { kind: "time", at: 0 };
-        return { kind: "time", at: request.kind === "uptime" ? uptimeMs : at };
-      }
       case "look":
         return { kind: "looked", look: this.#options.look() };
       case "settings":

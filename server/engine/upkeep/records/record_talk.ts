@@ -1,5 +1,5 @@
 // The "records" channel, on which members compare, restore and reset damaged records. Requests and
-// replies are CBOR. A node of 0.10.0 has no such channel, which is like giving no reply.
+// replies are CBOR.
 
 import { encode } from "cborg";
 import * as v from "valibot";

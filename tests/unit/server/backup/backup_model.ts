@@ -90,7 +90,7 @@ export class ModelPool {
           }),
         ));
       case "POST /api/backup/keys":
-        return Response.json({ keys: { access: [], links: "" }, hasSecret: false });
+        return Response.json({ keys: { access: [], links: "" } });
       case "GET /api/status":
         return Response.json(exampleOf(statusAnswer, { roster: { lineage: "model" } }));
       case "GET /api/health":

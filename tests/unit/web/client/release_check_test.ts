@@ -56,7 +56,7 @@ Deno.test("a change skips a node that is too old", async () => {
 
 Deno.test("a request that needs a release is sent only if all nodes have it", async () => {
   const message = "Cannot use --new: a node runs 3.0.0; upgrade all nodes to 3.1.0 or later";
-  await using old = startNode("3.0.0");
+  await using old = startNode("3.0.0", { oldestVersion: "3.0.0" });
   await using mixed = startNode("3.1.0", { oldestVersion: "3.0.0" });
   for (const { url, requests } of [old, mixed]) {
     await assert.rejects(new SkyringClient(url).json("POST", "/x", { needs }), { message });

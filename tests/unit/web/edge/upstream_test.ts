@@ -48,29 +48,3 @@ Deno.test("a node moves to the end after a proxy's error, but not after its own"
     globalThis.fetch = realFetch;
   }
 });
-
-Deno.test("sendRead() passes on no stale response of 0.10.0 that nobody asked for", async () => {
-  const realFetch = globalThis.fetch;
-  const statusOf = async (target: string, versions: Record<string, string | undefined>) => {
-    globalThis.fetch = (url) => {
-      const version = versions[url.split("/")[0]];
-      const headers = version ? { "skyring-stale": "1", "skyring-version": version } : {};
-      return Promise.resolve(new Response(null, { headers }));
-    };
-    const upstream = { nodes: fixedNodes(["first", "second"]), calls: { left: 9 } };
-    const { response, origin } = await sendRead(upstream, { method: "HEAD", target, headers: {} });
-    return `${response.status} ${origin}`;
-  };
-  const old = { first: "0.10.0", second: "0.10.0" };
-  try {
-    assert.equal(await statusOf("/s/link/a", old), "503 second");
-    assert.equal(await statusOf("/s/link/a", { first: "0.10.0" }), "200 second");
-    assert.equal(await statusOf("/s/link/a", { first: "0.11.0" }), "200 first");
-    assert.equal(await statusOf("/api/files/a?download=1&stale=1", old), "200 first");
-    assert.equal(await statusOf("/api/files/a?version-id=7", old), "200 first");
-    assert.equal(await statusOf("/api/files/a?version-id=null", old), "503 second");
-    assert.equal(await statusOf("/api/files?prefix=a/", old), "200 first");
-  } finally {
-    globalThis.fetch = realFetch;
-  }
-});

@@ -19,7 +19,7 @@ export const startForm = {
 
 interface StartView {
   readonly node: NodeSnapshot;
-  /** What the node last reported. A node of 0.10.0 reports nothing. */
+  /** What the node last reported, if this node has heard from it. */
   readonly start?: NodeStart | undefined;
   /** Whether it is waiting in a failure drill. */
   readonly isWaiting?: boolean;

@@ -42,12 +42,7 @@ export const checkPositionSchema = v.variant("phase", [
     hasSums: v.optional(v.boolean()),
   }),
   v.object({ phase: v.picklist(["checksums", "ranges", "slots"]), from: v.number() }),
-  // `after` is unused. Without it, 0.10.0 would rebuild its whole table after a downgrade.
-  v.object({
-    phase: v.literal("held"),
-    after: v.nullish(v.string()),
-    afterCid: v.optional(cidSchema),
-  }),
+  v.object({ phase: v.literal("held"), afterCid: v.optional(cidSchema) }),
 ]);
 
 export type CheckPosition = Readonly<v.InferOutput<typeof checkPositionSchema>>;
@@ -92,7 +87,7 @@ export async function checkStep(
       let from = at.from;
       for (let blocks = 0; blocks < pageBlocks; from++) {
         const slot = from < slotCount ? await references.loadUsedSlotFrom(from) : undefined;
-        if (slot === undefined) return { phase: "held", after: null };
+        if (slot === undefined) return { phase: "held" };
         blocks += await references.survey(slot, signal);
         from = slot;
       }
@@ -100,7 +95,7 @@ export async function checkStep(
     }
     case "held": {
       const afterCid = await judgeInHashOrder(ports, at.afterCid);
-      return afterCid === undefined ? null : { phase: "held", after: null, afterCid };
+      return afterCid === undefined ? null : { phase: "held", afterCid };
     }
   }
 }

@@ -66,34 +66,6 @@ Deno.test("a read goes to another node if a proxy responds for the first", async
   });
 });
 
-Deno.test("a gateway passes on a stale read of 0.10.0 only if its client has asked", async () => {
-  let staleAnswers = 1;
-  const old: FakeOptions = {
-    config: { version: "0.10.0" },
-    instead({ url }, answer) {
-      if (url.includes("/api/files/f") && staleAnswers-- > 0) {
-        answer.headers.set("skyring-stale", "1");
-      }
-      return answer;
-    },
-  };
-  await withGateway([old, old], async ({ base, nodes, linePort }) => {
-    await store(nodes, "f", new TextEncoder().encode("text"));
-    const read = async (query = "") => {
-      const response = await fetch(`${base}/api/files/f${query}`);
-      return `${response.status} ${response.headers.get("skyring-stale")} ${await response.text()}`;
-    };
-    assert.equal(await read(), "200 null text", "the other node has a quorum");
-    staleAnswers = Infinity;
-    assert.match(await read(), /^503 null .*\?stale=1/);
-    assert.match(
-      new TextDecoder().decode(await talk(linePort, "FILE PULL f\n")),
-      /^ERR .*--stale-reads\n$/,
-    );
-    assert.equal(await read("?stale=1"), "200 1 text");
-  });
-});
-
 Deno.test("a gateway and its node pass HAProxy's checks, which have no Host", async () => {
   await withGateway([{}], async ({ port, nodes: [node] }) => {
     for (const at of [port, Number(new URL(node.base).port)]) {

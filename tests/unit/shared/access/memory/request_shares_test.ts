@@ -24,7 +24,6 @@ Deno.test("needOf() keeps checks, long polls and pages from waiting behind trans
       "POST /api/callers",
       "GET /api/changes?wait=30",
       "GET /api/jobs/1?wait=1000",
-      "GET /api/undo/1?wait=1000",
       "POST /s/file.1/a?view=crowd",
     ],
     pages: ["GET /", "GET /ui/files", "POST /login", "GET /api/health", "GET /metrics"],

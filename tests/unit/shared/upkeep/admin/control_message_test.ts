@@ -55,7 +55,7 @@ const requests: readonly ControlRequest[] = [
   { kind: "jobs", id: job.id },
   { kind: "cancel", id: job.id },
   { kind: "told", job },
-  { kind: "time" },
+  { kind: "clock" },
   { kind: "look" },
   { kind: "pollCollect", id: "0123456789abcdef" },
 ];
@@ -95,7 +95,7 @@ Deno.test("encodeControlReply() sends an unknown code as internal", () => {
 });
 
 Deno.test("decodeControlRequest() names the version of a message of another version", () => {
-  const bytes = encode({ version: 2, body: { kind: "time" } });
+  const bytes = encode({ version: 2, body: { kind: "clock" } });
   const decoded = decodeControlRequest(bytes);
   assert.ok(!decoded.ok);
   assert.match(decoded.reason, /version 2.*uses 1/);
@@ -111,7 +111,7 @@ Deno.test("decodeControlRequest() refuses what breaks its shapes and limits", ()
     { kind: "told", job: { ...job, note: "x".repeat(513) } },
     { kind: "told", job: { ...job, blocks: { done: -1, total: 0 } } },
     { kind: "reboot" },
-    { kind: "time", extra: 1 },
+    { kind: "clock", extra: 1 },
     null,
   ];
   for (const body of bad) {

@@ -26,7 +26,9 @@ function watchOf(others: readonly (number | undefined)[], changes = {}) {
     trustedClock: trustedClockOf(),
     ask: (peer) => {
       const ahead = others[ids.indexOf(peer)];
-      return Promise.resolve(ahead === undefined ? undefined : { at: time.wall + ahead });
+      return Promise.resolve(
+        ahead === undefined ? undefined : { at: time.wall + ahead, evidence: {} },
+      );
     },
     now: () => time.wall,
     monotonic: () => time.steady,
@@ -70,7 +72,7 @@ Deno.test("ClockWatch takes a confirmation only from another machine with the sa
   assert.equal(await verdict([0, hour], onlyOn("node-1")), "unknown");
   assert.equal(await verdict(new Array(20).fill(0), onlyOn("node-19")), "confirmed");
   const timeGap = { hours: 100, waitHours: 24 };
-  const afterGap = (own: object, evidence: object | undefined) => ({
+  const afterGap = (own: object, evidence: object) => ({
     trustedClock: trustedClockOf({ timeGap, isSuspect: false, uptimeMs: hour, ...own }),
     now: () => 0,
     ask: () => Promise.resolve({ at: 0, evidence }),
@@ -82,7 +84,6 @@ Deno.test("ClockWatch takes a confirmation only from another machine with the sa
       ["unknown", { isSuspect: true }, { sinceMs: 2 * hour }, "a new data folder"],
       ["unknown", { isSuspect: true }, waiting, "this clock was set"],
       ["unknown", {}, { ...waiting, isSuspect: true }, "that clock was set"],
-      ["unknown", {}, undefined, "a node of 0.10.0"],
       ["confirmed", {}, { ...waiting, uptimeMs: hour + 2_000 }, "another uptime"],
       ["confirmed", {}, { ...waiting, uptimeMs: hour - 2_000 }, "another uptime"],
       ["unknown", {}, { ...waiting, uptimeMs: hour + 1_000 }, "the same host"],

@@ -52,6 +52,7 @@ function wires() {
       name,
       open: true,
       now: () => 1_700_000_000_123.5,
+      clockEvidence: () => ({ isSuspect: false, sinceMs: 0 }),
       obey: (order) => {
         orders.push(order.kind);
         return Promise.resolve({ kind: "done" });
@@ -80,8 +81,7 @@ Deno.test("Control.ask() is answered by the other node", async () => {
   const { orders } = node("b");
   assert.deepEqual(await control.ask(b, leave, soon), { kind: "done" });
   assert.deepEqual(orders, ["leave"]);
-  const time = await control.ask(b, { kind: "time" }, soon);
-  assert.deepEqual(time, { kind: "time", at: 1_700_000_000_124 });
+  assert.equal((await control.ask(b, { kind: "clock" }, soon)).at, 1_700_000_000_124);
   const one = await control.ask(b, { kind: "jobs", id: job.id }, soon);
   assert.deepEqual(one, { kind: "jobs", jobs: [job] });
   const collected = await control.ask(b, { kind: "pollCollect", id: job.id }, soon);
@@ -118,7 +118,7 @@ Deno.test("a node with --control self refuses orders, and still answers question
     await assert.rejects(control.ask(b, order, soon), { code: "forbidden" }, order.kind);
   }
   assert.deepEqual(orders, []);
-  assert.equal((await control.ask(b, { kind: "time" }, soon)).kind, "time");
+  assert.equal((await control.ask(b, { kind: "clock" }, soon)).kind, "clock");
 });
 
 Deno.test("messages of another version are refused by name on both sides", async () => {
