@@ -31,6 +31,7 @@ import {
   serverFolders,
   serverFoldersIn,
 } from "../transfer/local/ignore_rules.ts";
+import { foldersOver, type Inherited, inheritedBy } from "../transfer/local/inherited_rules.ts";
 import {
   type DiskHabits,
   diskIdOf,
@@ -56,7 +57,7 @@ import { readUnsent, type UnsentList, unsentListName } from "../transfer/local/u
 import { cachedByStamp } from "./file_cache.ts";
 import { conditions, type LocalRow, rangeOf, StateFailure, within } from "./state_database.ts";
 import { hasLegacyState } from "./state_file.ts";
-import { seeRoot } from "./sync_root.ts";
+import { cannotSync, seeRoot } from "./sync_root.ts";
 import { containerMarker, identityOf, stateName, type SyncState } from "./sync_state.ts";
 import type { SyncContext } from "./sync_context.ts";
 
@@ -102,6 +103,8 @@ export class LocalScanner {
   /** What no ignore file can include again. */
   excludes: readonly Exclusion[] = [];
   unsent: UnsentList[] = [];
+  /** What the folders above the synced folder said at the last full scan. */
+  inherited: Inherited = { lines: [], unsent: [], notes: [] };
   /** The ignore files and file servers' folders that stay included because they are synced. */
   spared = new Set<string>();
   /** The ignored files and folders that were once synced, each with the source of its pattern. */
@@ -120,6 +123,8 @@ export class LocalScanner {
   readonly #habits = new Map<string, DiskHabits>();
   /** Content hashes of ignore files and other exclusion lists, by path, for detecting edits. */
   readonly #controls = new Map<string, { readonly name: string; readonly hash: string }>();
+  /** The folders above the synced folder, and the content hashes of their lists, by path. */
+  #outer = { folders: [] as string[], hashes: new Map<string, string | undefined>() };
   readonly #currentHash = cachedByStamp(hashOfControl);
   readonly #currentList = cachedByStamp((path) => new Set(readUnsent(dirname(path)).names));
   /** The rules that were last compiled from ignore files that are newer than the scan. */
@@ -174,13 +179,19 @@ export class LocalScanner {
   ignoresNow(entry: LocalEntry): boolean {
     if (this.rules.ignores(entry.inner)) return true;
     const parents = parentsOf(entry);
-    const files = parents.map(({ folder }) => join(folder, ignoreFileName))
+    const files = [...this.#outer.folders, ...parents.map(({ folder }) => folder)]
+      .map((folder) => join(folder, ignoreFileName))
       .map((path) => ({ path, hash: this.#currentHash(path) }));
-    if (files.every(({ path, hash }) => this.#controls.get(path)?.hash === hash)) return false;
+    const scanned = (path: string) =>
+      this.#controls.get(path)?.hash ?? this.#outer.hashes.get(path);
+    if (files.every(({ path, hash }) => scanned(path) === hash)) return false;
     const key = JSON.stringify(files.filter(({ hash }) => hash !== undefined));
     if (this.#edited?.key !== key) {
+      const { lines, refusal } = inheritedBy(this.#root);
+      if (refusal !== undefined) return true;
       const rules = ignoreRulesOf(this.excludes, {
         hasLitter: true,
+        inherited: lines,
         synced: { has: (name) => this.spared.has(name) },
       });
       for (const parent of parents) addIgnoreFile(rules, parent);
@@ -190,8 +201,10 @@ export class LocalScanner {
     return rules.ignores(entry.inner) || rules.faultAbove(entry.inner) !== undefined;
   }
 
-  /** Whether a list of withheld files on the disk names an entry, or one of its folders. */
+  /** Whether a list of withheld files on the disk may name an entry, or one of its folders. */
   withholdsNow(entry: LocalEntry): boolean {
+    const outer = this.#outer.folders.map((folder) => join(folder, unsentListName));
+    if (outer.some((path) => this.#currentHash(path) !== this.#outer.hashes.get(path))) return true;
     return parentsOf(entry).some(({ folder, above }) => {
       const names = this.#currentList(join(folder, unsentListName));
       return names !== undefined &&
@@ -215,6 +228,7 @@ export class LocalScanner {
     const root = `${device} ${inode} ${born}`;
     const isOutdated = () =>
       this.#scanned !== root || this.#id !== state.scanId ||
+      this.#outer.hashes.entries().some(([path, hash]) => this.#currentHash(path) !== hash) ||
       this.#controls.entries().some(([path, { hash }]) => hashOfControl(path) !== hash);
     try {
       let isInDoubt = isOutdated() || this.#scan(state, reported) || !this.#scanned;
@@ -234,11 +248,13 @@ export class LocalScanner {
     const { database } = state;
     const startedAt = this.#context.now();
     this.spared = sparedNames(state);
+    this.#readInherited();
     this.rules = ignoreRulesOf(this.excludes, {
       hasLitter: true,
+      inherited: this.inherited.lines,
       synced: this.spared,
     });
-    this.unsent = [];
+    this.unsent = [...this.inherited.unsent];
     this.stopped.clear();
     this.ignoredFolders.clear();
     this.#controls.clear();
@@ -250,6 +266,15 @@ export class LocalScanner {
       UNION ALL SELECT name FROM synced WHERE wasIgnored`);
     [this.#scanned, state.scanId] = [root, this.#id];
     this.lastFullScan = { at: this.#context.now(), ms: this.#context.now() - startedAt };
+  }
+
+  #readInherited(): void {
+    const folders = foldersOver(this.#root);
+    const paths = folders.flatMap((folder) => listNames.map((name) => join(folder, name)));
+    this.#outer = { folders, hashes: new Map(paths.map((one) => [one, this.#currentHash(one)])) };
+    this.inherited = inheritedBy(this.#root);
+    const { refusal } = this.inherited;
+    if (refusal !== undefined) throw cannotSync(this.#root, refusal);
   }
 
   #changedFolders({ database }: SyncState): string[] {

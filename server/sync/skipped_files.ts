@@ -4,7 +4,7 @@
 //   ignored   a rule excludes it; a remark names the rule if the user may not know of it
 //   failed    the error gives a remedy, and `--once` exits with an error
 
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { bare, isFolder } from "../../shared/base/paths.ts";
 import type { Hold } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
@@ -44,7 +44,7 @@ export function remarksOnPatterns({ root, scanner, state: { database } }: Pass):
   );
   return [...Map.groupBy(stopped, ([, source]) => source)].map(([source, entries]) =>
     `no longer synced: ${someOf(entries.map(([name]) => name))}: ignored by ` +
-    `${join(root, source)}. Changes stay on this computer until that line is removed`
+    `${resolve(root, source)}. Changes stay on this computer until that line is removed`
   );
 }
 

@@ -115,6 +115,8 @@ export function loadSides(pass: Pass, names: readonly string[]): Listing {
   holdLinkedFolders(sides, root);
   const ignoresCase = (name: string) => habitsAt(name).ignoresCase;
   const remarks = [
+    // The sync of the home folder names the files that its shares inherit.
+    ...pass.host.homeBinding ? [] : scanner.inherited.notes,
     ...rules.warnings,
     ...left.flatMap((one) => stateOfSkipped(pass, one).remark ?? []),
   ];

@@ -7,7 +7,12 @@ import { type SyncPlan, unknownToPool } from "../../shared/sync/sync_plan.ts";
 import { someOf } from "../command/question.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { patternSources, shortenLists } from "../transfer/local/pattern_changes.ts";
-import { formerPatternFinder, type UnsentList, whyUnsent } from "../transfer/local/unsent_list.ts";
+import {
+  formerPatternFinder,
+  listFaultAbove,
+  type UnsentList,
+  whyUnsent,
+} from "../transfer/local/unsent_list.ts";
 import type { Survey } from "./sync_survey.ts";
 
 /** The largest ignore file that may be downloaded into the disk space that sync keeps free. */
@@ -82,6 +87,10 @@ export function holdUnsent(survey: Survey): Pick<Survey, "held" | "remarks"> {
   const findPattern = formerPatternFinder(unsent);
   const shown = new Map<string, UnsentList>();
   for (const name of unknown) {
+    const fault = listFaultAbove(unsent, name);
+    if (fault !== undefined && outermostIn(name, withheld) === undefined) {
+      withheld.set(bare(name), { why: fault, isFault: true });
+    }
     const named = outermostIn(name, listed) ?? "";
     // An edit of a synced file is not new, and must reach the pool although a pattern matches it.
     const matched = listed.has(named) || survey.common.has(name) ? undefined : findPattern(name);

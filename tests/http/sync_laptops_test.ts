@@ -37,6 +37,27 @@ Deno.test("the terminal and the dashboard name a colleague's pattern that stops 
     assert.match(await textOn(browser, "/ui/computers"), /is up to date/);
   }));
 
+Deno.test("the home folder's patterns cover shares, even after someone else changes them", () =>
+  withComputer(async ({ once, root, shared, office }) => {
+    const share = join(shared, "offers (team)");
+    const stored = async () => (await office.names()).filter((name) => /\.(env|key)$/.test(name));
+    await once();
+    change(root, ".skyringignore", "*.env\n*.key\n");
+    for (const name of ["a.env", "a.key"]) change(share, name, "secret");
+    assert.equal((await once()).complaints, "");
+    await office.order("PUT /api/files/dora/.skyringignore", "*.key\n");
+    await office.order("PUT /api/files/team/offers/.skyringignore", "!*.key\n");
+    await once();
+    for (const name of ["b.env", "b.key"]) change(share, name, "secret");
+    const { complaints } = await once();
+    assert.match(complaints, /not sent: a.env, b.env: .*Skyring\/.skyring-unsent/);
+    assert.match(complaints, /not sent: a.key, b.key: .*\(team\)\/.skyring-unsent/);
+    assert.deepEqual(await stored(), []);
+    change(root, ".skyring-unsent", undefined);
+    await once();
+    assert.deepEqual(await stored(), ["team/offers/a.env", "team/offers/b.env"]);
+  }));
+
 Deno.test("a copy of the folder of shares is reported as not synced", () =>
   withComputer(async (bench) => {
     await bench.once();

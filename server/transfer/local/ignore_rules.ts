@@ -1,6 +1,6 @@
-// Which names `push -r`, `pull -r` and `sync` leave out: patterns of `.skyringignore` files and of
-// --exclude, with the rules of gitignore. A deeper file overrides one above it, and a file can take
-// back the default litter. Nothing takes back --exclude.
+// Which names `upload`, `download -r` and `sync` skip: patterns of `.skyringignore` files and of
+// --exclude, with the rules of gitignore. A deeper file overrides one above it, and a file can
+// override the default patterns. Nothing overrides --exclude.
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
 import ignore from "ignore";
@@ -130,14 +130,15 @@ export function patternsIn(
  * Rules with these --exclude lines, and without any file yet. An ignore file among the `synced`
  * names cannot leave itself out. Else a line `*` would keep its own correction from arriving.
  * One of the `serverFolders` is not ignored by default if it is among those names. `skipsBins`
- * makes the `recycleBins` default patterns.
+ * makes the `recycleBins` default patterns. `inherited` are the lines of inherited_rules.ts.
  */
 export function ignoreRulesOf(
   excludes: readonly Exclusion[],
-  { hasLitter, skipsBins, synced }: {
+  { hasLitter, skipsBins, synced, inherited = [] }: {
     readonly hasLitter: boolean;
     readonly skipsBins?: boolean;
     readonly synced?: Pick<ReadonlySet<string>, "has"> | undefined;
+    readonly inherited?: readonly PatternLine[];
   },
 ): IgnoreRules {
   const given = excludes.map(excludeLineOf);
@@ -147,12 +148,23 @@ export function ignoreRulesOf(
   const files = new Map<string, readonly string[]>();
   /** The first unusable line of each folder. */
   const faults = new Map<string, PatternLine>();
-  const report = (folder: string, lines: readonly PatternLine[]): void => {
+  const noteFault = (folder: string, lines: readonly PatternLine[]): void => {
     const unusable = lines.find(({ fault }) => fault !== undefined);
     if (unusable !== undefined && !faults.has(folder)) faults.set(folder, unusable);
+  };
+  const report = (folder: string, lines: readonly PatternLine[]): void => {
+    noteFault(folder, lines);
     warnings.push(...warningsOf(lines));
   };
+  const addLines = (folder: string, lines: readonly PatternLine[]): void => {
+    const all = folder === "" ? [...inherited, ...lines] : lines;
+    files.set(folder, all.flatMap(({ patterns }) => patterns));
+    listed.add(markedPatterns(folder, lines));
+  };
   report("", given);
+  addLines("", []);
+  listed.add(markedPatterns("", inherited));
+  noteFault("", inherited);
   const isServerLitter = (name: string) =>
     hasLitter && serverFoldersIn(name).some((one) => !synced?.has(one) && !listed.includes(one));
   const lists = (given: string) => {
@@ -178,12 +190,7 @@ export function ignoreRulesOf(
     ignores: (name) => excluded.ignores(name.normalize("NFC")) || (lists(name) && !isSpared(name)),
     add: (folder, bytes, path) => {
       const lines = patternLinesOf(bytes, { name: folder + ignoreFileName, path });
-      files.set(folder, lines.flatMap(({ patterns }) => patterns));
-      listed.add(
-        lines.flatMap(({ patterns, place }) =>
-          patterns.map((line) => ({ pattern: below(folder, line), mark: place }))
-        ),
-      );
+      addLines(folder, lines);
       report(
         folder,
         lines.map((line) => {
@@ -328,7 +335,14 @@ function matcherOf(
   };
 }
 
-function warningsOf(lines: readonly PatternLine[]): string[] {
+function markedPatterns(folder: string, lines: readonly PatternLine[]) {
+  return lines.flatMap(({ patterns, place }) =>
+    patterns.map((line) => ({ pattern: below(folder, line), mark: place }))
+  );
+}
+
+/** The warnings about the doubtful and unusable lines of one file. */
+export function warningsOf(lines: readonly PatternLine[]): string[] {
   const all = lines.flatMap(({ place, doubt, fault }) =>
     fault ? [`${place} is unusable: ${fault}`] : doubt ? [`${place}: ${doubt}`] : []
   );

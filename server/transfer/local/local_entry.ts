@@ -50,6 +50,17 @@ export function infoAt(path: string): Deno.FileInfo | undefined {
   }
 }
 
+/** Whether a path is a file, or a link to one. @throws if permission is denied */
+export function leadsToFile(path: string): boolean {
+  try {
+    return Deno.statSync(path).isFile;
+  } catch (error) {
+    // Patterns that only this user cannot read must not count as absent.
+    if (error instanceof Deno.errors.PermissionDenied) throw error;
+    return false;
+  }
+}
+
 /** Resolves the links in a path, or returns it unchanged if that fails. */
 export function realPathOf(path: string): string {
   try {

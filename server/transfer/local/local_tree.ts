@@ -9,7 +9,15 @@ import { readStart } from "../../platform/disk/text_file.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { ignoreBytesMax } from "./ignore_file.ts";
 import { ignoreFileName, type IgnoreRules, misnamedIgnoreFiles } from "./ignore_rules.ts";
-import { entryOf, infoAt, isAbsence, isSpecial, type LocalEntry, reasonOf } from "./local_entry.ts";
+import {
+  entryOf,
+  infoAt,
+  isAbsence,
+  isSpecial,
+  leadsToFile,
+  type LocalEntry,
+  reasonOf,
+} from "./local_entry.ts";
 import { isOwnName } from "./local_name.ts";
 import { readUnsent, type UnsentList, unsentListName } from "./unsent_list.ts";
 
@@ -143,7 +151,7 @@ export function findIgnoredFolders(folder: string, rules: IgnoreRules, above = "
 
 /** Adds the ignore file of a local folder. @returns whether it has one @throws {CliFailure} */
 export function addIgnoreFile(
-  rules: IgnoreRules,
+  rules: Pick<IgnoreRules, "add" | "reject">,
   { folder, above }: { readonly folder: string; readonly above: string },
 ): boolean {
   const path = join(folder, ignoreFileName);
@@ -160,21 +168,11 @@ export function addIgnoreFile(
 
 /** Makes a folder's patterns unusable if an editor has saved them under another name. */
 export function rejectIfMisnamed(
-  rules: IgnoreRules,
+  rules: Pick<IgnoreRules, "reject">,
   { above, name }: { readonly above: string; readonly name: string },
 ): void {
   if (!misnamedIgnoreFiles.includes(name)) return;
   rules.reject(above + name, `save it as plain text, with the name ${ignoreFileName}`);
-}
-
-function leadsToFile(path: string): boolean {
-  try {
-    return Deno.statSync(path).isFile;
-  } catch (error) {
-    // Patterns that only this user cannot read must not count as absent.
-    if (error instanceof Deno.errors.PermissionDenied) throw error;
-    return false;
-  }
 }
 
 function notUtf8(): Error {

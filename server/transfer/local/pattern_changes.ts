@@ -23,8 +23,9 @@ import {
   type LocalEntry,
   reasonOf,
 } from "./local_entry.ts";
+import { inheritedBy } from "./inherited_rules.ts";
 import { type LeftOut, readTree } from "./local_tree.ts";
-import { extendUnsent, type UnsentList, writeUnsent } from "./unsent_list.ts";
+import { existsIn, extendUnsent, shortenUnsent, type UnsentList } from "./unsent_list.ts";
 
 /** Linux follows no more links in a row. */
 const linksMax = 40;
@@ -80,14 +81,18 @@ function listOnce(
   // --exclude must hide nothing here, since the next command may lack it.
   const rules = ignoreRulesOf([], {
     hasLitter: true,
+    inherited: inheritedBy(root).lines,
     synced: { has: (name) => isFolder(name) && synced?.has(name) === true },
   });
   const excluded = ignoreRulesOf(excludes, { hasLitter: false });
   let isComplete = true;
   const onVanished = () => void (isComplete = false);
   const { entries, left } = readTree(root, rules, { within: folders, onVanished });
+  // A share's own ignore files cannot be changed from here, so what only they match is not listed.
+  const isInShare = (name: string) =>
+    excludes.some((one) => typeof one !== "string" && name.startsWith(`${one.folder}/`));
   const wasIgnored = (name: string) =>
-    !earlierRules || earlierRules.ignores(name) || earlierRules.lists(name);
+    !earlierRules || earlierRules.lists(name) || earlierRules.ignores(name) && !isInShare(name);
   const paths = new Map(entries.map(({ inner, path }) => [inner === "/" ? "" : inner, path]));
   const found = left.filter(({ kind, inner, isDirectory }) =>
     kind === "ignored"
@@ -150,18 +155,25 @@ export function shortenLists(
   const unseen = new Set([...held.keys(), ...left.map(({ inner }) => inner)]);
   const mayReturn = (name: string) =>
     !inPool?.has(name) && !rules.lists(name) && !rules.lists(`${name}/`);
-  return unsent.flatMap(({ folder, above, names, patterns: former }) => {
-    const isThere = (name: string) =>
-      [name, name.normalize("NFD")].some((form) => infoAt(join(folder, form)) !== undefined);
+  const own = unsent.filter(({ isInherited }) => !isInherited);
+  return own.flatMap(({ folder, above, names, patterns: former }) => {
+    // The scan does not enter shares or excluded folders, so `ignored` lacks their names.
+    const isIgnoredUnseen = (name: string) =>
+      outermostIn(above + name, unseen) !== undefined && !unseen.has(above + name) &&
+      rules.lists(above + name + (infoAt(join(folder, name))?.isDirectory ? "/" : ""));
     try {
-      const needed = names.filter((name) =>
+      const isNeeded = (name: string) =>
         !released?.has(above + name) && !outermostIn(above + name, ignored) &&
-        (outermostIn(above + name, unseen) || mayReturn(above + name) || isThere(name))
-      );
-      const patterns = weakenedGroups(former, { current: rules.groupsOf(above) });
-      const count = needed.length + patterns.length;
-      if (count < names.length + former.length || count === 0) {
-        writeUnsent(folder, { names: needed, patterns });
+        !isIgnoredUnseen(name) &&
+        (outermostIn(above + name, unseen) || mayReturn(above + name) || existsIn(folder, name));
+      const weakened = new Set(weakenedGroups(former, { current: rules.groupsOf(above) }));
+      const unneeded = {
+        names: names.filter((name) => !isNeeded(name)),
+        patterns: former.filter((group) => !weakened.has(group)),
+      };
+      const isEmpty = names.length + former.length === 0;
+      if (isEmpty || unneeded.names.length + unneeded.patterns.length > 0) {
+        shortenUnsent(folder, unneeded);
       }
       return [];
     } catch (error) {
@@ -189,7 +201,8 @@ export function guardPatterns(
   listIgnored(excludesOf(command, root), { root, folders: [""] });
   return {
     [Symbol.dispose]: () => {
-      const rules = ignoreRulesOf(excludesOf(command, root), { hasLitter: true });
+      const inherited = inheritedBy(root).lines;
+      const rules = ignoreRulesOf(excludesOf(command, root), { hasLitter: true, inherited });
       for (const line of shortenLists({ ...readTree(root, rules), rules })) {
         command.terminal.warn(line);
       }

@@ -278,3 +278,55 @@ Deno.test("unsent files stay so in a folder that is moved or uploaded alone, and
     await run("sync", "--once", "one", "shared");
     assert.equal(textsOf(one)["shop/.env"], "secret");
   }));
+
+Deno.test("an unusable line in a list stops the uploads from its folder, until it is corrected", () =>
+  withSecrets(inApp, async (bench) => {
+    const { one, two } = bench;
+    Deno.writeFileSync(join(two, "app/.skyring-unsent"), Uint8Array.of(0x2f, 0x4b, 0xfc, 10));
+    for (const name of ["app/Kü", "app/main", "other"]) change(two, name, "new");
+    const told = await failureOf(bench, "sync", "--once", "two", "shared");
+    assert.match(told, /app\/Kü: not uploaded until .*app\/.skyring-unsent, line 1 is corrected/);
+    const arrived = () =>
+      Object.entries(textsOf(one)).flatMap(([name, text]) => text === "new" ? name : []);
+    await bench.run("sync", "--once", "one", "shared");
+    assert.deepEqual(arrived(), ["other"]);
+    change(two, "app/.skyring-unsent", "  /Kü \n");
+    await syncBoth(bench);
+    assert.deepEqual(arrived(), ["app/main", "other"]);
+  }));
+
+Deno.test("sync obeys the ignore files and lists above its folder, and deletes nothing", () =>
+  withVerbs(async (bench) => {
+    const work = join(bench.folder, "work");
+    const sync = ["sync", "--once", "work/app", "app"];
+    for (const name of ["main", "old.log"]) change(work, `app/${name}`, "text");
+    await bench.run(...sync);
+    change(work, ".skyringignore", "*.log\n/app/key\n/main\n");
+    change(work, ".skyring-unsent", 'pattern ["/app/*.pem"]\n/app/draft\n');
+    for (const name of ["key", "a.pem", "draft", "sub/key", "new.log"]) {
+      change(work, `app/${name}`, "text");
+    }
+    const { complaints } = await bench.run(...sync);
+    assert.match(complaints, /using the patterns of .*work\/.skyringignore/);
+    assert.match(
+      complaints,
+      /no longer synced: old.log: ignored by .*work\/.skyringignore, line 1/,
+    );
+    assert.match(complaints, /not sent: a.pem, draft: .*work\/.skyring-unsent/);
+    change(work, ".skyringignore", "app/\n");
+    assert.match(
+      await failureOf(bench, ...sync),
+      /it is ignored by .*work\/.skyringignore, line 1/,
+    );
+    assert.deepEqual(storedNames(bench), ["app/main", "app/old.log", "app/sub/key"]);
+    assert.equal(textsOf(work)["app/old.log"], "text");
+  }));
+
+Deno.test("download -r obeys no ignore file, and keeps an ignored file that differs", () =>
+  withSecrets(inApp, async (bench) => {
+    await bench.store("shared/app/.env", "public");
+    await bench.store("shared/app/modules/photo", "public");
+    await failureOf(bench, "download", "-r", "shared", "two");
+    const { "app/.env": own, "app/modules/photo": photo } = textsOf(bench.two);
+    assert.deepEqual([own, photo], ["secret", "public"]);
+  }));

@@ -140,7 +140,7 @@ Deno.test("push -r skips a folder's icon, whose name the pool cannot have", asyn
   });
 });
 
-Deno.test("push -r and pull -r leave out what patterns match, and no litter", async () => {
+Deno.test("upload -r skips what patterns match, download -r only what --exclude does", async () => {
   await withVerbs(async (bench) => {
     const { folder, run, store } = bench;
     for (const name of ["a.txt", "b.log", "c.tmp", "cache/d", ".DS_Store"]) {
@@ -153,11 +153,9 @@ Deno.test("push -r and pull -r leave out what patterns match, and no litter", as
     assert.deepEqual(storedNames(bench), ["dir/.DS_Store", "dir/.skyringignore", "dir/a.txt"]);
     await store("dir/sub/e.log", "text");
     const { complaints } = await run("pull", "-r", "--exclude", ".DS_Store", "dir", "back");
-    assert.deepEqual(Object.keys(textsOf(join(folder, "back"))), [".skyringignore", "a.txt"]);
-    assert.equal(complaints, "skipped by ignore patterns: 2 files");
-    change(folder, "back/.skyringignore", "");
-    await run("pull", "-r", "--skip-existing", "dir", "back");
-    assert.equal(textsOf(join(folder, "back"))["sub/e.log"], "text");
+    const downloaded = Object.keys(textsOf(join(folder, "back")));
+    assert.deepEqual(downloaded, [".skyringignore", "a.txt", "sub/e.log"]);
+    assert.equal(complaints, "skipped by ignore patterns: 1 file");
   });
 });
 
