@@ -5,13 +5,11 @@
 import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import { nodeApi } from "../../shared/api/endpoints/node_endpoints.ts";
 import { shrunkFilesMin } from "../../shared/backup/keep_rule.ts";
-import { isRefusal, type SkyringError } from "../../shared/base/errors.ts";
 import { type Cid, lineageBeginning } from "../../shared/base/ids.ts";
 import { MiB, tombstoneAgeMs } from "../../shared/base/limits.ts";
 import { counted } from "../../shared/base/words.ts";
 import { decodeEntry } from "../../shared/files/file_entry.ts";
 import type { Version } from "../../shared/files/kept_list.ts";
-import { ownFolders } from "../../shared/names/own_names.ts";
 import { restoredAtOnceMax } from "../../shared/names/record_json.ts";
 import { type Content, contentsOf } from "../../shared/upkeep/replication/contents.ts";
 import { callApi } from "../../web/client/api_call.ts";
@@ -34,6 +32,7 @@ import { timeText } from "../command/terminal.ts";
 import { chooseRun, type ChosenRun } from "./chosen_run.ts";
 import { RecordCounts } from "./record_counts.ts";
 import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
+import { type OwnResult, restoreOwn } from "./restored_records.ts";
 import { fileCountOf, isFolderMarker } from "../engine/upkeep/rescue/run_totals.ts";
 
 interface RestoreOptions {
@@ -49,8 +48,7 @@ interface RestoreOptions {
 
 interface Run extends BackupPorts, SenderPorts, RestoreOptions {
   readonly counts: RecordCounts;
-  /** The keys, users and settings that it has added, and those that the pool had deleted. */
-  readonly subjects: Record<"added" | "deleted", string[]>;
+  readonly own: OwnResult;
   /** Names that the pool had, by how they compare with the saved ones. */
   readonly states: Record<"equal" | "changed" | "deleted", number>;
   /** Changed or deleted names that stay so. */
@@ -93,7 +91,7 @@ export async function restoreBackup(
     room: new Semaphore(() => readAheadBytes),
     trees: new Semaphore(() => treesAtOnce),
     counts,
-    subjects: { added: [], deleted: [] },
+    own: { added: [], skipped: [], present: 0 },
     states: { equal: 0, changed: 0, deleted: 0 },
     left: 0,
     present: 0,
@@ -116,7 +114,8 @@ export async function restoreBackup(
       );
     } else if (folder === undefined) {
       // Revoked access keys are among these. They must be known before there is anything to read.
-      await restoreOwn(run, saved);
+      const pool = (await unlessDamaged(backup.totalsOf(saved.at)))?.pool;
+      await restoreOwn(run, { saved, pool });
     }
     await restoreRecords(run, saved);
   } finally {
@@ -171,16 +170,28 @@ async function largerRunBefore(
 }
 
 function tell(run: Run, at: number): ExitCode {
-  const { output, counts, present, left, states, subjects: { added, deleted } } = run;
+  const { output, counts, left, states, own: { added, skipped } } = run;
+  const present = run.present + run.own.present;
   const compared = Object.values(states).every((count) => count === 0)
     ? ""
     : `; the pool had ${states.equal} equal, ${states.changed} changed, ${states.deleted} deleted`;
   const summary = run.summarize?.({ ...states, restored: counts.text(), added }) ??
     `restored ${counts.text()} from the backup of ${timeText(at)}${compared}`;
   output.say(summary);
-  output.give?.({ ...counts.json(), ...states, present, at, added, leftOut: deleted });
+  const leftOut = skipped.map(({ subject }) => subject);
+  output.give?.({ ...counts.json(), ...states, present, at, added, leftOut, skipped });
   for (const subject of added) output.remark?.(`added ${subject}`);
-  for (const subject of deleted) output.warn(`skipped ${subject}: deleted after the backup`);
+  // The dashboard keeps only the last lines, so those that need action come last.
+  const clashes = skipped.filter(({ wasRemoved }) => !wasRemoved);
+  for (const { subject, reason } of [...skipped.filter((one) => one.wasRemoved), ...clashes]) {
+    output.warn(`skipped ${subject}: ${reason}`);
+  }
+  if (clashes.length > 0) {
+    output.warn(
+      `some users, keys or settings were not restored (${clashes.length} in total). Set them ` +
+        "up again, or restore into a new pool",
+    );
+  }
   if (run.hasCopied) {
     output.warn(
       "some files are stored as copies, because this pool cannot use their erasure code",
@@ -192,52 +203,8 @@ function tell(run: Run, at: number): ExitCode {
       : `Add --replace to restore ${left === 1 ? "it as a new version" : "them as new versions"}`;
     output.warn(`${counted(left, "changed or deleted name")} not restored. ${advice}`);
   }
-  return counts.exitCode("restored") || (left > 0 ? exitCodes.failed : exitCodes.done);
-}
-
-async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
-  let lockedCount = 0;
-  for await (const line of saved.own()) {
-    let name = "the pool's internal records";
-    try {
-      const json = { ...JSON.parse(line), keys: saved.keys };
-      name = String(json.name);
-      const { outcome, subject, needsSecret } = await callApi(
-        run.client,
-        backupApi.restoreInternalRecord,
-        { json, isRepeatable: true },
-      );
-      if (needsSecret) {
-        lockedCount++;
-        continue;
-      }
-      if (outcome === "added") run.counts.own++;
-      if (outcome === "present") run.present++;
-      else if (subject !== null) run.subjects[outcome].push(subject);
-    } catch (error) {
-      if (error instanceof SyntaxError) run.counts.fail(name, "a line is damaged");
-      else if (!isOfOneRecord(error)) throw error;
-      else if (saved.keys === undefined && isSealedAway(name, error)) lockedCount++;
-      else run.counts.fail(name, error.message);
-    }
-  }
-  if (lockedCount === 0) return;
-  run.counts.fail(
-    "users, permissions, access keys and links",
-    `${counted(lockedCount, "record")} cannot be used without the secret of the pool that ` +
-      "was backed up. Start this pool's nodes with the same --group as that pool, and with " +
-      "--secret-file and the file named secret from one of its data folders. Then restore again",
-  );
-}
-
-/** Whether a record failed because the pool lacks the key of its seal. */
-function isSealedAway(name: string, { code }: SkyringError): boolean {
-  return name === ownFolders.secret && code === "bad_setting";
-}
-
-function isOfOneRecord(error: unknown): error is SkyringError {
-  return isRefusal(error) && !error.retriable &&
-    !["unauthorized", "forbidden", "not_found", "unreachable"].includes(error.code);
+  return counts.exitCode("restored") ||
+    (left + clashes.length > 0 ? exitCodes.failed : exitCodes.done);
 }
 
 /** Only files go side by side: the pages of a set would be removed if they came before the set. */

@@ -49,6 +49,15 @@ export const tokenChangeAnswer = answer(
   }),
 );
 
+const skippedPart = v.object({
+  subject: text,
+  reason: text,
+  wasRemoved: v.pipe(v.boolean(), v.description("This pool has revoked or removed it")),
+});
+
+/** A user, key, permission or setting of a backup that a restore has skipped. */
+export type SkippedPart = v.InferOutput<typeof skippedPart>;
+
 /** What became of one of the pool's own records in a restore. */
 export const restoredRecordAnswer = answer(
   "RestoredRecord",
@@ -60,6 +69,10 @@ export const restoredRecordAnswer = answer(
       ),
     ),
     subject: v.pipe(v.nullable(text), v.description("A description of the key, user or setting")),
+    skipped: v.optional(v.pipe(
+      v.array(skippedPart),
+      v.description("With `present`: what the backup's record has, and the pool's lacks"),
+    )),
     needsSecret: v.optional(v.pipe(
       v.boolean(),
       v.description("The link or access key works only with the secret of the pool that was saved"),

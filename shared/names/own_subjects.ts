@@ -1,6 +1,7 @@
 // Names the pool's own records for people: those that give access, or decide what becomes of files.
 
 import * as v from "valibot";
+import { counted, listed } from "../base/words.ts";
 import {
   accountFolder,
   edgeKeyFolder,
@@ -42,4 +43,11 @@ export function subjectOfRecord(name: string, json: string | undefined): string 
   if (value["user"] === null || value["group"] === null) return null;
   const [folder, noun] = nouns.find(([one]) => name.startsWith(one)) ?? [];
   return folder === undefined ? null : `${noun} ${name.slice(folder.length)}`;
+}
+
+/** Sums up subjects, as in "2 users, 1 access key and 3 settings". */
+export function countedSubjects(subjects: readonly string[]): string {
+  const nounOf = (subject: string) =>
+    /^(?:user|group|access key|edge key)(?= )/.exec(subject)?.[0] ?? "setting";
+  return listed([...Map.groupBy(subjects, nounOf)].map(([noun, all]) => counted(all.length, noun)));
 }

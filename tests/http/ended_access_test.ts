@@ -44,7 +44,7 @@ Deno.test("a restore brings back no revoked key and no deleted settings, and nam
       await withRealFixture((next) =>
         withVerbs(async ({ run }) => {
           const { complaints } = await run("backup", "--restore", `${folder}/saved`);
-          assert.match(complaints, /added the settings of bucket press.*added access key app/s);
+          assert.match(complaints, /added access key app.*added the settings of bucket press/s);
         }, (request) => next.app.fetch(request))
       );
     }, (request) => app.fetch(request))
@@ -126,9 +126,11 @@ Deno.test("the keys and invitations of a removed admin end, and the command name
       keys.push(key("app"), await order("POST /api/access", {}));
       const { url } = await make("users/anna/invitation");
       const works = async () => [
-        ...await Promise.all(keys.map(async (one) =>
-          await codeOf(clientOf(one).send(new sdk.ListBucketsCommand())) === "none"
-        )),
+        ...await Promise.all(
+          keys.map(async (one) =>
+            await codeOf(clientOf(one).send(new sdk.ListBucketsCommand())) === "none"
+          ),
+        ),
         (await stranger(`GET ${url}`)).status === 200,
       ];
       assert.deepEqual(await works(), [true, true, true, true, true]);
@@ -138,8 +140,7 @@ Deno.test("the keys and invitations of a removed admin end, and the command name
       }
       await add("boss", { role: "admin", takesFolder: true });
       assert.deepEqual(await works(), [false, false, false, true, false]);
-    }, (request) =>
-      app.fetch(request))
+    }, (request) => app.fetch(request))
   ));
 
 Deno.test("a logout ends that login alone, and people see and end their others", () =>
@@ -220,10 +221,10 @@ Deno.test("a new bucket gets no right or link of a deleted one, and its keys onl
     assert.deepEqual([refused.status, refused.text.includes(made.id)], [409, true]);
     await order("PUT /api/buckets/press?formerAccess=end", {});
     await order("PUT /api/files/press/a", "a");
-    assert.deepEqual([await statusFor(bob, "press/a"), (await stranger(`GET ${url}a`)).status], [
-      403,
-      403,
-    ]);
+    assert.deepEqual(
+      [await statusFor(bob, "press/a"), (await stranger(`GET ${url}a`)).status],
+      [403, 403],
+    );
     const get = new sdk.GetObjectCommand({ Bucket: "press", Key: "a" });
     assert.equal(await codeOf(clientOf(made).send(get)), "InvalidAccessKeyId");
   }));

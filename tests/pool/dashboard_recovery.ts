@@ -57,7 +57,7 @@ export async function assertRecovers({ form, flags, target, unplugged }: Place):
     const page = href.replaceAll("&amp;", "&");
     await sendForm(ask, { page, action: "/ui/forms/backup/restore", edits: {} });
     await see(/restore of the whole pool succeeded.*Restored 2 files.*1 key, 1 set, \d+ pool rec/);
-    await see(/^The restore succeeded\..*; added .*user anna/);
+    await see(/^The restore succeeded\..*; added .*\d+ users?\b/);
     assert.deepEqual(await stateOf(admin), byCommand);
     await assertAccess(admin, access);
     assert.match(await admin.run("bucket records"), /compliance/i);

@@ -82,7 +82,10 @@ simulatedTest(
     const backup = `${pool.folder}/backup`;
     await run(pool, `backup ${backup}`, readToken);
     await run(pool, "settings set keep-versions 60d --force");
-    await run(pool, `backup --restore ${backup}`);
+    await assert.rejects(
+      run(pool, `backup --restore ${backup}`),
+      /keep-versions 90d: .* keeps 60d/,
+    );
     assert.match(await run(pool, "settings"), /keep-versions +60d/);
     await using other = await LocalPool.start({ nodes: 1, flags: ["--group=other"] });
     await run(other, `backup --restore ${backup}`);

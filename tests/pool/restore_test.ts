@@ -93,6 +93,53 @@ simulatedTest(
   },
 );
 
+simulatedTest("a whole-pool restore applies the settings, or lists all that it skips", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { send, run } = operate(pool);
+  const restore = "backup --restore --key-file key vault";
+  const settingsOf = async (other: LocalPool) =>
+    (await operate(other).send("GET /api/settings")).items.slice(0, 3).map(({ value }) => value);
+  await run("user add anna");
+  await send("POST /api/users/anna/keys", { label: "laptop" });
+  for (const one of ["keep-versions 14d", "versions-share 30%", "replicas 2"]) {
+    await run(`settings set ${one} --force`);
+  }
+  await run("bucket deeds --create --quota 1GB --lock governance:1d");
+  await send("PUT /api/files/plan", "the plan");
+  await run("backup --new-key --key-file key vault");
+  assert.doesNotMatch(await run(restore), /skipped/);
+
+  await using fresh = await LocalPool.start({ nodes: 1, flags: ["--secret=the-second-secret"] });
+  assert.match(
+    await operate(fresh, pool.folder).run(restore),
+    /added the setting keep-versions 14d/,
+  );
+  assert.deepEqual(await settingsOf(fresh), ["14d", "30%", "2"]);
+  assert.doesNotMatch(await operate(fresh, pool.folder).run(restore), /skipped/);
+
+  await using live = await LocalPool.start({ nodes: 1 });
+  const other = operate(live, pool.folder);
+  await other.run("user add anna");
+  await other.run("bucket deeds --create --quota 2GB");
+  await other.send("PUT /api/files/deleted", "in the trash");
+  await other.send("DELETE /api/files/deleted");
+  const defaults = await settingsOf(live);
+  const told = await other.run(restore, 1);
+  const skipped = [
+    "user anna: this pool has a different one",
+    'the key "laptop" of user anna',
+    "the object lock of bucket deeds",
+    "the versioning of bucket deeds",
+    "the quota of bucket deeds",
+    "the setting keep-versions 14d: this pool keeps 30d",
+  ];
+  for (const text of skipped) assert.match(told, new RegExp(`skipped ${text}`));
+  assert.deepEqual(await settingsOf(live), defaults);
+
+  await run("user remove anna --keep-folder");
+  assert.match(await run(restore), /skipped user anna: deleted after the backup/);
+});
+
 simulatedTest("a restore says that links and derived keys need the pool's secret", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const { send, run } = operate(pool);

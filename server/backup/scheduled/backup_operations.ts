@@ -12,6 +12,7 @@ import { Semaphore } from "../../platform/work/semaphore.ts";
 import { backUp, failureAt, readLineage } from "../backup_job.ts";
 import { noBackupAt } from "../chosen_run.ts";
 import { reportedName } from "../backup_reporter.ts";
+import { countedSubjects } from "../../../shared/names/own_subjects.ts";
 import { restoreBackup } from "../backup_restore.ts";
 import {
   findOutsidePool,
@@ -61,7 +62,7 @@ const progressMs = 100;
 const testMsMax = 20_000;
 /** How long a backup waits for an unavailable pool, for example during a rolling restart. */
 const patienceMs = 60_000;
-const [linesMax, lineCharactersMax, runsMax, addedNamesMax] = [12, 1_000, 5_000, 10];
+const [linesMax, lineCharactersMax, runsMax] = [12, 1_000, 5_000];
 
 /** The operations that a worker thread performs for one configured backup. */
 export class BackupOperations {
@@ -231,8 +232,7 @@ async function restore(
         `restored ${restored}`,
         equal > 0 && `${counted(equal, noun)} already matched the backup`,
         changed > 0 && !task.replaces && `kept ${counted(changed, noun)} with newer changes`,
-        added.length > 0 && `added ${added.slice(0, addedNamesMax).join(", ")}` +
-          (added.length > addedNamesMax ? ` and ${added.length - addedNamesMax} more` : ""),
+        added.length > 0 && `added ${countedSubjects(added)}`,
       ].filter(Boolean).join("; "),
   });
 }

@@ -166,7 +166,9 @@ const restore: Step = {
         // The command also says so of folders, which the model does not have.
         const isLeft = /changed or deleted names? not restored/.test(text) &&
           !/not restored whole/.test(text);
-        return { ok: differing.length > 0 ? !ok && isLeft : ok || isLeft };
+        // A restore keeps the settings that were changed since, and says so.
+        const keepsSettings = /skipped .*: this pool .*settings were not restored/s.test(text);
+        return { ok: differing.length > 0 ? !ok && isLeft : ok || isLeft || keepsSettings };
       },
       apply: (model) => [...backup.files.keys()].forEach((name) => bringKept(model, backup, name)),
     };

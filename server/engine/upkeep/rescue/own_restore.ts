@@ -8,14 +8,16 @@ import { lastSegment } from "../../../../shared/base/paths.ts";
 import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
 import type { PoolKeys } from "../../../../shared/api/backup_answers.ts";
 import type { givenRecordShape } from "../../../../shared/api/saved_records.ts";
+import { skippedPartsOf } from "../../../../shared/backup/skipped_parts.ts";
 import {
   isSecretName,
   linkFolder,
   ownFolders,
   valueHeader,
 } from "../../../../shared/names/own_names.ts";
+import { parseJsonAs } from "../../../platform/work/json.ts";
 import { secretOf } from "../../access/auth/derived_keys.ts";
-import { mapSealed } from "../../access/auth/sealed_fields.ts";
+import { mapSealed, type SealedSecret } from "../../access/auth/sealed_fields.ts";
 import { openSecret, sealSecret } from "../../access/auth/stored_keys.ts";
 import { restoredSecretRecords, restoredSecrets } from "../../access/auth/restored_secrets.ts";
 import {
@@ -25,6 +27,7 @@ import {
   openRecord,
 } from "../../files/own/own_backup.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
+import { openIfThere } from "../../files/pool_reads.ts";
 
 interface RestorePorts {
   readonly own: OwnRecords;
@@ -33,6 +36,8 @@ interface RestorePorts {
   /** The keys that revocations have retired. They open this pool's earlier backups. */
   readonly retiredKeys?: () => readonly Uint8Array[];
 }
+
+const anyFields = v.record(v.string(), v.unknown());
 
 type Keys = Record<"former" | "present", readonly Uint8Array[]>;
 
@@ -47,7 +52,7 @@ export async function restoreRecord(
   const opened = openRecord(saved, { poolKeys: () => [...ours, ...former] });
   const isOtherPool = keys !== undefined && !ours.some((key) => former[0]?.equals(key));
   if (!isOtherPool) {
-    const restored = await addRecord(ports, opened);
+    const restored = await addOrCompare(ports.own, { record: opened, keys: [...ours, ...former] });
     const needsSecret = restored.outcome !== "deleted" &&
       needsOtherKey(saved, [...ours, ...former]);
     return needsSecret ? { ...restored, needsSecret } : restored;
@@ -66,7 +71,28 @@ export async function restoreRecord(
     const value = v.parse(restoredSecretRecords.shape, JSON.parse(valueOf(record)));
     await ports.own.change(restoredSecretRecords, { id, edit: () => value });
   }
-  return await addRecord(ports, record);
+  return await addOrCompare(ports.own, { record, keys: present });
+}
+
+async function addOrCompare(
+  own: OwnRecords,
+  { record, keys }: { readonly record: OpenedRecord; readonly keys: readonly Uint8Array[] },
+): Promise<RestoredRecord> {
+  const restored = await addRecord({ own }, record);
+  const isCompared = restored.outcome === "present" && restored.subject !== null;
+  const info = isCompared ? (await openIfThere(record.name, own.files))?.info : undefined;
+  if (info === undefined) return restored;
+  // The same secret is sealed differently each time.
+  const reseal = (secret: SealedSecret) => [openSecret(secret, keys) ?? ""];
+  const fieldsOf = (json: string | undefined) =>
+    mapSealed(parseJsonAs(anyFields, json ?? "") ?? {}, { id: idOf(record), reseal });
+  const skipped = skippedPartsOf(record.name, {
+    saved: fieldsOf(valueOf(record)),
+    present: fieldsOf(info.headers?.[valueHeader]),
+    // Only a restore gives a record a modification time.
+    isOriginal: info.mtime === undefined,
+  });
+  return { ...restored, skipped };
 }
 
 function idOf({ name }: OpenedRecord): string {
