@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { NodePool } from "../e2e/node_pool.ts";
 import { needing } from "../gate/needs.ts";
 import { moment, move, put } from "../http/past_steps.ts";
+import { repetitions } from "../repetitions.ts";
 import { addPeople, fileNames, grantCarl, type People, renameDuringHold } from "./history_steps.ts";
 import { fourthRelease, lastRelease, presentProgram, programOf } from "./releases.ts";
 import { checkUpgradedStory } from "./upgraded_story.ts";
@@ -44,18 +45,21 @@ Deno.test({
   },
 });
 
-Deno.test({
-  ...needing(
-    ["git"],
-    "an upgrade keeps the past of a rename story, and finishes interrupted renames",
-  ),
-  fn() {
-    // work/c/ was work/b/, and contained a/x. 0.7.0 omits that file, because the folder itself was
-    // later called work/b/a/.
-    const omitted = { folder: "work/c/", name: "work/c/a/x", pauses: [0, 1] };
-    return checkUpgradedStory({ seed: 1, renames: 10, omitted });
-  },
-});
+// The gate has only the scenario above, since a random story repeats it with other renames.
+if (repetitions({ gate: false, exhaustive: true })) {
+  Deno.test({
+    ...needing(
+      ["git"],
+      "an upgrade keeps the past of a rename story, and finishes interrupted renames",
+    ),
+    fn() {
+      // work/c/ was work/b/, and contained a/x. 0.7.0 omits that file, because the folder itself was
+      // later called work/b/a/.
+      const omitted = { folder: "work/c/", name: "work/c/a/x", pauses: [0, 1] };
+      return checkUpgradedStory({ seed: 1, renames: 10, omitted });
+    },
+  });
+}
 
 /**
  * Reuses the name team/draft/ for three successive folders. The first two are filled and renamed,
