@@ -1,7 +1,7 @@
 // Records how a machine's nodes were started, and derives commands that change that start.
 // The record has no secrets, because the dashboard shows it. Node.js runs this file, too.
 
-import { basename, isAbsolute, relative, resolve, sep } from "node:path";
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import process from "node:process";
 import { flagsFor } from "../../../shared/upkeep/admin/access_recipes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -125,9 +125,24 @@ export function commandWithFolders(start: Start, disks: readonly string[]): stri
   return commandOf({ ...start, kind, flags, disks }).command;
 }
 
-/** The command that installs a service in place of a start in a terminal. */
-export function serviceCommandOf(start: Start): string {
-  return commandOf({ ...start, kind: "service" }, "skyring service install").command;
+/**
+ * The command that installs a service in place of a start in a terminal. The installed command has
+ * another home than a checkout, so this names the data folder and the settings file.
+ */
+export function serviceCommandOf(
+  start: Start,
+  { config, folder, port }: Parameters<typeof pinnedStart>[1] & { readonly config: Config },
+): string {
+  const file = join(dirname(config.dataRoot), "skyring.json");
+  const needsFile = config.settings.some(({ origin }) => origin === file) &&
+    !start.flags.some((flag) => flag.startsWith("--config="));
+  const { flags, disks } = withSeat(start, { folder, port });
+  return commandOf({
+    ...start,
+    kind: "service",
+    flags: needsFile ? [...flags, `--config=${file}`] : flags,
+    disks: disks.length > 0 ? disks : [folder],
+  }, "skyring service install").command;
 }
 
 /** A size in the largest unit that needs no rounding. */

@@ -18,6 +18,18 @@ export function diskShareOf(budgetBytes: number, nodeCount: number): number {
   return Math.max(capacityDefaultBytes, roundDown(budgetBytes / nodeCount));
 }
 
+/**
+ * A node's next share. A stopped node keeps the others from growing, since it may return, but does
+ * not shrink them, since it may not. Both counts include the node itself.
+ */
+export function nextShareOf(
+  { budgetBytes, bytes }: Readonly<Record<"budgetBytes" | "bytes", number>>,
+  { running, all }: Readonly<Record<"running" | "all", number>>,
+): number {
+  const least = diskShareOf(budgetBytes, all);
+  return Math.min(Math.max(bytes, least), diskShareOf(budgetBytes, running));
+}
+
 /** Whether a node that stores `usedBytes` may change its share. */
 export function mayChangeShare(
   { from, to, usedBytes }: Readonly<Record<"from" | "to" | "usedBytes", number>>,

@@ -162,9 +162,11 @@ export const nodeCalls = {
         obstacle: v.nullable(text),
         state: v.nullable(networkState),
       })),
+      /** The nodes of a trial that wait in a failure drill, even if the pool has expelled them. */
+      killed: v.array(v.object({ id: text, name: text, mayRetire: flag })),
     }),
   },
-  /** Replaces the trial's capacity by a share of the disk. A chosen capacity stays. */
+  /** Divides the disk among the nodes that run on it. A chosen capacity stays. */
   "capacity.share": { input: nothing, output: nothing },
   "network.job": { input: networkChange, output: v.object({ id: text }) },
   /** The size of the blocks that await deletion, and when the last is due; 0 if there are none. */

@@ -1,15 +1,18 @@
 // What "Open to my network" proposes for the nodes of a trial: which to retire, because they
-// share a disk, and how much of each disk to use.
+// share a disk or were killed, and how much of each disk to use.
 
 import { capacityDefaultBytes } from "../../base/disk_limits.ts";
 import type { CallOutput } from "./node_calls.ts";
 
-type PlannedNode = CallOutput<"network.plan">["nodes"][number];
+type Plan = Pick<CallOutput<"network.plan">, "nodes" | "killed">;
+type PlannedNode = Plan["nodes"][number];
 
 /** The proposals for the nodes that are about to be opened. */
 export interface TrialSetup {
-  /** The nodes that may leave, each with the name of the node that stays on its disk. */
-  readonly spare: readonly (Pick<PlannedNode, "id" | "name"> & { readonly beside: string })[];
+  /** The nodes that may leave. `beside` names the one that stays on its disk; null if killed. */
+  readonly spare: readonly (Pick<PlannedNode, "id" | "name"> & {
+    readonly beside: string | null;
+  })[];
   /** The disks with space for more, and their nodes that have the default capacity. */
   readonly disks: readonly {
     readonly budgetBytes: number;
@@ -17,8 +20,11 @@ export interface TrialSetup {
   }[];
 }
 
+/** The proposals for a pool that is being closed. */
+export const noSetup: TrialSetup = { spare: [], disks: [] };
+
 /** Makes the proposals. `self` runs the job, so it stays. */
-export function trialSetupOf(nodes: readonly PlannedNode[], self: string): TrialSetup {
+export function trialSetupOf({ nodes, killed }: Plan, self: string): TrialSetup {
   const closed = nodes.filter(({ takesPart, state }) => takesPart && state?.setup && !state.isOpen);
   const groups = [...Map.groupBy(closed, ({ state }) => state?.setup?.disk).values()];
   const mayRetire = ({ id, state }: PlannedNode): boolean =>
@@ -34,5 +40,7 @@ export function trialSetupOf(nodes: readonly PlannedNode[], self: string): Trial
     const budgetBytes = Math.min(...growing.map(budgetOf));
     return growing.length === 0 ? [] : [{ budgetBytes, nodes: growing }];
   });
-  return { spare, disks };
+  const down = killed.filter((node) => node.mayRetire)
+    .map(({ id, name }) => ({ id, name, beside: null }));
+  return { spare: [...spare, ...down], disks };
 }

@@ -2,6 +2,7 @@
 // went without taking its turn to leave was expelled. It counts until it is back, is forgotten, or
 // a new node has taken its place.
 
+import type { NodeId } from "../../base/ids.ts";
 import type { Roster } from "../../cluster/ring/roster.ts";
 
 /**
@@ -16,14 +17,7 @@ export function expelledIn(
 ): { readonly id: string; readonly epoch: number }[] {
   const present = history.at(-1);
   if (present === undefined) return [];
-  const gone = new Map<string, number>();
-  for (const [index, roster] of history.entries()) {
-    const ids = new Set(roster.members.map(({ id }) => id));
-    for (const id of ids) gone.delete(id);
-    for (const { id, leaving } of history[index - 1]?.members ?? []) {
-      if (!ids.has(id) && leaving !== true) gone.set(id, roster.epoch);
-    }
-  }
+  const gone = allExpelledIn(history);
   const firstEpochOf = (id: string) =>
     history.flatMap(({ members }) => members).find((member) => member.id === id)?.since ?? 0;
   // A member that was expelled itself and came back replaces nobody.
@@ -35,4 +29,17 @@ export function expelledIn(
     if (place >= 0) entries.splice(place, 1);
     return place < 0 && !present.lost.some((lost) => lost === id);
   }).map(([id, epoch]) => ({ id, epoch }));
+}
+
+/** Each expelled node that is not back, even if forgotten or replaced, and its first epoch away. */
+export function allExpelledIn(history: readonly Roster[]): Map<NodeId, number> {
+  const gone = new Map<NodeId, number>();
+  for (const [index, roster] of history.entries()) {
+    const ids = new Set(roster.members.map(({ id }) => id));
+    for (const id of ids) gone.delete(id);
+    for (const { id, leaving } of history[index - 1]?.members ?? []) {
+      if (!ids.has(id) && leaving !== true) gone.set(id, roster.epoch);
+    }
+  }
+  return gone;
 }

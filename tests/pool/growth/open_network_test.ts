@@ -1,6 +1,9 @@
 // "Open to my network": its confirmation, its job, its undo, and where it does not apply.
 
 import assert from "node:assert/strict";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { formatSize } from "../../../shared/base/units.ts";
+import { hasDeparted } from "../../../server/engine/cluster/membership/departed.ts";
 import { obstacleTo } from "../../../server/apps/launch/network_switches.ts";
 import { readProcessConfig } from "../../../server/apps/launch/process_config.ts";
 import { joinCommand } from "../../../server/apps/node/node_output.ts";
@@ -11,18 +14,19 @@ import { forEachCrashPoint } from "../../crash_points.ts";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { simulate, simulatedTest } from "../../sim/world/simulate.ts";
-import { type LocalNode, LocalPool } from "../local_pool.ts";
+import { type LocalNode, LocalPool, waitingInDrill } from "../local_pool.ts";
 import { addPeople, bearer, makeAll, must, working } from "../revocation/credentials.ts";
-import { restartingOnRequest, untilWhole } from "./local_nodes.ts";
+import { restartingOnRequest, underData, untilWhole } from "./local_nodes.ts";
 import { askBy, type Edits, stamped, submit } from "../../http/html_forms.ts";
 
 const open = "network=on&https=on";
 
 /** A pool whose nodes have no --host. */
-async function readmePool(nodes: number): Promise<LocalPool> {
+async function readmePool(nodes: number, { hasOneHome = false } = {}): Promise<LocalPool> {
   const pool = await LocalPool.start({ nodes });
   await Promise.all(pool.nodes.map((node) => node.stop()));
   for (const node of pool.nodes) node.omitted = ["--host"];
+  for (const node of hasOneHome ? pool.nodes : []) underData(pool, node);
   await Promise.all(pool.nodes.map((node) => node.start()));
   await pool.settled();
   return pool;
@@ -36,10 +40,15 @@ async function textIn(page: Response): Promise<string> {
   return (await page.text()).replace(/<[^>]+>/g, " ").replace(/\s+/g, " ");
 }
 
-async function begin(node: LocalNode, query: string): Promise<string> {
+/** Confirms a change. By default, no node is retired. */
+async function begin(
+  node: LocalNode,
+  query: string,
+  edits: Edits = { retire: [] },
+): Promise<string> {
   const ask = askBy((path, init) => node.fetch(path, init));
   const { text } = await ask(`GET /ui/network/change?${query}`);
-  const answer = await submit(ask, text, "/ui/forms/network/change");
+  const answer = await submit(ask, text, "/ui/forms/network/change", edits);
   assert.equal(answer.status, 303, answer.text);
   return /job=([^&]*)/.exec(answer.headers.get("location") ?? "")?.[1] ?? "";
 }
@@ -141,6 +150,54 @@ simulatedTest("opening a trial retires the ticked nodes, and keeps a chosen capa
   assert.equal((await ask("GET /api/files/a.txt")).text, "kept");
   const opened = await textOf(node, "/ui/forms/network/invite", { _page: "/ui/network/job" });
   assert.match(opened, /skyring service install .*--data=/);
+});
+
+/** Kills a node, and starts it again as its waiting process would. */
+function killInDrill(node: LocalNode): Promise<void> {
+  const { id } = node.running;
+  node.kill();
+  waitingInDrill.add(id);
+  return until("the start request", () => !waitingInDrill.has(id))
+    .then(() => node.start());
+}
+
+simulatedTest("by default, a trial's killed node retires, and one node gets the disk", async () => {
+  await using pool = await readmePool(4, { hasOneHome: true });
+  const [node, killed, stopped] = [pool.node(0), pool.node(2), pool.node(3)];
+  await node.fetch("/api/files/a.txt", { method: "PUT", body: "kept" });
+  const isMember = (name: string) => node.look().nodes.some((row) => row.name === name);
+  // This node's folder stays on the disk, but nothing will start it again.
+  stopped.kill();
+  await until("the first expulsion", () => !isMember("n3"));
+  const started = killInDrill(killed);
+  await until("the second expulsion", () => !isMember("n2"));
+  const question = await textOf(node, "/ui/network/change?network=on");
+  assert.match(question, /Retire n2, which was killed/);
+  assert.doesNotMatch(question, /n3/);
+
+  await using _restarts = restartingOnRequest([node]);
+  const job = await untilEnded(node, await begin(node, "network=on", {}));
+  assert.equal(job.state, "done", job.error?.detail);
+  await started;
+  assert.ok(await hasDeparted(killed.folder));
+  await waitFor(120_000);
+  const { nodes, health } = node.look();
+  assert.deepEqual(nodes.map(({ name }) => name), ["n0"]);
+  assert.deepEqual(health.expelled.map(({ name }) => name), ["n3"]);
+  assert.ok(question.includes(`free disk space: ${formatSize(nodes[0].capacity)} `), question);
+  assert.equal(await (await node.fetch("/api/files/a.txt")).text(), "kept");
+});
+
+simulatedTest("a killed member that is not retired is started and opened", async () => {
+  await using pool = await readmePool(3);
+  const [node, killed] = [pool.node(0), pool.node(2)];
+  await using restarts = new AsyncDisposableStack();
+  restarts.use(restartingOnRequest([node, pool.node(1)]));
+  const started = killInDrill(killed).then(() => restarts.use(restartingOnRequest([killed])));
+  const job = await untilEnded(node, await begin(node, "network=on"));
+  assert.equal(job.state, "done", job.error?.detail);
+  await started;
+  assert.deepEqual(hostsOf(pool), Array(3).fill("0.0.0.0"));
 });
 
 simulatedTest("a flag wins over the switches, and an offline node stops the change", async () => {
@@ -255,6 +312,7 @@ Deno.test("the plan keeps other machines connected", async () => {
       nodes: () => nodes,
       call: () => Promise.resolve({}),
       isElsewhere: (id: string) => id === "b",
+      expelled: () => [],
     } as never, { network, httpsLan: false })).refusal;
   assert.equal(await refusalOf(true), null);
   assert.match(await refusalOf(false) ?? "", /needs the network to reach b/);

@@ -3,7 +3,7 @@
 import { reachOf } from "../../../../shared/access/address/reach.ts";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import type { NetworkSwitches } from "../../../../shared/upkeep/admin/node_calls.ts";
-import { trialSetupOf } from "../../../../shared/upkeep/admin/trial_setup.ts";
+import { noSetup, trialSetupOf } from "../../../../shared/upkeep/admin/trial_setup.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   NetworkChangePage,
@@ -26,7 +26,11 @@ import { serveForm } from "../base/serve_form.ts";
 
 const path = "/ui/network";
 /** The plan of a node that cannot answer yet. */
-export const noPlan: NetworkPlan = { nodes: [], refusal: "this node has not joined a pool yet" };
+export const noPlan: NetworkPlan = {
+  nodes: [],
+  killed: [],
+  refusal: "this node has not joined a pool yet",
+};
 
 /** Adds the pages and their forms. */
 export function routeOpenNetwork(app: App, ui: Ui): void {
@@ -44,7 +48,7 @@ export function routeOpenNetwork(app: App, ui: Ui): void {
         wish,
         plan,
         publicBuckets,
-        setup: trialSetupOf(wish.network ? plan.nodes : [], services.status().id),
+        setup: wish.network ? trialSetupOf(plan, services.status().id) : noSetup,
         nextUrl: own?.takesPart && own.state?.needsRestart
           ? urlAfterChange(visitedOrigin(request, services.config), {
             wish,

@@ -8,6 +8,7 @@ import {
   diskBudgetOf,
   diskShareOf,
   mayChangeShare,
+  nextShareOf,
 } from "../../../../shared/upkeep/admin/disk_share.ts";
 import { blocksFolder, freeBytes } from "../../../platform/disk/disk_space.ts";
 import { isLoopback } from "../../../platform/net/addresses/loopback.ts";
@@ -41,12 +42,15 @@ export async function shareDiskIfNew(parts: CapacityParts): Promise<void> {
   const isReal = (!isLoopback(config.host) || awaits === "remote pool") &&
     startOf(config).kind !== "cluster";
   if (!isReal || isCapacitySet(parts) || await hasBeenInPool(folder)) return;
-  await shareDisk(parts, diskBudgetOf(freeBytes(folder)));
+  await shareDisk(parts, { budgetBytes: diskBudgetOf(freeBytes(folder)), among: "all" });
 }
 
-/** Gives the node its share of a budget. @throws {SkyringError} disk_failed */
-export async function shareDisk(parts: CapacityParts, budgetBytes: number): Promise<void> {
-  const bytes = diskShareOf(budgetBytes, await countNodesOnDisk(parts));
+/** Divides a budget among the nodes on the disk. @throws {SkyringError} disk_failed */
+export async function shareDisk(
+  parts: CapacityParts,
+  { budgetBytes, among }: { readonly budgetBytes: number; readonly among: "running" | "all" },
+): Promise<void> {
+  const bytes = diskShareOf(budgetBytes, (await countNodesOnDisk(parts))[among]);
   await parts.settings.saveDiskShare({ budgetBytes, bytes });
 }
 
@@ -54,7 +58,7 @@ export async function shareDisk(parts: CapacityParts, budgetBytes: number): Prom
 export async function reviewShare(parts: CapacityParts, usedBytes: number): Promise<void> {
   const share = parts.settings.diskShare();
   if (share === undefined) return;
-  const bytes = diskShareOf(share.budgetBytes, await countNodesOnDisk(parts));
+  const bytes = nextShareOf(share, await countNodesOnDisk(parts));
   if (!mayChangeShare({ from: share.bytes, to: bytes, usedBytes })) return;
   await parts.settings.saveDiskShare({ ...share, bytes });
 }
@@ -75,11 +79,15 @@ export async function diskMarkOf(
   return toHex(sha256Text(`${machine} ${device}`)).slice(0, 8);
 }
 
-async function countNodesOnDisk({ config, seat }: CapacityParts): Promise<number> {
+async function countNodesOnDisk(
+  { config, seat }: CapacityParts,
+): Promise<Record<"running" | "all", number>> {
   const { folder } = seat.lock;
   const others = (await readHomeFolders({ ...config, folder }))
     .filter(({ hasPool, isMissing }) => hasPool && !isMissing);
   const own = await deviceOf(folder);
   const devices = await Promise.all(others.map((other) => deviceOf(other.folder)));
-  return 1 + devices.filter((device) => device === own).length;
+  const onDisk = others.filter((_, index) => devices[index] === own);
+  const running = onDisk.filter(({ holder, isUnnamed }) => holder !== undefined || isUnnamed);
+  return { running: 1 + running.length, all: 1 + onDisk.length };
 }

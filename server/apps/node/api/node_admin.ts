@@ -1,11 +1,13 @@
 // Connects the dashboard's calls for logs, settings, restarts and backups to the parts of a node.
 
+import { allExpelledIn } from "../../../../shared/upkeep/health/expelled.ts";
 import type {
   CallNode,
   CallOutput,
   NetworkSwitches,
 } from "../../../../shared/upkeep/admin/node_calls.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { asNodeId } from "../../../../shared/base/ids.ts";
 import { type CallHandlers, routeCalls } from "../../../engine/upkeep/admin/call_router.ts";
 import {
   type NetworkPorts,
@@ -42,6 +44,7 @@ import { diskBudgetOf } from "../../../../shared/upkeep/admin/disk_share.ts";
 import { givenCapacity } from "../../../engine/cluster/membership/capacity_row.ts";
 import { freeBytes } from "../../../platform/disk/disk_space.ts";
 import { deviceOf, isCapacitySet, shareDisk } from "../admin/automatic_capacity.ts";
+import { backupsOn } from "../admin/node_control.ts";
 import type { CommonParts } from "../base/engine_parts.ts";
 
 interface AdminParts
@@ -157,7 +160,7 @@ export function makeAdmin(
 }
 
 function restartPorts(
-  { view, control, network: { self, host } }: AdminParts,
+  { view, control, engines, network: { self, host, consensus, netmap } }: AdminParts,
   call: CallNode,
 ): NetworkPorts {
   const isElsewhere = (member: string): boolean =>
@@ -172,6 +175,11 @@ function restartPorts(
     nodes: view.nodes,
     clock: systemClock,
     isElsewhere,
+    expelled: () =>
+      [...allExpelledIn(consensus.history()).keys()]
+        .filter((id) => !consensus.roster()?.lost.includes(id))
+        .map((id) => ({ id, name: netmap.nameOf(id) })),
+    hasBackups: (id) => backupsOn(engines, asNodeId(id)).length > 0,
   };
 }
 
@@ -185,8 +193,9 @@ function networkCalls(
       setup: await readSetup(parts),
     }),
     async "capacity.share"() {
-      const budgetBytes = proposedBudget(parts);
-      if (budgetBytes !== null) await shareDisk(parts, budgetBytes);
+      const budgetBytes = proposedBudget(parts) ?? parts.settings.diskShare()?.budgetBytes;
+      // All members are online, so a stopped node's folder is no longer part of the pool.
+      if (budgetBytes !== undefined) await shareDisk(parts, { budgetBytes, among: "running" });
     },
     "network.save": (wish) => parts.settings.saveNetwork(wish),
     "network.plan": (wish) => planNetwork(restartPorts(parts, router()), wish),
@@ -219,13 +228,13 @@ async function readSetup(
   parts: AdminParts & { readonly backups: NodeBackups },
 ): Promise<CallOutput<"network.read">["setup"]> {
   const { config, seat: { port, lock: { folder } }, backups } = parts;
-  const start = pinnedStart(startOf(config), { folder, port });
+  const start = startOf(config);
   const isInTerminal = start.kind === "terminal";
   return {
     disk: `${machineZone(config.advertise)} ${await deviceOf(folder) ?? folder}`,
     budgetBytes: proposedBudget(parts),
     mayRetire: isInTerminal && start.disks.length <= 1 && backups.status().length === 0,
-    serviceCommand: isInTerminal ? serviceCommandOf(start) : null,
+    serviceCommand: isInTerminal ? serviceCommandOf(start, { config, folder, port }) : null,
   };
 }
 

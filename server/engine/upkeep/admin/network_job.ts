@@ -1,6 +1,7 @@
 // "Open to my network", and its undo: saves the switches on each node and restarts it. The node
 // that runs the job comes last, and resumes it after its restart. Before that, the job can make a
 // trial a real pool: it gives the nodes their disks' space, and retires those that share a disk.
+// It first starts a trial's killed nodes, which would otherwise return later, unchanged.
 //
 // Invariant: each step may run twice, and the pool is whole between any two of them.
 
@@ -14,20 +15,32 @@ import type {
   NetworkSwitches,
 } from "../../../../shared/upkeep/admin/node_calls.ts";
 import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
-import { trialSetupOf } from "../../../../shared/upkeep/admin/trial_setup.ts";
+import { noSetup, trialSetupOf } from "../../../../shared/upkeep/admin/trial_setup.ts";
 import type { NodeActions } from "./node_actions.ts";
 import type { JobParams, JobRun } from "./jobs.ts";
-import { restartNode, type RestartPorts, startsOf, waitForNodes } from "./restart_job.ts";
+import {
+  restartNode,
+  type RestartPorts,
+  startsOf,
+  waitForNodes,
+  waitMsMax,
+} from "./restart_job.ts";
 
 const pollMs = 500;
+/** The job's mark once the killed nodes are back. A retired one must not be awaited again. */
+const startedMark = "started";
 
 type NetworkPlan = CallOutput<"network.plan">;
+type Named = Pick<NodeSnapshot, "id" | "name">;
 
 /** The dependencies of the plan and the job. */
 export interface NetworkPorts extends RestartPorts {
   readonly self: string;
-  readonly actions: Pick<NodeActions, "leave" | "job">;
+  readonly actions: Pick<NodeActions, "leave" | "job" | "start" | "waysToStart">;
   readonly nodes: () => readonly NodeSnapshot[];
+  /** The nodes that the pool has expelled, and that are neither back nor forgotten. */
+  readonly expelled: () => readonly Named[];
+  readonly hasBackups: (id: string) => boolean;
   /** Whether a member is connected from another machine. */
   readonly isElsewhere: (id: string) => boolean;
 }
@@ -37,8 +50,13 @@ export async function planNetwork(
   ports: NetworkPorts,
   wish: NetworkSwitches,
 ): Promise<NetworkPlan> {
-  const nodes = ports.nodes().toSorted((one, other) => one.name.localeCompare(other.name));
-  const rows = await Promise.all(nodes.map((node) => planNode(ports, { node, wish })));
+  const members = ports.nodes().toSorted((one, other) => one.name.localeCompare(other.name));
+  const rows = await Promise.all(members.map((node) => planNode(ports, { node, wish })));
+  const isTrial = wish.network && !rows.some(({ state }) => state?.isOpen);
+  const silent = rows.filter(({ state }) => state === null);
+  const killed = isTrial ? await findKilled(ports, [...silent, ...ports.expelled()]) : [];
+  const isNotKilled = ({ id }: Named): boolean => !killed.some((node) => node.id === id);
+  const nodes = members.filter(isNotKilled);
   const namesOf = (test: (node: NodeSnapshot) => boolean): string[] =>
     nodes.filter(test).map(({ name }) => name);
   const offline = namesOf(({ state }) => state !== "alive");
@@ -49,7 +67,19 @@ export async function planNetwork(
     remote.length > 0 && `the pool needs the network to reach ${listed(remote)}. First remove ` +
       "the nodes of other machines from the pool",
   ].filter((reason) => reason !== false);
-  return { nodes: rows, refusal };
+  return { nodes: rows.filter(isNotKilled), killed, refusal };
+}
+
+async function findKilled(
+  { actions, hasBackups }: NetworkPorts,
+  candidates: readonly Named[],
+): Promise<NetworkPlan["killed"]> {
+  const found = await Promise.all(candidates.map(async ({ id, name }) => {
+    const { isWaiting, start } = await actions.waysToStart(id);
+    const mayRetire = start?.kind === "terminal" && !start.isShared && !hasBackups(id);
+    return isWaiting ? [{ id, name, mayRetire }] : [];
+  }));
+  return found.flat();
 }
 
 async function planNode(
@@ -75,26 +105,32 @@ export async function prepareNetworkJob(
   ports: NetworkPorts,
   { retire = [], sharesDisks = false, ...wish }: CallInput<"network.job">,
 ): Promise<{ readonly what: string; readonly ids: string[]; readonly params: JobParams }> {
-  const { nodes, refusal } = await planNetwork(ports, wish);
+  const plan = await planNetwork(ports, wish);
+  const { nodes, killed, refusal } = plan;
   const ids = nodes.filter(({ takesPart }) => takesPart).map(({ id }) => id);
   const what = wish.network ? "open the pool to the network" : "close the pool to the network";
   const reason = refusal ??
     (ids.length === 0 ? `${nodes[0]?.name} must be changed by hand: ${nodes[0]?.obstacle}` : null);
   if (reason !== null) throw new SkyringError("conflict", `Cannot ${what}: ${reason}`);
-  const { spare, disks } = trialSetupOf(wish.network ? nodes : [], ports.self);
+  const { spare, disks } = wish.network ? trialSetupOf(plan, ports.self) : noSetup;
   if (retire.some((id) => !spare.some((node) => node.id === id))) {
     const text = `Cannot ${what}: the nodes have changed, so choose again which of them to retire`;
     throw new SkyringError("conflict", text);
   }
   const stays = (id: string): boolean => !retire.includes(id);
-  const share = sharesDisks ? disks.flatMap((disk) => disk.nodes.map(({ id }) => id)) : [];
-  const params = { ...wish, retire: retire.join(), share: share.filter(stays).join() };
+  const share = sharesDisks ? [...disks.flatMap((disk) => disk.nodes), ...killed] : [];
+  const params = {
+    ...wish,
+    killed: killed.map(({ id }) => id).join(),
+    retire: retire.join(),
+    share: share.map(({ id }) => id).filter(stays).join(),
+  };
   return { what, ids: ids.filter(stays), params };
 }
 
 /**
- * Runs the job. Its parameters are the switches, the IDs in `share` and `retire`, and `starts` as
- * in a rolling restart.
+ * Runs the job. Its parameters are the switches, the IDs in `killed`, `share` and `retire`, and
+ * `starts` as in a rolling restart.
  */
 export async function runNetworkJob(ports: NetworkPorts, run: JobRun): Promise<void> {
   const { call } = ports;
@@ -102,15 +138,9 @@ export async function runNetworkJob(ports: NetworkPorts, run: JobRun): Promise<v
     network: run.params["network"] === true,
     httpsLan: run.params["httpsLan"] === true,
   };
-  const idsIn = (name: string): string[] => String(run.params[name] ?? "").match(/[^,]+/g) ?? [];
-  // The job resumes while its node is still starting.
-  await waitForNodes(ports, run);
-  // The nodes that stay may need their new space for the others' blocks.
-  for (const id of idsIn("share")) {
-    await persistently(ports, run, () => call(id, "capacity.share", {}).then(() => true));
-  }
-  for (const id of idsIn("retire")) await retireNode(ports, run, id);
-  const starts = startsOf(run);
+  await endTrial(ports, run);
+  const revived = idsIn(run, "killed").filter((id) => !idsIn(run, "retire").includes(id));
+  const starts = [...revived.map((id) => ({ id, bootId: "" })), ...startsOf(run)];
   for (const [index, { id, bootId: firstBootId }] of starts.entries()) {
     await waitForNodes(ports, run);
     const before = await persistently(ports, run, () => call(id, "network.read", wish));
@@ -135,6 +165,45 @@ export async function runNetworkJob(ports: NetworkPorts, run: JobRun): Promise<v
     throw new SkyringError("conflict", text);
   }
   run.report({ note: wish.network ? "the pool is open" : "the pool is closed" });
+}
+
+function idsIn({ params }: JobRun, name: string): string[] {
+  return String(params[name] ?? "").match(/[^,]+/g) ?? [];
+}
+
+/** Starts the killed nodes, retires the chosen ones, and gives the others their disks. */
+async function endTrial(ports: NetworkPorts, run: JobRun): Promise<void> {
+  if (run.mark !== startedMark && idsIn(run, "killed").length > 0) {
+    await Promise.all(idsIn(run, "killed").map((id) => startKilledNode(ports, run, id)));
+    await run.setMark(startedMark, { final: false });
+  }
+  const shareDisks = async () => {
+    // The job resumes while its node is still starting, and only running nodes get a share.
+    await waitForNodes(ports, run);
+    for (const id of idsIn(run, "share")) {
+      await persistently(ports, run, () => ports.call(id, "capacity.share", {}).then(() => true));
+    }
+  };
+  // The nodes that stay may need their new space for the others' blocks.
+  await shareDisks();
+  for (const id of idsIn(run, "retire")) await retireNode(ports, run, id);
+  if (idsIn(run, "retire").length > 0) await shareDisks();
+}
+
+/** Ends a node's failure drill, and waits until it is a member again. */
+async function startKilledNode(ports: NetworkPorts, run: JobRun, id: string): Promise<void> {
+  const { actions, clock } = ports;
+  const name = [...ports.nodes(), ...ports.expelled()].find((node) => node.id === id)?.name ?? id;
+  run.report({ note: `starting ${name}` });
+  if ((await actions.waysToStart(id)).isWaiting) await actions.start(id);
+  const deadline = clock.now() + waitMsMax;
+  while (!ports.nodes().some((node) => node.id === id && node.state === "alive")) {
+    if (clock.now() > deadline) {
+      throw new SkyringError("timeout", `Cannot start ${name}: it did not rejoin the pool in time`);
+    }
+    await clock.sleep(pollMs, run.signal);
+    run.signal.throwIfAborted();
+  }
 }
 
 /** Has a node leave, with every check of its copies, and waits until it has. */

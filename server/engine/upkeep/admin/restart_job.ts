@@ -23,7 +23,7 @@ export interface RestartPorts {
 const pollMs = 500;
 const attemptsMax = 5;
 /** How long to wait for a node to be ready. A large database can take minutes to open. */
-const waitMsMax = 15 * 60_000;
+export const waitMsMax = 15 * 60_000;
 
 /** Runs the job. `params.starts` lists each node as `ID:BOOT_ID`, in the order of the restarts. */
 export async function runRestart(ports: RestartPorts, run: JobRun): Promise<void> {

@@ -71,7 +71,8 @@ export function switchFields({ network, httpsLan }: NetworkSwitches): Record<str
 export function NetworkChangePage({ view, frame }: PageProps<ChangeView>) {
   const { wish, plan } = view;
   const opened = plan.nodes.filter(({ takesPart, state }) => takesPart && !state?.isOpen);
-  const form = bindForm(frame, networkForm, { shown: { ...wish, retire: [], sharesDisks: true } });
+  const retire = view.setup.spare.map(({ id }) => id);
+  const form = bindForm(frame, networkForm, { shown: { ...wish, retire, sharesDisks: true } });
   const [title, label] = !wish.network
     ? ["Close this pool to your network?", "Close it"]
     : opened.length > 0
@@ -173,7 +174,7 @@ function SetupChoices(
       )}
       {spare.map(({ id, name, beside }) => (
         <Checkbox {...form.box("retire", id)}>
-          Retire {name}, which shares a disk with {beside}
+          Retire {name}, which {beside === null ? "was killed" : `shares a disk with ${beside}`}
         </Checkbox>
       ))}
     </>
@@ -194,11 +195,17 @@ function Closing() {
   );
 }
 
-function Restarts({ plan: { nodes }, nextUrl }: ChangeView) {
+function Restarts({ plan: { nodes, killed }, nextUrl }: ChangeView) {
   const restarted = nodes.filter(({ takesPart, state }) => takesPart && state?.needsRestart);
   const count = restarted.length;
   return (
     <>
+      {killed.length > 0 && (
+        <li>
+          <b>The failure drill ends:</b> {listed(killed.map(({ name }) => name))}{" "}
+          {agreeing(killed.length, "starts")} again first.
+        </li>
+      )}
       {count > 0 && (
         <li>
           <b>

@@ -6,6 +6,7 @@ import {
   commandWithDisk,
   pinnedStart,
   restartForAccess,
+  serviceCommandOf,
   serviceVariable,
   startOf,
   startVariable,
@@ -132,4 +133,17 @@ Deno.test("pinnedStart() names the folder and port of a node that chose them its
   assert.deepEqual([...flags, ...disks], ["--port=8082", place.folder]);
   const named = startWith(["--name=attic"]);
   assert.equal(pinnedStart(named, place), named);
+});
+
+Deno.test("serviceCommandOf() names the folder and settings file that the home supplied", () => {
+  const commandWith = (args: string[], file?: object) => {
+    const config = configWith(args, {}, file);
+    const seat = { folder: "/home/data/node-1", port: 8080 };
+    return serviceCommandOf(startOf(config, {}), { config, ...seat })
+      .replace("skyring service install ", "");
+  };
+  assert.equal(commandWith([]), "--port=8080 --data=/home/data/node-1");
+  assert.equal(commandWith(["--name=attic"]), "--name=attic --data=/home/data/node-1");
+  assert.equal(commandWith(["--data=/a", "--data=/b"]), "--data=/a --data=/b");
+  assert.equal(commandWith(["--data=/a"], { zone: "z" }), "--config=/home/skyring.json --data=/a");
 });
