@@ -1,6 +1,6 @@
 # A node of Skyring: docker build -t skyring . && docker run -p 8080:8080 -v skyring:/data skyring
 # BASE needs Deno on its path and a shell.
-ARG BASE=docker.io/denoland/deno:2.9.6
+ARG BASE=docker.io/denoland/deno:2.9.11
 
 FROM ${BASE} AS build
 WORKDIR /src

@@ -12,7 +12,7 @@ defaults:
     shell: bash
 
 env:
-  DENO: 2.9.6
+  DENO: 2.9.11
 
 jobs:
   gate:

@@ -9,7 +9,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { askToStop, onStopSignals } from "../../platform/work/system.ts";
 
 /** The version that the gate runs, and that packages bring with them. */
-export const denoVersion = "2.9.6";
+export const denoVersion = "2.9.11";
 const [majorMin, minorMin] = [2, 9];
 const probeMsMax = 30_000;
 /** With these and the path of a bundled script, Deno parses it into its cache. */
