@@ -52,6 +52,13 @@ Deno.test("only the sources of trusted time turn a number into one", () => {
     "shared/cluster/consensus/consensus_core.ts",
   ]);
 });
+Deno.test("no script serializes parsed HTML, in which older browsers unescape users' text", () =>
+  holds(
+    sources.filter(({ path, text }) =>
+      path.startsWith("web/") &&
+      /\.(inner|outer)HTML\b(?! =\s)|XMLSerializer|\.getHTML\(/.test(text)
+    ).map(({ path }) => ({ path, line: 1, message: "must move or clone the nodes instead" })),
+  ));
 Deno.test("the tree has no import cycles", () => holds(importCycles(sources)));
 Deno.test("no two directories import each other", () => holds(directoryCycles(sources)));
 Deno.test("the tree has no dead files", () => holds(deadFiles(sources, entryPoints)));

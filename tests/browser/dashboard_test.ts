@@ -24,7 +24,13 @@ import { proveMember } from "./set_journey.ts";
 import { faults, follow, put, seen } from "./journey.ts";
 import { interruptUploads, selectAcrossPages } from "./list_journeys.ts";
 import { film, pdf, seek, soundBytes, wave } from "./media_journeys.ts";
-import { assertFlat, drafts, heldAfterPages, navigation } from "./navigation_journeys.ts";
+import {
+  assertFlat,
+  drafts,
+  heldAfterPages,
+  namesInOldBrowsers,
+  navigation,
+} from "./navigation_journeys.ts";
 import { leave, orders, stopAndForget } from "./order_journeys.ts";
 
 /** Long enough to show where a page does not keep to its width. */
@@ -97,6 +103,7 @@ testInBrowsers({
           "Ctrl-K keeps up with fast typing, a busy page and a slow node": hurriedSearch,
           "a set shows what it lacks, and then a proof that the browser checks": proveMember,
           "Back, focus, titles and the viewer work within one document": navigation,
+          "a name stays text in a browser that does not escape attributes": namesInOldBrowsers,
           "typed text is kept until it is saved, discarded or logged out": drafts,
           "pages leave no memory behind": leavesNoMemory,
           "the page goes on by polls when the stream of events is cut": cut,

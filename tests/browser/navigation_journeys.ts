@@ -81,6 +81,34 @@ async function viewer(browser: Browser, base: string): Promise<void> {
   });
 }
 
+/** Before Safari 26, Chrome 138 and Firefox 140, serializers left `<` and `>` in attributes. */
+const oldSerializer = `for (const name of ["outerHTML", "innerHTML"]) {
+  const native = Object.getOwnPropertyDescriptor(Element.prototype, name);
+  const unescape = (value) => value.replaceAll("&lt;", "<").replaceAll("&gt;", ">");
+  const get = function () { return native.get.call(this).replace(/="[^"]*"/g, unescape); };
+  Object.defineProperty(Element.prototype, name, { ...native, get });
+}`;
+
+/** htmx rewrites its own tags and the head in any text that it is given. */
+export async function namesInOldBrowsers(browser: Browser, base: string): Promise<void> {
+  const names = [
+    "tags/<head> <hx-partial> notes.txt",
+    "tags/<hx-a hx-get=from-a-name hx-trigger=load b.txt",
+  ];
+  for (const name of names) await put(base, name, bytesOf("text"));
+  await withPage(browser, {}, async ({ page, errors }) => {
+    await page.addInitScript(oldSerializer);
+    await page.goto(`${base}/ui/files`);
+    await follow(page.getByRole("link", { name: "tags", exact: true }));
+    assert.equal(await page.locator("html[data-visited]").count(), 1, "a script showed the page");
+    const boxes = page.locator("[name=pick]");
+    assert.match(await boxes.last().evaluate((box) => box.outerHTML), /value="tags\/<hx-a /);
+    assert.deepEqual(await boxes.evaluateAll((all) => all.map((box) => box.value)), names);
+    assert.equal(await page.locator("[hx-get=from-a-name]").count(), 0);
+    assert.deepEqual(errors, []);
+  });
+}
+
 /** Typed text outlasts links, reloads and logins, but never a logout or a change of user. */
 export async function drafts(browser: Browser, base: string): Promise<void> {
   for (const name of ["writer", "other"]) await teamAt(base).add(name, { password, role: "admin" });

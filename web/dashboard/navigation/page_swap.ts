@@ -3,7 +3,7 @@
 
 import { all, loadScript } from "../page/elements.ts";
 import { type Arrival, emit } from "../page/events.ts";
-import { htmx } from "../page/htmx.ts";
+import { swapChildren } from "../page/htmx.ts";
 import { goToFragment } from "./history_entries.ts";
 
 /** What every page of one build loads. */
@@ -42,12 +42,9 @@ export async function swapPage(next: Document, arrival: Arrival): Promise<void> 
   }
   // The parser has run without scripting, so these have elements instead of text.
   for (const unused of next.body.querySelectorAll("noscript, script")) unused.remove();
-  // A parser drops a line break at the start of these, and a serializer does not put it back.
-  for (const field of next.body.querySelectorAll("textarea, pre")) field.prepend("\n");
   root.setAttribute("data-visited", "");
   document.title = next.title;
-  const text = next.body.outerHTML;
-  await htmx().swap({ text, target: body, sourceElement: body, swap: "innerHTML settle:0" });
+  await swapChildren(body, next.body.childNodes);
   for (const script of next.head.querySelectorAll("script[src]")) {
     const source = script.getAttribute("src") ?? "";
     if (!commonAssets.test(source)) void loadScript(source);
