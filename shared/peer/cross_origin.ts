@@ -62,8 +62,7 @@ export function preflightResponse({ headers }: PageRequest): Response {
  * so a cached response fits every page.
  */
 export function shareWithPages(response: Response, request: PageRequest): Response {
-  // The headers that open a WebSocket cannot be changed.
-  if (response.status === 101 || !isOpenToPages(request)) return response;
+  if (!isOpenToPages(request)) return response;
   const { headers } = response;
   if (headers.has("access-control-allow-origin")) return response;
   headers.set("access-control-allow-origin", "*");

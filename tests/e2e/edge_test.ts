@@ -12,6 +12,7 @@ import {
 import { getSignedUrl } from "../packages/aws_presigner.ts";
 import { WebSocket } from "ws";
 import { fetchWithToken, tokenHeader } from "../http/token_fetch.ts";
+import { rawSocket } from "../http/socket.ts";
 import { bytesOf, digestOfBody, digestOfSeed } from "./content.ts";
 import { withEdge } from "./edge_child.ts";
 import { checkout } from "./node_child.ts";
@@ -27,7 +28,7 @@ async function takenBytes(pool: NodePool): Promise<number> {
   return rows.reduce((sum, { taken }) => sum + taken, 0);
 }
 
-Deno.test("an edge node needs the network and its environment alone", async () => {
+Deno.test("an edge node needs the network and its environment alone", async (test) => {
   const { tasks, permissions } = JSON.parse(await Deno.readTextFile(`${checkout}/deno.json`));
   assert.match(tasks.edge.command, /^deno run -qP=edge --no-prompt [^-]/);
   assert.deepEqual(permissions.edge, { net: true, env: true });
@@ -70,6 +71,11 @@ Deno.test("an edge node needs the network and its environment alone", async () =
       );
       await speaksLibp2p(url.replace("http", "ws"));
       await servesS3(url);
+      await test.step("an edge node closes a connection with more than 16 pending responses", async () => {
+        const client = await rawSocket(Number(new URL(url).port));
+        client.write("GET /ready HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(100));
+        assert.equal(await client.closed(), "");
+      });
       await finishesDownload(url, pid);
     }));
 });
@@ -104,10 +110,10 @@ async function servesS3(url: string): Promise<void> {
   try {
     const Bucket = "near";
     for (
-      const [Key, Body] of [["a b+ü.txt", bytesOf(2, 2_000)], [
-        "large.txt",
-        bytesOf(3, size),
-      ]] as const
+      const [Key, Body] of [
+        ["a b+ü.txt", bytesOf(2, 2_000)],
+        ["large.txt", bytesOf(3, size)],
+      ] as const
     ) {
       const { ETag } = await s3.send(
         new PutObjectCommand({ Bucket, Key, Body, ContentType: "text/plain" }),
@@ -116,10 +122,10 @@ async function servesS3(url: string): Promise<void> {
       assert.deepEqual([head.ContentLength, head.ETag], [Body.length, ETag]);
       const link = await getSignedUrl(s3, new GetObjectCommand({ Bucket, Key }));
       const got = await fetch(link, { headers: { "accept-encoding": "gzip" } });
-      assert.deepEqual([got.headers.get("etag"), got.headers.get("content-length")], [
-        ETag,
-        String(Body.length),
-      ]);
+      assert.deepEqual(
+        [got.headers.get("etag"), got.headers.get("content-length")],
+        [ETag, String(Body.length)],
+      );
       assert.deepEqual(await got.bytes(), Body);
       const wrong = await fetch(link.replace("/near/", "/near/other"));
       assert.match(await wrong.text(), /SignatureDoesNotMatch/);

@@ -1,7 +1,8 @@
 // What a page of another origin can do at a node, a gateway and both kinds of edge node.
 
 import assert from "node:assert/strict";
-import { serveEdge } from "../../server/apps/edge/edge.ts";
+import { trustedRoutes } from "../../server/apps/edge/edge.ts";
+import { createEdgeServer } from "../../server/apps/edge/edge_server.ts";
 import { FrequentBlocks } from "../../server/apps/edge/frequent_blocks.ts";
 import { memoryRuntime } from "../../server/apps/edge/memory_cache.ts";
 import { startGateway } from "../../server/apps/gateway/gateway.ts";
@@ -46,14 +47,18 @@ function atEachEntrance(check) {
     const settings = { SKYRING_JOIN: team.endpoint, SKYRING_EDGE_API: "1" };
     const serve = createPublicEdge(readEdgeSettings((name) => settings[name]), assert.fail);
     const edges = [
-      serveEdge({ domains: {}, desk: team.services, nodes, blocks: {}, runtime, log }),
-      (request) => serve(request, runtime).catch((error) => failureResponse(error, request)),
-    ].map((handler) => Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, handler));
+      trustedRoutes({ domains: {}, desk: team.services, nodes, blocks: {}, runtime, log }),
+      {
+        handler: (request) =>
+          serve(request, runtime).catch((error) => failureResponse(error, request)),
+      },
+    ].map((routes) => createEdgeServer(routes, { host: "127.0.0.1", port: 0, log }));
     try {
-      const atEdges = edges.map(({ addr }) => `http://127.0.0.1:${addr.port}`);
+      const ports = await Promise.all(edges.map((edge) => edge.start()));
+      const atEdges = ports.map((port) => `http://127.0.0.1:${port}`);
       for (const base of [team.endpoint, gateway.http, ...atEdges]) await check(base, team);
     } finally {
-      await Promise.all([...edges.map((edge) => edge.shutdown()), nodes.stop(), gateway.stop()]);
+      await Promise.all([...edges.map((edge) => edge.stop()), nodes.stop(), gateway.stop()]);
     }
   });
 }

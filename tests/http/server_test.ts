@@ -259,12 +259,12 @@ Deno.test("createListener() aborts signal and body when the client leaves", asyn
   };
   await withServer(handler, async (port) => {
     const client = await rawSocket(port);
-    // The second answer waits for the first one.
     client.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(2));
     await client.until(/200/);
     client.socket.destroy();
-    await until("abort and cancel", () => cancelled === 2 && aborted === 2);
+    await until("abort and cancel", () => cancelled > 0 && aborted > 0);
   });
+  assert.deepEqual([cancelled, aborted], [1, 1], "the second request never starts");
 });
 
 Deno.test("createListener() produces no more than a client reads", async () => {
@@ -381,10 +381,13 @@ Deno.test("createListener() cuts off a body that trickles, not one that waits fo
 Deno.test("createHttpServer() closes a client that stops reading its download", async () => {
   let cancelled = false;
   const handler: FetchHandler = () => {
-    const body = new ReadableStream<Uint8Array>({
-      pull: (controller) => controller.enqueue(new Uint8Array(256 * KiB)),
-      cancel: () => void (cancelled = true),
-    }, { highWaterMark: 0 });
+    const body = new ReadableStream<Uint8Array>(
+      {
+        pull: (controller) => controller.enqueue(new Uint8Array(256 * KiB)),
+        cancel: () => void (cancelled = true),
+      },
+      { highWaterMark: 0 },
+    );
     return Promise.resolve(new Response(body));
   };
   await withServer(handler, async (port) => {
@@ -486,16 +489,34 @@ Deno.test("pipelined requests take effect in order", async () => {
   });
 });
 
-Deno.test("too many requests behind a write close the connection, and none of them runs", async () => {
+Deno.test("a connection with more than 16 pending responses is closed, and only the first runs", async () => {
   let handled = 0;
   const handler: FetchHandler = ({ signal }) => {
     handled++;
     return new Promise((resolve) => signal.addEventListener("abort", () => resolve(text("late"))));
   };
   await withServer(handler, async (port) => {
+    for (const method of ["GET", "HEAD", "DELETE"]) {
+      for (const count of [17, 1_000]) {
+        handled = 0;
+        const client = await rawSocket(port);
+        client.write(`${method} / HTTP/1.1\r\nHost: x\r\n\r\n`.repeat(count));
+        assert.deepEqual([await client.closed(), handled], ["", 1], `${count} times ${method}`);
+      }
+    }
+  });
+});
+
+Deno.test("a client can keep 16 requests pipelined", async () => {
+  let handled = 0;
+  await withServer(() => text(`<${++handled}>`), async (port) => {
     const client = await rawSocket(port);
-    client.write("DELETE / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(300));
-    assert.deepEqual([await client.closed(), handled], ["", 1]);
+    for (const last of [16, 32, 48]) {
+      client.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(16));
+      await client.until(new RegExp(`<${last}>`));
+    }
+    assert.equal(handled, 48);
+    client.socket.destroy();
   });
 });
 

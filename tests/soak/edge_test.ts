@@ -1,6 +1,6 @@
-// An edge node on the Deno of a host with 512 MB, and on the present one: its memory while it
-// serves large files, and text that reaches the client library unchanged. The older Deno comes from
-// npm, unless SKYRING_EDGE_DENO has the path of its program.
+// The memory of `skyring edge` while it serves large files, and text that reaches the client
+// library unchanged. The script for edge runtimes runs on the Deno of a host with 512 MB, which
+// comes from npm, unless SKYRING_EDGE_DENO has the path of its program.
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -84,7 +84,6 @@ Deno.test({
       const pushed = await pushStream(pool.node(0), "films/large.bin", large);
       assert.equal(pushed.status, 201, await pushed.text());
       const args = ["run", "--no-config", "--no-lock", "--allow-net", "--allow-env", entry];
-      await test.step(`Deno ${hostVersion}`, () => withEdge(pool, check, { deno: older, args }));
       const present = { deno: Deno.execPath(), args };
       await test.step(`Deno ${Deno.version.deno}`, () => withEdge(pool, check, present));
       await test.step(`the script for edge runtimes, on Deno ${hostVersion}`, async () => {

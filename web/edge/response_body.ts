@@ -20,18 +20,21 @@ export async function startBody(
     return readable;
   }
   let hasStarted = false;
-  return new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      const next = hasStarted ? await chunks.next() : first;
-      hasStarted = true;
-      if (next.done) return controller.close();
-      assert(next.value instanceof Uint8Array, "only Workers get cache entries as streams");
-      controller.enqueue(freesSentChunks ? next.value : next.value.slice());
+  return new ReadableStream<Uint8Array>(
+    {
+      async pull(controller) {
+        const next = hasStarted ? await chunks.next() : first;
+        hasStarted = true;
+        if (next.done) return controller.close();
+        assert(next.value instanceof Uint8Array, "only Workers get cache entries as streams");
+        controller.enqueue(freesSentChunks ? next.value : next.value.slice());
+      },
+      async cancel() {
+        await chunks.return(undefined);
+      },
     },
-    async cancel() {
-      await chunks.return(undefined);
-    },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** A stream that fails aborts the response, because it is unknown how much of it was sent. */
@@ -58,7 +61,7 @@ async function writeParts(
  */
 export function forbidCompression(response: Response): Response {
   const control = response.headers.get("cache-control");
-  if (response.status !== 101 && !control?.includes("no-transform")) {
+  if (!control?.includes("no-transform")) {
     // Deno reads only the first line of this header, so append() would not work.
     response.headers.set("cache-control", control ? `${control}, no-transform` : "no-transform");
   }
@@ -70,6 +73,6 @@ export function forbidCompression(response: Response): Response {
  * serve the object without asking a node, even after its deletion.
  */
 export function forbidPlatformCache(response: Response): Response {
-  if (response.status !== 101) response.headers.set("deno-cdn-cache-control", "no-store");
+  response.headers.set("deno-cdn-cache-control", "no-store");
   return response;
 }

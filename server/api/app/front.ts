@@ -116,8 +116,6 @@ export async function answerAtFront(
       ? slowDown(error, request)
       : problemResponse(error);
   }
-  // The headers that open a WebSocket cannot be changed.
-  if (response.status === 101) return response;
   response = revise?.(response) ?? response;
   const { headers } = response;
   if (!headers.has("skyring-version")) headers.set("skyring-version", config.version);

@@ -93,7 +93,7 @@ export function createListener(
     const share = options.memory && new MemoryShare(options.memory, linkOf(incoming));
     const holdsBody = expectsContinue;
     const exchange: Exchange = { incoming, outgoing, connection, share, holdsBody, parts: 2 };
-    const mustWait = connection.begin(outgoing);
+    connection.begin(outgoing);
     // This event comes once for each answer.
     outgoing.on("close", () => {
       connection.end(outgoing);
@@ -101,8 +101,9 @@ export function createListener(
       share?.abandon();
       endPart(exchange);
     });
-    // node:http gives a response the socket once all earlier responses have been sent.
-    if (mustWait) outgoing.once("socket", () => void answer(exchange, listener));
+    // node:http gives a response the socket once all earlier responses have been sent. Waiting for
+    // that keeps pipelined requests in order, and only one of their responses in memory.
+    if (outgoing.socket === null) outgoing.once("socket", () => void answer(exchange, listener));
     else void answer(exchange, listener);
   };
 }

@@ -12,7 +12,7 @@ import type { Log } from "../../platform/work/log.ts";
 import { addBackpressure } from "../../platform/net/sockets/tls_backpressure.ts";
 
 /** node:http keeps reading requests while they wait, so a longer queue closes its connection. */
-const pipelinedMax = 256;
+const pendingResponsesMax = 16;
 
 /** Facts about the socket that the request does not hold. */
 export interface Connection {
@@ -27,11 +27,8 @@ export interface HttpSocket extends Connection {
   /** Whether the connection has completed a TLS handshake. */
   encrypted: boolean;
   readonly trust: () => void;
-  /**
-   * Registers a request, and returns whether it must wait for the earlier ones. Pipelined requests
-   * may run in parallel only if all of them are reads. Source: RFC 9112, 9.3.2
-   */
-  begin(answer: ServerResponse): boolean;
+  /** Registers a request. It closes the connection if too many responses are pending. */
+  begin(answer: ServerResponse): void;
   /** A request has its answer, or never gets one. */
   end(answer: ServerResponse): void;
   /** Whether a request waits for its answer, or for the rest of it. */
@@ -65,21 +62,16 @@ export function keepSockets(
   const open = new Map<string, HttpSocket>();
   const keep = (socket: Socket): HttpSocket => {
     const answers = new Set<ServerResponse>();
-    const writes = new Set<ServerResponse>();
     const own: HttpSocket = {
       remoteAddress: socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "") ?? "",
       encrypted,
       begin(answer) {
         if (answers.size === 0) places.setBusy(own, true);
         answers.add(answer);
-        if (answer.req.method !== "GET" && answer.req.method !== "HEAD") writes.add(answer);
-        const mustWait = writes.size > 0 && answer.socket === null;
-        if (mustWait && answers.size > pipelinedMax) socket.destroy();
-        return mustWait;
+        if (answers.size > pendingResponsesMax) socket.destroy();
       },
       end(answer) {
         answers.delete(answer);
-        writes.delete(answer);
         if (answers.size === 0) places.setBusy(own, false);
       },
       isAnswered: () => answers.size > 0,

@@ -34,15 +34,6 @@ export function piecesOf(response: Response): AsyncIterator<Uint8Array> | null {
   };
 }
 
-/** The same answer as the platform's own class, which Deno.serve() asks for. @throws never */
-export function platformResponse(response: Response): Response {
-  if (!(response instanceof PlainResponse)) return response;
-  const whole = wholeBodyOf(response);
-  const { status, headers } = response;
-  const body = whole?.length === 0 ? null : whole ? new Uint8Array(whole) : response.body;
-  return new Response(body, { status, headers: [...headers] });
-}
-
 /** A whole body with its length. The bytes must stay as they are. @throws never */
 export function bytesResponse(bytes: Uint8Array, head: Head): Response {
   const response = new PlainResponse(bytes, head);

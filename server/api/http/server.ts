@@ -81,6 +81,8 @@ export interface HttpServerOptions {
   readonly memory?: RequestMemory | undefined;
   /** The addresses and ranges whose connections start with a PROXY protocol header. */
   readonly proxyProtocol?: readonly string[] | undefined;
+  /** How long running responses may continue after stop(). */
+  readonly stopGraceMs?: number;
   /** Other limits, for tests. */
   readonly limits?: Partial<HttpLimits>;
 }

@@ -18,6 +18,7 @@ interface PortOptions {
   readonly port: number;
   readonly log: Log;
   readonly https?: ManagedHttps | undefined;
+  readonly stopGraceMs?: number;
   readonly proxyProtocol?: readonly string[] | undefined;
 }
 
@@ -29,7 +30,7 @@ export function managePorts(
   node: HttpServer,
   options: PortOptions,
 ): { start(): Promise<number>; stop(): Promise<void> } {
-  const { https, log, proxyProtocol: proxies = [] } = options;
+  const { https, log, proxyProtocol: proxies = [], stopGraceMs = httpStopGraceMs } = options;
   const timeoutMs = node.headersTimeout;
   let closeProxied: (() => void) | undefined;
   const closePending = https &&
@@ -63,7 +64,7 @@ export function managePorts(
     },
     async stop() {
       if (!node.listening) return;
-      const timer = setTimeout(() => node.closeAllConnections(), httpStopGraceMs);
+      const timer = setTimeout(() => node.closeAllConnections(), stopGraceMs);
       const closed = servers.map((server) => new Promise((resolve) => server.close(resolve)));
       closePending?.();
       closeProxied?.();

@@ -5,12 +5,11 @@ import { readEdgeSettings } from "../../../web/edge/edge_settings.ts";
 import { createPublicEdge, failureResponse } from "../../../web/edge/public_edge.ts";
 import { visitorAddress } from "../../api/app/gateway_word.ts";
 import { checkHost } from "../../api/http/auth.ts";
-import { refuseTransferCoding } from "../../api/http/problems.ts";
 import { loggedOf } from "../../api/http/request_end.ts";
-import { platformResponse } from "../../api/http/responses.ts";
 import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
+import type { EdgeRoutes } from "./edge_server.ts";
 import type { FrequentBlocks } from "./frequent_blocks.ts";
 import { memoryRuntime } from "./memory_cache.ts";
 import { limitWarnings } from "../../../web/edge/warnings.ts";
@@ -26,8 +25,7 @@ export interface EdgeParts {
 }
 
 /** An edge node that is ready to listen. */
-export interface EdgeService {
-  readonly handler: Deno.ServeHandler<Deno.NetAddr>;
+export interface EdgeService extends EdgeRoutes {
   /** Creates a code for one login, if it serves the dashboard. */
   readonly createLoginCode?: () => string;
 }
@@ -45,18 +43,14 @@ export function createPublicService({ config, nodes, store, log }: EdgeParts): E
   const allowHosts = config.allowHosts.map((name) => name.toLowerCase());
   const hosts = { allowHosts, loopback: isLoopback(config.host) };
   return {
-    async handler(request, { remoteAddr, completed }) {
-      const { headers } = request;
-      const refusal = refuseTransferCoding(headers.get("transfer-encoding"));
-      if (refusal !== undefined) return platformResponse(refusal);
-      const left = new AbortController();
-      completed.catch(() => left.abort());
+    async handler(request, { remoteAddress }) {
+      const { headers, signal } = request;
       try {
         checkHost({ headers, url: new URL(request.url) }, hosts);
-        const address = visitorAddress(request, { peer: remoteAddr.hostname, config });
-        return await serve(request, { ...runtime, address, signal: left.signal });
+        const address = visitorAddress(request, { peer: remoteAddress, config });
+        return await serve(request, { ...runtime, address, signal });
       } catch (error) {
-        const isExpected = isRefusal(error) || left.signal.aborted;
+        const isExpected = isRefusal(error) || signal.aborted;
         if (!isExpected) log.error("http_failed", { ...loggedOf(request), error });
         return failureResponse(error, request);
       }

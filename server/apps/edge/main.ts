@@ -6,11 +6,12 @@ import { version } from "../../../shared/base/version.ts";
 import { localUrl } from "../../platform/net/addresses/http_address.ts";
 import { banner, createProcessLog, isForPerson } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
-import { within } from "../../platform/work/until_aborted.ts";
 import { resolveConfig } from "../launch/config.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { ownArguments } from "../../platform/program/program.ts";
 import { variableValue } from "../../platform/program/typed_values.ts";
+import type { HttpServer } from "../../api/http/server.ts";
+import { createEdgeServer } from "./edge_server.ts";
 import { createPublicService, type EdgeParts, type EdgeService } from "./edge_service.ts";
 import { FrequentBlocks } from "./frequent_blocks.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
@@ -20,8 +21,6 @@ import { supervisorGone } from "../launch/supervisor.ts";
 const defaultPort = 8_000;
 /** The process needs up to 256 MiB beside it, and small hosts offer 512 MB. */
 const defaultCapacity = "64MiB";
-/** How long transfers may continue after a stop signal. Deno Deploy kills the process after 5 s. */
-const drainMsMax = 4_000;
 const help = `Usage: deno task edge --join URL,URL [flags]
 
   --join URL,URL    nodes of the pool
@@ -36,7 +35,7 @@ Each flag has an environment variable, such as SKYRING_JOIN. Without --token, th
   SKYRING_EDGE_KEY  an edge key, with which it reports the addresses of visitors to the nodes
   SKYRING_EDGE_API  true: also serve the HTTP API and WebDAV, to clients with their own keys`;
 
-async function run(args: readonly string[]): Promise<Deno.HttpServer> {
+async function run(args: readonly string[]): Promise<Pick<HttpServer, "stop">> {
   const config = resolveConfig({
     args,
     environment: {
@@ -59,14 +58,10 @@ async function run(args: readonly string[]): Promise<Deno.HttpServer> {
   logUncaught(log);
   const parts = { config, port, nodes, log, store: new FrequentBlocks(config.capacity) };
   const service = await startService(parts);
-  const onListen = () => announce(service, parts);
-  try {
-    return Deno.serve({ hostname: host, port, onListen }, service.handler);
-  } catch (cause) {
-    if (!(cause instanceof Deno.errors.AddrInUse)) throw cause;
-    const text = `Cannot listen on port ${port}: it is in use. Choose another with --port`;
-    throw new SkyringError("conflict", text, { cause });
-  }
+  const server = createEdgeServer(service, { host, port, log });
+  await server.start();
+  announce(service, parts);
+  return server;
 }
 
 async function startService(parts: EdgeParts): Promise<EdgeService> {
@@ -97,10 +92,10 @@ if (args.some((arg) => arg === "--help" || arg === "-h")) {
   console.log(help);
 } else {
   bypassProxy("all");
-  let server: Deno.HttpServer | undefined;
+  let server: Pick<HttpServer, "stop"> | undefined;
   const stopped = new Promise((resolve) => onStopSignals(resolve));
   void Promise.race([stopped, supervisorGone()])
-    .then(() => server && within(server.shutdown(), drainMsMax))
+    .then(() => server?.stop())
     .finally(() => Deno.exit(0));
   await run(args).then((started) => server = started, (error) => {
     sayFailure(error, args);

@@ -24,7 +24,8 @@ export function memoryRuntime(store: FrequentBlocks): Runtime {
     cache,
     digest: digestOf,
     calls: { left: Infinity },
-    freesSentChunks: true,
+    // node:http may still be writing a chunk when it reads the next.
+    freesSentChunks: false,
     waitUntil: () => undefined,
   };
 }

@@ -5,7 +5,7 @@ import { LoginCodes } from "../../api/http/login_codes.ts";
 import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import { NodeSet } from "../gateway/node_set.ts";
 import { codesThrough, loginThrough, visitorsOf } from "../gateway/node_visitors.ts";
-import { serveEdge } from "./edge.ts";
+import { trustedRoutes } from "./edge.ts";
 import { joinAsEdge } from "./edge_blocks.ts";
 import type { EdgeParts, EdgeService } from "./edge_service.ts";
 import { memoryRuntime } from "./memory_cache.ts";
@@ -50,7 +50,7 @@ export async function startTrustedService(
   };
   const domains = { s3Domains: config.s3Domains, siteDomains: config.siteDomains };
   return {
-    handler: serveEdge({ desk, domains, nodes: known, blocks, runtime: memoryRuntime(store), log }),
+    ...trustedRoutes({ desk, domains, nodes: known, blocks, runtime: memoryRuntime(store), log }),
     createLoginCode: () => ownCodes.make(known.token),
   };
 }

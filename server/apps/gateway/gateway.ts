@@ -5,8 +5,7 @@
 import * as v from "valibot";
 import { isMember } from "../../../shared/access/people/rights.ts";
 import type { Endpoint } from "../../../shared/api/endpoint.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
-import { checkAccess, type HttpConfig } from "../../api/http/auth.ts";
+import type { HttpConfig } from "../../api/http/auth.ts";
 import type { ClusterWord } from "../../api/app/gateway_word.ts";
 import { freeBehind } from "../../platform/net/sockets/socket_buffers.ts";
 import type { ServedCertificate, TlsSource } from "../../api/http/served_certificate.ts";
@@ -35,7 +34,7 @@ import type { S3Domains } from "../../api/http/s3_routing.ts";
 import { HeldBodies } from "./held_body.ts";
 import { NodeSet, type TokenSource } from "./node_set.ts";
 import { needsNoNodePage, noNodePage } from "./no_node_page.ts";
-import { joinUpgrades } from "./upgrades.ts";
+import { isAllowedHost, joinUpgrades } from "./upgrades.ts";
 import { answerAtEntrance } from "./entrance.ts";
 import { codesThrough, loginThrough, visitorsOf } from "./node_visitors.ts";
 import { requestCertificate } from "./node_certificates.ts";
@@ -139,7 +138,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   });
   const leaveUpgrades = joinUpgrades(http.node, {
     nodes,
-    isOwnHost: (name) => isAllowed(name, config),
+    isOwnHost: (name) => isAllowedHost(name, config),
   });
   const stop = async () => {
     for (const certificate of certificatesOf(https)) certificate.stop();
@@ -235,17 +234,3 @@ async function describedWith(routes: OwnRoutes, answer: Response): Promise<Respo
 }
 
 const documentSchema = v.looseObject({ paths: v.record(v.string(), v.unknown()) });
-
-/** Whether the access rules accept this Host for a read without a token. */
-function isAllowed(host: string, config: HttpConfig): boolean {
-  if (!URL.canParse(`http://${host}`)) return false;
-  const url = new URL(`http://${host}/health`);
-  try {
-    const headers = new Headers({ host });
-    checkAccess({ method: "GET", url, headers, now: 0 }, config);
-    return true;
-  } catch (error) {
-    if (error instanceof SkyringError) return false;
-    throw error;
-  }
-}

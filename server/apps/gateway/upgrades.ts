@@ -9,7 +9,9 @@ import type { IncomingMessage, Server } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connectionsMax } from "../../../shared/base/connection_limits.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { Places } from "../../../shared/base/places.ts";
+import { checkAccess, type HttpConfig } from "../../api/http/auth.ts";
 import { headersAsSent } from "../../api/http/raw_request.ts";
 import { isLoopback, isProxied } from "../../platform/net/addresses/loopback.ts";
 import { connectToNode } from "../../platform/net/sockets/node_socket.ts";
@@ -50,6 +52,20 @@ export function joinUpgrades(server: Server, options: UpgradeOptions): () => voi
     server.off("upgrade", onUpgrade);
     for (const socket of open) socket.destroy();
   };
+}
+
+/** Whether a server with these settings responds under a host name. */
+export function isAllowedHost(host: string, config: HttpConfig): boolean {
+  if (!URL.canParse(`http://${host}`)) return false;
+  const url = new URL(`http://${host}/health`);
+  try {
+    const headers = new Headers({ host });
+    checkAccess({ method: "GET", url, headers, now: 0 }, config);
+    return true;
+  } catch (error) {
+    if (error instanceof SkyringError) return false;
+    throw error;
+  }
 }
 
 function refusalOf(incoming: IncomingMessage, options: UpgradeOptions): string | undefined {

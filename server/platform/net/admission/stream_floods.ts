@@ -1,15 +1,38 @@
-// Counts the streams that a peer opens on one connection. libp2p limits only streams that are open
-// at once, after a negotiation for each. A peer that opens them endlessly would keep a node busy.
-// The muxer reports each stream before the negotiation.
+// Limits what a peer can make the muxer of one connection do. libp2p limits only streams that are
+// open at once, after a negotiation for each. A peer that opens them endlessly would keep a node
+// busy, and one that never reads the replies to its pings would fill the node's memory.
 
-import type { Connection } from "@libp2p/interface";
+import type { Connection, StreamMuxerFactory } from "@libp2p/interface";
 import { assert } from "../../../../shared/base/assert.ts";
+import { streamsPerConnectionMax } from "../../../../shared/base/limits.ts";
 import { peerStreamsPerMinuteMax } from "../../../../shared/base/tab_limits.ts";
 
 const minuteMs = 60_000;
+/** Streams stop writing while their connection is full, so each adds only a few frames. */
+const queuedFramesMax = 32 * streamsPerConnectionMax;
+
+/** Makes each muxer abort its connection if too many frames wait for the peer to read. */
+export function limitQueuedFrames(factory: StreamMuxerFactory): StreamMuxerFactory {
+  const createStreamMuxer = factory.createStreamMuxer.bind(factory);
+  factory.createStreamMuxer = (connection) => {
+    const send = connection.send.bind(connection);
+    let queued = 0;
+    connection.addEventListener("drain", () => queued = 0);
+    connection.send = (frame) => {
+      if (send(frame)) return true;
+      if (++queued === queuedFramesMax) {
+        connection.abort(new Error(`Cannot send: the peer has not read ${queued} frames`));
+      }
+      return false;
+    };
+    return createStreamMuxer(connection);
+  };
+  return factory;
+}
 
 /**
- * Calls `onFlood` for each stream above the limit per minute; `now` is in milliseconds.
+ * Calls `onFlood` for each stream above the limit per minute, before the stream's negotiation.
+ * `now` is in milliseconds.
  * @throws {AssertionError} when the connection has no muxer; libp2p's connections always have one
  */
 export function watchFloods(

@@ -42,6 +42,7 @@ import { type SelfSighting, watchedEncrypter } from "./self_watch.ts";
 import type { UpgradePort } from "../websockets/upgrade_listener.ts";
 import { websocketTransport } from "../websockets/websocket_transport.ts";
 import { allowSlowHandshakes } from "./slow_handshakes.ts";
+import { limitQueuedFrames } from "../admission/stream_floods.ts";
 
 /** The protocol of our own DHT. It has no group name, so public roots are found across groups. */
 export const dhtProtocol = "/skyring/kad/1.0.0";
@@ -103,7 +104,7 @@ export async function createNode(options: Libp2pOptions) {
         bootId: options.bootId,
         onSelf: options.onSelf,
       })],
-    streamMuxers: [muxer],
+    streamMuxers: [() => limitQueuedFrames(muxer())],
     connectionGater: {
       denyDialMultiaddr: (address) => !options.mayDial(address),
     },

@@ -48,6 +48,8 @@ export class UpgradeListener extends TypedEventEmitter<ListenerEvents> implement
     perMessageDeflate: false,
     maxPayload: socketMessageBytesMax,
     clientTracking: false,
+    // The library would queue a reply to every ping, even for a client that reads none.
+    autoPong: false,
   });
 
   constructor(

@@ -36,6 +36,13 @@ export class WebSocketConnection extends AbstractMultiaddrConnection {
       }
       this.onData(data);
     });
+    // A pong may be omitted while an earlier one is unsent. Source: RFC 6455, 5.5.3
+    let isPongUnsent = false;
+    this.#socket.on("ping", (data) => {
+      if (isPongUnsent) return;
+      isPongUnsent = true;
+      this.#socket.pong(data, false, () => isPongUnsent = false);
+    });
     this.#socket.on("error", (error) => this.abort(error));
     this.#socket.on("close", (_code) => this.onTransportClosed());
   }

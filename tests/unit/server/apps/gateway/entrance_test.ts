@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { readWord } from "../../../../../server/api/app/gateway_word.ts";
 import { addressesHeader } from "../../../../../shared/api/pool_addresses.ts";
-import { serveEdge } from "../../../../../server/apps/edge/edge.ts";
+import { trustedRoutes } from "../../../../../server/apps/edge/edge.ts";
+import { createEdgeServer } from "../../../../../server/apps/edge/edge_server.ts";
 import { FrequentBlocks } from "../../../../../server/apps/edge/frequent_blocks.ts";
 import { memoryRuntime } from "../../../../../server/apps/edge/memory_cache.ts";
 import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
@@ -47,9 +48,8 @@ function atEachEntrance(isPublic: boolean, check: Check): Promise<void> {
         log: unreadLog,
       });
       await known.start();
-      const edge = Deno.serve(
-        { hostname: "127.0.0.1", port: 0, onListen: () => undefined },
-        serveEdge({
+      const edge = createEdgeServer(
+        trustedRoutes({
           domains: {},
           desk: createFixture({ isPublic }).services,
           nodes: known,
@@ -62,13 +62,14 @@ function atEachEntrance(isPublic: boolean, check: Check): Promise<void> {
           runtime: memoryRuntime(new FrequentBlocks(1_000)),
           log: unreadLog,
         }),
+        { host: "127.0.0.1", port: 0, log: unreadLog },
       );
       try {
-        for (const each of [...given, base, `http://127.0.0.1:${edge.addr.port}`]) {
+        for (const each of [...given, base, `http://127.0.0.1:${await edge.start()}`]) {
           await check(each, cid, uploads);
         }
       } finally {
-        await edge.shutdown();
+        await edge.stop();
         await known.stop();
       }
     },

@@ -24,7 +24,7 @@ async function withPair(
   run: (node: WebSocketConnection, socket: WebSocket, browser: WebSocket) => Promise<void>,
 ): Promise<void> {
   const { server, port } = await listenHttp();
-  const sockets = new WebSocketServer({ server, perMessageDeflate: false });
+  const sockets = new WebSocketServer({ server, perMessageDeflate: false, autoPong: false });
   const accepted = new Promise<WebSocket>((resolve) => sockets.once("connection", resolve));
   const browser = new WebSocket(`ws://127.0.0.1:${port}`, { perMessageDeflate: false });
   try {
@@ -57,6 +57,21 @@ Deno.test("a browser that does not read is sent little more than the sockets hol
     const drained = new Promise((resolve) => node.addEventListener("drain", resolve));
     browser.resume();
     await drained;
+  }));
+
+Deno.test("a browser that pings without reading has at most one unsent pong", () =>
+  withPair(async (node, socket, browser) => {
+    let [pings, pongs] = [0, 0];
+    socket.on("ping", () => pings++);
+    browser.on("pong", () => pongs++);
+    browser.pause();
+    while (node.send(new Uint8ArrayList(new Uint8Array(256 * KiB))));
+    for (let sent = 0; sent < 1_000; sent++) browser.ping();
+    await until(() => pings === 1_000, { what: "all pings" });
+    browser.resume();
+    await until(() => pongs > 0 && socket.bufferedAmount === 0, { what: "the first pong" });
+    await until(() => (browser.ping("last"), pongs > 1), { what: "a later pong" });
+    assert.ok(pongs < 100, `${pongs} pongs`);
   }));
 
 Deno.test("a node that does not read makes the browser wait, and loses nothing", () =>
