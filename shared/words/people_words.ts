@@ -62,9 +62,14 @@ export function usedText({ used, quota, isQuotaUnreadable }: UserRow): string {
 }
 
 const browsers = [["Edg", "Edge"], ["OPR", "Opera"], ["Firefox"], ["Chrome"], ["Safari"]] as const;
-const systems = [["Android"], ["iPhone"], ["iPad"], ["Windows"], ["Mac", "macOS"], [
-  "Linux",
-]] as const;
+const systems = [
+  ["Android"],
+  ["iPhone"],
+  ["iPad"],
+  ["Windows"],
+  ["Mac", "macOS"],
+  ["Linux"],
+] as const;
 
 /** Such as "Firefox on Linux", from a User-Agent. Each browser also claims to be those after it. */
 export function browserText(agent: string): string {

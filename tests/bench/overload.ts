@@ -39,9 +39,10 @@ export async function overload(
   { report, folder }: Bench,
   memory: NonNullable<AgedPool["memory"]>,
 ): Promise<void> {
-  await using fleet = await startAgedPool({ folder, files: 0, nodes: 3, flags: [], memory }, {
-    settles: false,
-  });
+  await using fleet = await startAgedPool(
+    { folder, files: 0, nodes: 3, flags: [], memory },
+    { settles: false },
+  );
   const [{ url, pid }, other] = fleet.nodes;
   const { add } = teamAt(url);
   const users: Record<string, Person> = {};

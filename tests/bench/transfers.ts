@@ -10,13 +10,16 @@ const pullBufferBytes = 1024 * 1024;
 /** A body of `bytes` bytes without equal blocks. The same `salt` gives the same body. */
 export function bodyOf(bytes: number, salt: number): ReadableStream<Uint8Array> {
   const pieces = piecesOf(bytes, salt);
-  return new ReadableStream({
-    pull(controller) {
-      const { done, value } = pieces.next();
-      if (done) controller.close();
-      else controller.enqueue(value.slice());
+  return new ReadableStream(
+    {
+      pull(controller) {
+        const { done, value } = pieces.next();
+        if (done) controller.close();
+        else controller.enqueue(value.slice());
+      },
     },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** The pieces of that body, one after the other in the same buffer. */

@@ -147,9 +147,10 @@ for (const { entrance, nodes, bytes } of variants) {
       });
 
       await step("if the browser's storage fills up, the rest comes from the node", async () => {
-        const { page, errors } = await room.visit({ url: first.page.url() }, {
-          script: fullStorage,
-        });
+        const { page, errors } = await room.visit(
+          { url: first.page.url() },
+          { script: fullStorage },
+        );
         await seePicture(page);
         assert.equal(await hashOfPicture(page), sha256);
         assert.deepEqual(errors, []);

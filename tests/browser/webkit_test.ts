@@ -30,8 +30,10 @@ Deno.test(
       await using browser = new WebKit(node.options.folder);
       await browser.open();
 
-      await t.step("an upload link reads a large file in bounded memory", () =>
-        uploadLargeFile(browser, node));
+      await t.step(
+        "an upload link reads a large file in bounded memory",
+        () => uploadLargeFile(browser, node),
+      );
 
       await t.step("the dashboard logs in, and uploads in parts", async () => {
         await browser.goto(`${node.url}/ui/files`);
@@ -40,8 +42,10 @@ Deno.test(
         await browser.shows(/Upload files/);
         await browser.goto(`${node.url}/ui/files`);
         await browser.run(`${asSafari16} ${drop}([{ name: "a.bin", bytes: 20e6 }])`);
-        await until("the file", async () =>
-          (await node.json("/api/files/a.bin?view=info")).size === 20e6);
+        await until(
+          "the file",
+          async () => (await node.json("/api/files/a.bin?view=info")).size === 20e6,
+        );
       });
 
       await t.step("Back stays in the document, and a draft outlasts a reload", async () => {

@@ -66,13 +66,16 @@ function refusal(code: "not_ready" | "full" | "not_found"): Response {
 }
 
 function broken(bytes: Uint8Array): ReadableStream<Uint8Array> {
-  return new ReadableStream({
-    pull(controller) {
-      if (bytes.length === 0) throw new Error("broken on purpose");
-      controller.enqueue(bytes);
-      bytes = new Uint8Array();
+  return new ReadableStream(
+    {
+      pull(controller) {
+        if (bytes.length === 0) throw new Error("broken on purpose");
+        controller.enqueue(bytes);
+        bytes = new Uint8Array();
+      },
     },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** A script for a page at /package/, or an empty page. */
@@ -99,12 +102,15 @@ export async function withClientServer(
   // Two changes of a file need different times, or neither is the earlier one.
   let time = now;
   const clock = () => ++time;
-  const { app } = createFixture({ port }, {
-    pool: createFixturePool(clock),
-    now: clock,
-    sets: setNodes.node(0).sets,
-    keys: createKeyPool().keys,
-  });
+  const { app } = createFixture(
+    { port },
+    {
+      pool: createFixturePool(clock),
+      now: clock,
+      sets: setNodes.node(0).sets,
+      keys: createKeyPool().keys,
+    },
+  );
   let starts = 0;
   const server = createHttpServer(async (request, connection) => {
     const answer: Answer = async (asked) => await app.fetch(asked, connection);

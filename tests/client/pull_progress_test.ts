@@ -18,14 +18,17 @@ Deno.test("the progress of a decrypted download reaches the file's listed size",
     const count = (bytes) => void (done += bytes);
     try {
       const { signal } = new AbortController();
-      await pullFile({ client, signal, startProgress: hiddenProgress }, {
-        file,
-        root,
-        path: join(root, "a"),
-        claims: new Set(),
-        decrypt: { identities: [identity] },
-        progress: { ...hiddenProgress(), add: count, skip: count },
-      });
+      await pullFile(
+        { client, signal, startProgress: hiddenProgress },
+        {
+          file,
+          root,
+          path: join(root, "a"),
+          claims: new Set(),
+          decrypt: { identities: [identity] },
+          progress: { ...hiddenProgress(), add: count, skip: count },
+        },
+      );
       assert.equal(await Deno.readTextFile(join(root, "a")), "tiny");
       assert.equal(done, file.size);
     } finally {

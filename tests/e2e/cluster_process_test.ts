@@ -295,11 +295,10 @@ Deno.test("cluster nodes are added, paused, resumed, stopped, started and remove
       ["node-2", "running", second, basePort + 2],
     ]);
     const added = await manage(cluster, "POST");
-    assert.deepEqual([added.status, added.body.name, added.body.port], [
-      201,
-      "node-3",
-      basePort + 4,
-    ]);
+    assert.deepEqual(
+      [added.status, added.body.name, added.body.port],
+      [201, "node-3", basePort + 4],
+    );
     const third = await until("node-3", () => ask(basePort + 4));
     assert.deepEqual(
       third.join,
@@ -312,11 +311,10 @@ Deno.test("cluster nodes are added, paused, resumed, stopped, started and remove
     assert.equal((await manage(cluster, "POST", "/node-2/resume")).body.state, "running");
     await until("a running process", () => stateOf(second) !== "T");
     const stopped = await manage(cluster, "POST", "/node-2/stop");
-    assert.deepEqual([stopped.body.state, stopped.body.pid, isAlive(second)], [
-      "ended",
-      null,
-      false,
-    ]);
+    assert.deepEqual(
+      [stopped.body.state, stopped.body.pid, isAlive(second)],
+      ["ended", null, false],
+    );
     assert.equal((await manage(cluster, "POST", "/node-2/stop")).status, 409);
     assert.equal((await manage(cluster, "POST", "/node-2/start")).status, 200);
     await until("node-2 again", () => ask(basePort + 2));

@@ -62,9 +62,10 @@ export async function keepObjects(place: S3Place): Promise<void> {
     new PutObjectCommand({ Bucket, Key, Body: "0123456789", ContentType: "text/odd", Metadata }),
   );
   const head = await s3.send(new HeadObjectCommand({ Bucket, Key }));
-  assert.deepEqual([head.ContentLength, head.ContentType, head.Metadata, head.ETag], [
-    ...[10, "text/odd", Metadata, put.ETag],
-  ]);
+  assert.deepEqual(
+    [head.ContentLength, head.ContentType, head.Metadata, head.ETag],
+    [...[10, "text/odd", Metadata, put.ETag]],
+  );
   const part = await s3.send(new GetObjectCommand({ Bucket, Key, Range: "bytes=3-5" }));
   assert.deepEqual([part.ContentRange, (await bytesOf(part)).toString()], ["bytes 3-5/10", "345"]);
 

@@ -381,11 +381,14 @@ Deno.test("every answer has Skyring-Version, errors and unknown paths too", asyn
 });
 
 Deno.test("a bug is answered as internal, logged, and shows nothing of itself", async () => {
-  const fixture = createFixture({}, {
-    status: () => {
-      throw new TypeError("inner secret");
+  const fixture = createFixture(
+    {},
+    {
+      status: () => {
+        throw new TypeError("inner secret");
+      },
     },
-  });
+  );
   const answer = await fixture.ask("/api/status");
   assert.equal(answer.status, 500);
   assert.doesNotMatch(await answer.text(), /secret|TypeError|\.ts/);

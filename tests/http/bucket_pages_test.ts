@@ -130,11 +130,10 @@ Deno.test("forms ask before a limit deletes data", () =>
       for (const letter of "abc") await order(`PUT /api/files/${folder}/f`, letter.repeat(1_000));
     }
     for (
-      const [name, page, verb] of [["anna", "/ui/person?name=anna", "change"], [
-        "dora",
-        "/ui/people",
-        "create",
-      ]]
+      const [name, page, verb] of [
+        ["anna", "/ui/person?name=anna", "change"],
+        ["dora", "/ui/people", "create"],
+      ]
     ) {
       const quota = async () => (await order(`GET /api/buckets/${name}`)).quota;
       const [before, action] = [await quota(), `/ui/forms/users/${verb}`];

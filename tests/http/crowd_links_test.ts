@@ -123,9 +123,11 @@ Deno.test("a crowd limits its visitors, and the size and rate of their reports",
     const { url } = await create();
     const pair = "p".repeat(16);
     for (
-      const wrong of [{ have: -1 }, { visitor: "" }, {
-        parent: { pair, offer: large.slice(0, 5_000) },
-      }]
+      const wrong of [
+        { have: -1 },
+        { visitor: "" },
+        { parent: { pair, offer: large.slice(0, 5_000) } },
+      ]
     ) {
       assert.equal((await report(url, wrong)).status, 422);
     }

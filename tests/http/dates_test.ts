@@ -54,11 +54,10 @@ Deno.test("a body that is shorter than Finder announced replaces nothing", () =>
       (await send("PUT /dav/a", { headers: { "x-expected-entity-length": "5", ...more }, body }))
         .status;
     assert.equal(await put("whole"), 201);
-    assert.deepEqual([
-      await put("cut"),
-      await put("", { "content-length": "0" }),
-      await put("longer"),
-    ], [400, 400, 400]);
+    assert.deepEqual(
+      [await put("cut"), await put("", { "content-length": "0" }), await put("longer")],
+      [400, 400, 400],
+    );
     assert.equal((await send("GET /dav/a")).text, "whole");
   }));
 
@@ -91,10 +90,10 @@ for (const path of ["/api/files/a", "/dav/a"]) {
       const seen = { "if-unmodified-since": dateAt(0) };
       assert.ok(await status("PUT", { ...seen, "x-oc-mtime": "1300000000" }, "older") < 300);
       assert.equal(await status("GET", { "if-modified-since": dateAt(0) }), 200);
-      assert.deepEqual([await status("PUT", seen, "late"), await status("DELETE", seen)], [
-        412,
-        412,
-      ]);
+      assert.deepEqual(
+        [await status("PUT", seen, "late"), await status("DELETE", seen)],
+        [412, 412],
+      );
       assert.equal(await status("DELETE", { "if-unmodified-since": dateAt(5) }), 204);
     }));
 }

@@ -184,15 +184,20 @@ Deno.test("folders of a drive are copied and moved, but never out of it or into 
 Deno.test("a move that broke off goes on, and what was moved stays as it is now", async () => {
   let [time, isBroken] = [now, true];
   const pool = createFixturePool(() => time++);
-  const fixture = createFixture({}, {
-    pool: {
-      ...pool,
-      async rename(source, options) {
-        if (isBroken && source.name === "a/2") throw new SkyringError("no_quorum", "Cannot rename");
-        return await pool.rename(source, options);
+  const fixture = createFixture(
+    {},
+    {
+      pool: {
+        ...pool,
+        async rename(source, options) {
+          if (isBroken && source.name === "a/2") {
+            throw new SkyringError("no_quorum", "Cannot rename");
+          }
+          return await pool.rename(source, options);
+        },
       },
     },
-  });
+  );
   await statusOf(fixture, "MKCOL", "/dav/a");
   for (const name of ["1", "2", "3"]) {
     await statusOf(fixture, "PUT", `/dav/a/${name}`, { body: name });

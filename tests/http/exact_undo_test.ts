@@ -85,8 +85,9 @@ function stall({ ports: { pool } }: Office, method: "rename" | "remove"): () => 
   if (method === "rename") {
     pool.rename = (file, options) =>
       wait(file.name, options.signal).then(() => rename(file, options));
-  } else {pool.remove = (name, options) =>
-      wait(name, options?.signal).then(() => remove(name, options));}
+  } else {
+    pool.remove = (name, options) => wait(name, options?.signal).then(() => remove(name, options));
+  }
   return () => isStalled;
 }
 
@@ -297,18 +298,19 @@ Deno.test("a restore uses a version that only a link retains", async () => {
     await put(bob, { "bob/linked": "new", "bob/expired": "new" });
     clock.aheadMs = 12 * 3_600_000;
     await restore(bob, { folder: "bob", at });
-    assert.deepEqual([await textOf(bob, "bob/linked"), await textOf(bob, "bob/expired")], [
-      "old",
-      "new",
-    ]);
+    assert.deepEqual(
+      [await textOf(bob, "bob/linked"), await textOf(bob, "bob/expired")],
+      ["old", "new"],
+    );
   });
 });
 
 for (
-  const [pick, versioning] of [["private/p/a", "Enabled"], ["private/p/", "Enabled"], [
-    "private/p/",
-    "Suspended",
-  ]]
+  const [pick, versioning] of [
+    ["private/p/a", "Enabled"],
+    ["private/p/", "Enabled"],
+    ["private/p/", "Suspended"],
+  ]
 ) {
   Deno.test(`undoing the move of ${pick} to a bucket (${versioning}) leaves no kept version`, () =>
     withOffice(async ({ admin, order }) => {
@@ -375,8 +377,8 @@ Deno.test("a restored file does not count as a rename of the file that took its 
     await put(bob, { "bob/b/y": "unrelated" });
     const second = await moment();
     for (const at of [first, second]) await restore(bob, { folder: "bob/", at });
-    assert.deepEqual([await textOf(bob, "bob/a/x"), await textOf(bob, "bob/b/y")], [
-      "x",
-      "unrelated",
-    ]);
+    assert.deepEqual(
+      [await textOf(bob, "bob/a/x"), await textOf(bob, "bob/b/y")],
+      ["x", "unrelated"],
+    );
   }));

@@ -33,15 +33,18 @@ async function codeOf(answer: Response): Promise<string> {
 Deno.test("a list says that it may lack something, and only its first page asks for freshness", async () => {
   const asked: (boolean | undefined)[] = [];
   let stale = true;
-  const fixture = createFixture({}, {
-    pool: {
-      ...createFixturePool(Date.now),
-      list: ({ fresh }) => {
-        asked.push(fresh);
-        return Promise.resolve({ items: [], next: null, stale });
+  const fixture = createFixture(
+    {},
+    {
+      pool: {
+        ...createFixturePool(Date.now),
+        list: ({ fresh }) => {
+          asked.push(fresh);
+          return Promise.resolve({ items: [], next: null, stale });
+        },
       },
     },
-  });
+  );
   const first = await fixture.ask("/api/files");
   assert.equal(first.headers.get("skyring-stale"), "1");
   stale = false;
@@ -78,14 +81,21 @@ Deno.test("copies that were counted before the others were heard are marked as u
 Deno.test("changes carry the client's key and its leaving to the pool", async () => {
   const pool = createFixturePool(Date.now);
   const callers: (ChangeCaller | undefined)[] = [];
-  const fixture = createFixture({}, {
-    pool: {
-      ...pool,
-      push: (body, options) => (callers.push(options), pool.push(body, options)),
-      remove: (name, options) => (callers.push(options), pool.remove(name, options)),
-      setReplicas: (name, count, options) => (callers.push(options), pool.setReplicas(name, count)),
+  const fixture = createFixture(
+    {},
+    {
+      pool: {
+        ...pool,
+        push: (body, options) => (callers.push(options), pool.push(body, options)),
+        remove: (name, options) => (callers.push(options), pool.remove(name, options)),
+        setReplicas: (
+          name,
+          count,
+          options,
+        ) => (callers.push(options), pool.setReplicas(name, count)),
+      },
     },
-  });
+  );
   const left = new AbortController();
   const headers = { "idempotency-key": '"one"', "content-type": "application/json" };
   for (const [method, body] of [["PUT", "x"], ["PATCH", '{"replicas":2}'], ["DELETE", null]]) {

@@ -158,10 +158,10 @@ Deno.test("receipts are bounded for each user, keep no versions, and are swept",
     const { own, accounts: { receipts } } = office.services;
     for (let count = 0; count < 200; count++) {
       const act = () => Promise.resolve("x".repeat(count % 5 === 0 ? 30_000 : 1));
-      const { isStored } = await receipts.once({ owner: "anna", secret: `${count}` }, {
-        act,
-        storage: "write",
-      });
+      const { isStored } = await receipts.once(
+        { owner: "anna", secret: `${count}` },
+        { act, storage: "write" },
+      );
       assert.ok(isStored, `receipt ${count}`);
     }
     const stored = await storedReceipts(office);

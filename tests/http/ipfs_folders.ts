@@ -36,12 +36,15 @@ export async function openFolders({ shards = false, port = fixturePort } = {}) {
   for await (const entry of importer(source, store, { cidVersion: 1, ...options, ...split })) {
     cids.set((entry.path ?? "").replace(/^top\/?/, ""), entry.cid.toString());
   }
-  const { app, ask } = createFixture({ isPublic: true, port }, {
-    pool,
-    status: () => ({ ...fixtureStatus, id: peer }),
-    providers: () => Promise.resolve([]),
-    holders: (cids) => Promise.resolve(cids.map((cid) => pool.holds(cid) ? [peer] : [])),
-  });
+  const { app, ask } = createFixture(
+    { isPublic: true, port },
+    {
+      pool,
+      status: () => ({ ...fixtureStatus, id: peer }),
+      providers: () => Promise.resolve([]),
+      holders: (cids) => Promise.resolve(cids.map((cid) => pool.holds(cid) ? [peer] : [])),
+    },
+  );
   const root = cids.get("") ?? "";
   const url = (path: string) =>
     `/ipfs/${root}/${path.split("/").map(encodeURIComponent).join("/")}`;

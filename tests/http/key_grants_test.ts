@@ -196,11 +196,10 @@ Deno.test("grants move with their folder", () =>
     assert.deepEqual((await order("GET /api/access")).items[0].grants, moved);
     assert.deepEqual((await order("GET /api/users/bob/keys")).items[1].grants, moved);
     for (const { get, put } of [s3Ways(clientOf(key), "team"), httpWays(user, "/api/files")]) {
-      assert.deepEqual([await get("bids/a.txt"), await put("bids/a.txt"), await put("offers/x")], [
-        true,
-        false,
-        false,
-      ]);
+      assert.deepEqual(
+        [await get("bids/a.txt"), await put("bids/a.txt"), await put("offers/x")],
+        [true, false, false],
+      );
     }
   }));
 

@@ -77,20 +77,23 @@ export function modelPool(model: PoolModel, more: Partial<Services> = {}): Fixtu
     };
   });
   const held = Math.min(blocks, 1_000);
-  return createFixture({}, {
-    nodes: () => nodes,
-    status: () => ({ ...status, ...nodes[0], roster }),
-    ring: () => ringOf(nodes, ownersOf),
-    blockMap: () => Promise.resolve(map),
-    fileCount: () => Math.ceil(blocks / 3),
-    tabs: {
-      ...fixtureTabs,
-      named: () => hasTab ? [{ ...tab, blocks: held }] : [],
-      markOf: () => tab.mark,
-      sent: () => isRemoved ? [4, 9].map((blocks) => ({ mark: tab.mark, blocks })) : [],
+  return createFixture(
+    {},
+    {
+      nodes: () => nodes,
+      status: () => ({ ...status, ...nodes[0], roster }),
+      ring: () => ringOf(nodes, ownersOf),
+      blockMap: () => Promise.resolve(map),
+      fileCount: () => Math.ceil(blocks / 3),
+      tabs: {
+        ...fixtureTabs,
+        named: () => hasTab ? [{ ...tab, blocks: held }] : [],
+        markOf: () => tab.mark,
+        sent: () => isRemoved ? [4, 9].map((blocks) => ({ mark: tab.mark, blocks })) : [],
+      },
+      ...more,
     },
-    ...more,
-  });
+  );
 }
 
 type OwnersOf = (slot: number) => readonly string[];

@@ -131,10 +131,9 @@ Deno.test("every page's topic, and every link in the manual, opens in the dashbo
 
 Deno.test("Help opens the page's topic, and serves no other file of the checkout", () =>
   withOffice(async ({ anna, stranger }) => {
-    const [href] = linksIn((await anna("GET /ui/trash")).text).find(([, text]) =>
-      text === "Help"
-    ) ??
-      [];
+    const [href] =
+      linksIn((await anna("GET /ui/trash")).text).find(([, text]) => text === "Help") ??
+        [];
     assert.equal(href, "/ui/help/docs/files.md#help-trash");
     const { text: install } = await anna("GET /ui/help/docs/install.md");
     assert.ok(install.includes("markdown-alert-warning") && !install.includes("[!WARNING]"));

@@ -172,10 +172,11 @@ Deno.test("a tag that a compressing proxy altered saves once, and resumes no ran
     const ask = connect({ url: outside, headers: proxied, hasGateway });
     for (const alter of [(tag) => `W/${tag}`, (tag) => tag.replace(/"$/, '-gzip"')]) {
       for (
-        const [path, header] of [["/api/files/a", "if-match"], ["/dav/a", "if-match"], [
-          "/dav/a",
-          "if",
-        ]]
+        const [path, header] of [
+          ["/api/files/a", "if-match"],
+          ["/dav/a", "if-match"],
+          ["/dav/a", "if"],
+        ]
       ) {
         const save = async (body, more) => (await ask(path, { method: "PUT", body, more })).status;
         await save("first");

@@ -186,8 +186,10 @@ Deno.test("a loss of access, a wide grant and an unknown folder each need consen
     const state = () =>
       Promise.all(
         ["users", "access", "users/anna/keys"].map(async (path) =>
-          JSON.stringify(await order(`GET /api/${path}`), (key, value) =>
-            key === "usedAt" ? 0 : value)
+          JSON.stringify(
+            await order(`GET /api/${path}`),
+            (key, value) => key === "usedAt" ? 0 : value,
+          )
         ),
       );
     const removal = await sendForm(boss, {

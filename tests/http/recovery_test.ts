@@ -130,10 +130,10 @@ for (const family of families) {
         );
         assert.deepEqual(await contents(office), { ...before, ...Object.fromEntries(work) });
         assert.match(result, clean);
-        assert.deepEqual([
-          (await laptop("GET /api/me")).status,
-          (await phone("GET /api/me")).status,
-        ], [401, 200]);
+        assert.deepEqual(
+          [(await laptop("GET /api/me")).status, (await phone("GET /api/me")).status],
+          [401, 200],
+        );
         assert.match(result, /by anna \(Laptop\)/);
         assert.deepEqual(faults(), [false, false, false]);
         const released = await press(visitor, result, "/ui/forms/undo/accept");

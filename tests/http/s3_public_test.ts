@@ -216,9 +216,10 @@ Deno.test("a policy opens what it names, and nothing beside it", () =>
     }
     assert.equal(await status("/media/open/..%2Fcat.jpg"), 400);
     for (
-      const headers of [{ "x-amz-copy-source": "media/cat.jpg" }, {
-        "x-amz-object-lock-legal-hold": "ON",
-      }]
+      const headers of [
+        { "x-amz-copy-source": "media/cat.jpg" },
+        { "x-amz-object-lock-legal-hold": "ON" },
+      ]
     ) {
       assert.equal(await status("/media/open/b", { method: "PUT", headers, body: "" }), 403);
     }
@@ -258,10 +259,10 @@ Deno.test("a host names a bucket or a website, and never reaches the dashboard",
     }
     assert.match((await at("media.s3.test", "/health")).text, /NoSuchKey/);
     const home = await at("media.site.test", "/");
-    assert.deepEqual([home.text, home.headers.get("content-security-policy")], [
-      "index.html",
-      null,
-    ]);
+    assert.deepEqual(
+      [home.text, home.headers.get("content-security-policy")],
+      ["index.html", null],
+    );
     assert.ok((await at("media.s3.test", "/index.html")).headers.has("content-security-policy"));
     assert.equal((await at("media.site.test", "/docs?a=1")).headers.get("location"), "/docs/?a=1");
     const lost = await at("media.site.test", "/api/status");
@@ -272,11 +273,11 @@ Deno.test("a host names a bucket or a website, and never reaches the dashboard",
 Deno.test("a form stores its file only within its policy, and CORS follows the rules", () =>
   withCat(async ({ s3, raw, endpoint }) => {
     const post = async (fields: Record<string, string>, content = "dog") => {
-      const conditions = [{ bucket: Bucket }, ["starts-with", "$key", "up/"], [
-        "content-length-range",
-        2,
-        4,
-      ]];
+      const conditions = [
+        { bucket: Bucket },
+        ["starts-with", "$key", "up/"],
+        ["content-length-range", 2, 4],
+      ];
       const expiration = new Date(Date.now() + 600_000).toISOString();
       const policy = Buffer.from(JSON.stringify({ expiration, conditions })).toString("base64");
       const signature = createHmac("sha1", rootKey.secret).update(policy).digest("base64");
@@ -297,10 +298,10 @@ Deno.test("a form stores its file only within its policy, and CORS follows the r
     assert.equal(await post({ "x-amz-meta-a": "b" }), "AccessDenied");
     assert.equal(await post({ signature: "AAAA" }), "SignatureDoesNotMatch");
     assert.equal(await post({ AWSAccessKeyId: "", policy: "", signature: "" }), "AccessDenied");
-    assert.deepEqual([await post({}, "d"), await post({}, "doggy")], [
-      "EntityTooSmall",
-      "EntityTooLarge",
-    ]);
+    assert.deepEqual(
+      [await post({}, "d"), await post({}, "doggy")],
+      ["EntityTooSmall", "EntityTooLarge"],
+    );
     const dog = () => s3.send(new sdk.GetObjectCommand({ Bucket, Key: "up/dog.txt" }));
     assert.equal(await codeOf(dog()), "NoSuchKey");
     assert.equal(await post({}), 204);

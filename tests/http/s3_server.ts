@@ -75,14 +75,17 @@ export async function withS3Server(
   const ports = { pool, own, buckets: files.buckets, accounts, now: Date.now };
   const events = createEventHub({ boot: "b", now: Date.now });
   const poolKeys = () => state.poolKeys;
-  const { app, ask, services } = createFixture({ readToken }, {
-    ...ports,
-    events,
-    rootKey,
-    accessKeys: poolKeys,
-    nodes: () => fixtureNodes(state.capacity),
-    holders: (cids) => Promise.resolve(cids.map(() => state.holders)),
-  });
+  const { app, ask, services } = createFixture(
+    { readToken },
+    {
+      ...ports,
+      events,
+      rootKey,
+      accessKeys: poolKeys,
+      nodes: () => fixtureNodes(state.capacity),
+      holders: (cids) => Promise.resolve(cids.map(() => state.holders)),
+    },
+  );
   const domains = { s3Domains: ["s3.test"], siteDomains: ["site.test"] };
   const hosts = { ...domains, loopback: true, allowHosts: [], token: "t" };
   const node = {

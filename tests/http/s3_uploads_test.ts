@@ -59,9 +59,10 @@ Deno.test("a form has its Content-MD5 and grants checked, and gets a URL", () =>
   withBucket(async ({ api, raw, endpoint }) => {
     await api("PATCH /api/buckets/media", { public: "upload" });
     const post = async (target: string, fields: object, headers = {}) => {
-      const body = Object.entries({ key: "a b", ...fields, file: "one" }).map(([name, value]) =>
-        `--x\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n`
-      ).join("") + "--x--\r\n";
+      const body =
+        Object.entries({ key: "a b", ...fields, file: "one" }).map(([name, value]) =>
+          `--x\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n`
+        ).join("") + "--x--\r\n";
       const all = { ...headers, "content-type": "multipart/form-data; boundary=x" };
       const answer = await raw(target, { method: "POST", headers: all, body });
       return answer.headers.get("location") ?? /<Code>(\w+)/.exec(answer.text)?.[1];

@@ -268,10 +268,10 @@ Deno.test("passwords can be off, and the token and keys work while the provider 
       assert.match(said, /admitted +office, it.*passwords +off/s);
       assert.doesNotMatch(said + (await admin("GET /api/sso")).text, /hush|sealed|stateKey/);
       const page = (await stranger("GET /login")).text;
-      assert.deepEqual([/href="\/login\/sso"/.test(page), /name="password"/.test(page)], [
-        true,
-        false,
-      ]);
+      assert.deepEqual(
+        [/href="\/login\/sso"/.test(page), /name="password"/.test(page)],
+        [true, false],
+      );
       const chosen = { body: new URLSearchParams({ password, again: password }) };
       assert.equal((await stranger(`POST ${url}`, chosen)).status, 401);
       assert.deepEqual(
@@ -388,9 +388,12 @@ Deno.test("a change of links or of the setting brings no ended access back", () 
     assert.equal((await stranger(`GET ${url}`)).status, 404);
     await order("PUT /api/sso", { passwords: false });
     const { setting } = await order("PUT /api/sso", { issuer: `${issuer}/` });
-    assert.deepEqual([setting.issuer, setting.passwords, setting.adminGroups], [issuer, false, [
-      "it",
-    ]]);
+    assert.deepEqual(
+      [setting.issuer, setting.passwords, setting.adminGroups],
+      [issuer, false, [
+        "it",
+      ]],
+    );
     for (const request of ["DELETE /api/users/dora-b/sso", "DELETE /api/sso"]) {
       await order(request);
       assert.equal((await key("GET /api/me")).status, 401, request);

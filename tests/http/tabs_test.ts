@@ -76,12 +76,15 @@ Deno.test("GET /api/tabs lists tabs alone, with what they gave and took", async 
     bytesIn: 3,
     bytesOut: 4,
   };
-  const { ask } = createFixture({}, {
-    peers: () => [
-      { ...connection, id: asNodeId("12D3KooWB"), role: "member" },
-      { ...connection, id: asNodeId(peer), role: "tab" },
-    ],
-  });
+  const { ask } = createFixture(
+    {},
+    {
+      peers: () => [
+        { ...connection, id: asNodeId("12D3KooWB"), role: "member" },
+        { ...connection, id: asNodeId(peer), role: "tab" },
+      ],
+    },
+  );
   const { items, next } = await (await ask("/api/tabs")).json();
   assert.equal(next, null);
   const { address, since } = connection;
@@ -97,13 +100,16 @@ Deno.test("/metrics and the peers page tell of tabs, each by its own number", as
     bytesOut: 4,
   };
   const tab = { ...connection, id: asNodeId(peer), role: "tab" as const };
-  const { ask } = createFixture({}, {
-    peers: () => [
-      { ...connection, id: asNodeId("12D3KooWB"), role: "member" },
-      tab,
-      { ...tab, address: "/ip4/127.0.0.1/tcp/10/ws" },
-    ],
-  });
+  const { ask } = createFixture(
+    {},
+    {
+      peers: () => [
+        { ...connection, id: asNodeId("12D3KooWB"), role: "member" },
+        tab,
+        { ...tab, address: "/ip4/127.0.0.1/tcp/10/ws" },
+      ],
+    },
+  );
   const metrics = await (await ask("/metrics")).text();
   assert.match(metrics, /^skyring_connections\{role="tab"\} 2$/m);
   assert.match(metrics, /^skyring_tabs 1$/m);
@@ -116,13 +122,16 @@ Deno.test("/metrics and the peers page tell of tabs, each by its own number", as
 Deno.test("the overview says how many tabs seed, those of several nodes once", async () => {
   const sketch = sketchTabs([tabMark("a"), tabMark("b")]);
   const more = sketchTabs([tabMark("b"), tabMark("c")]);
-  const { ask } = createFixture({}, {
-    nodes: () => [
-      { ...node, tabs: sketch },
-      { ...node, id: "12D3KooWB", name: "node-2", tabs: more },
-      { ...node, id: "12D3KooWC", name: "node-3", state: "dead", tabs: sketchTabs([7]) },
-    ],
-  });
+  const { ask } = createFixture(
+    {},
+    {
+      nodes: () => [
+        { ...node, tabs: sketch },
+        { ...node, id: "12D3KooWB", name: "node-2", tabs: more },
+        { ...node, id: "12D3KooWC", name: "node-3", state: "dead", tabs: sketchTabs([7]) },
+      ],
+    },
+  );
   const page = await (await ask("/ui/part/overview")).text();
   assert.match(page, /3 tabs seed\./);
   assert.equal(page.match(/class="tabs is-tab"/g)?.length, 1);

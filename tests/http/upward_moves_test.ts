@@ -37,10 +37,10 @@ for (const isDeleted of [false, true]) {
       else assert.equal((await rename(bob, pair)).json.code, "exists");
       assert.match((await rename(bob, { ...pair, replace: true })).text, /would be removed/);
       await rename(bob, { ...pair, replace: true, confirm: true });
-      assert.deepEqual([await statusFor(bob, "bob/p/a"), await statusFor(carl, "bob/p/a")], [
-        200,
-        403,
-      ]);
+      assert.deepEqual(
+        [await statusFor(bob, "bob/p/a"), await statusFor(carl, "bob/p/a")],
+        [200, 403],
+      );
     }));
 }
 

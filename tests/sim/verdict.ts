@@ -51,10 +51,13 @@ function reportOf(world: World, node: SimNode): HealthReport | undefined {
     now: world.queue.now,
     self: { id: node.id, name: node.id },
     settled: true,
-    refusal: refusalOf({ ...status, paused: false, fault: undefined }, {
-      voting: arriving > 0 ? { code: "handover", reason: "this node is reading" } : undefined,
-      synced: true,
-    }),
+    refusal: refusalOf(
+      { ...status, paused: false, fault: undefined },
+      {
+        voting: arriving > 0 ? { code: "handover", reason: "this node is reading" } : undefined,
+        synced: true,
+      },
+    ),
     roster,
     members: members.map((member) => factsOf(world, { member, seenBy: node })),
     layout: { soleDecider: undefined, owners: [], deciders: [], loads: new Map() },

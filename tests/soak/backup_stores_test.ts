@@ -72,13 +72,16 @@ Deno.test({
         await mc(`mb --with-versioning old/${Bucket}`);
         const short = ({ id, secret }: StoreKey) => ({ id, secret: secret.slice(0, 40) });
         const says = /lacks s3:GetBucketObjectLockConfiguration/;
-        await assertConforms({
-          url: `${endpoint}/${Bucket}`,
-          key: short(key),
-          restricted: { ...short(weak), code: 0, warns: true, says },
-          storedBytes: () => bytesAt(endpoint, root, { hasVersions: true }),
-          setFull: (isFull) => mc(`quota ${isFull ? "set --size 1" : "clear"} old/${Bucket}`),
-        }, { ours, folder });
+        await assertConforms(
+          {
+            url: `${endpoint}/${Bucket}`,
+            key: short(key),
+            restricted: { ...short(weak), code: 0, warns: true, says },
+            storedBytes: () => bytesAt(endpoint, root, { hasVersions: true }),
+            setFull: (isFull) => mc(`quota ${isFull ? "set --size 1" : "clear"} old/${Bucket}`),
+          },
+          { ours, folder },
+        );
 
         await mc(`mb --with-lock old/${Bucket}-locked`);
         const target = targetAt(`${endpoint}/${Bucket}-locked`, { key: short(key), folder });

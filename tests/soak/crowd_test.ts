@@ -13,8 +13,7 @@ import { Classroom, sha256OfFile, type SharedFile, type Visitor } from "../lab/c
 const bytes = 8 * MiB;
 const needs = ["chromium", "ip", "nft"] as const;
 /** Lets a page send only the messages for which an expression over `data` is true. */
-const sendOnly = (condition: string) =>
-  `{
+const sendOnly = (condition: string) => `{
   const { send } = RTCDataChannel.prototype;
   RTCDataChannel.prototype.send = function (data) { if (${condition}) send.call(this, data); };
 }`;

@@ -296,10 +296,12 @@ Deno.test(
       for (const step of [click(save), `location.href = ${element(save)}.href`]) {
         await perform(firefox.evaluate, [step]);
         const path = `${saved}/large.bin`;
-        await until("the download", () =>
-          existsSync(path) && Deno.statSync(path).size > 0 && !readdirSync(saved).some((name) =>
-            name.endsWith(".part")
-          ));
+        await until(
+          "the download",
+          () =>
+            existsSync(path) && Deno.statSync(path).size > 0 &&
+            !readdirSync(saved).some((name) => name.endsWith(".part")),
+        );
         assert.ok(content.equals(await Deno.readFile(path)), step);
         await Deno.remove(path);
       }

@@ -132,13 +132,16 @@ export function bodyOfPart({ pieces, size, blob }: CutPart): SentBody {
   if (blob !== undefined) return bodyOf(blob);
   const stream = () => {
     const rest = pieces.values();
-    return new ReadableStream<Uint8Array>({
-      pull(controller) {
-        const { done, value } = rest.next();
-        if (done) controller.close();
-        else controller.enqueue(value);
+    return new ReadableStream<Uint8Array>(
+      {
+        pull(controller) {
+          const { done, value } = rest.next();
+          if (done) controller.close();
+          else controller.enqueue(value);
+        },
       },
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   };
   return bodyOf({ size, stream });
 }

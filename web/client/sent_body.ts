@@ -138,13 +138,16 @@ class StreamBody implements SentBody {
 
   open(): ReadableStream<Uint8Array> {
     let at = 0;
-    return new ReadableStream({
-      pull: async (controller) => {
-        const piece = await this.#piece(at++);
-        if (piece === undefined) controller.close();
-        else controller.enqueue(piece);
+    return new ReadableStream(
+      {
+        pull: async (controller) => {
+          const piece = await this.#piece(at++);
+          if (piece === undefined) controller.close();
+          else controller.enqueue(piece);
+        },
       },
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   end(): void {
@@ -186,12 +189,15 @@ const sliceBytes = 256 * 1024;
 
 function slicesOf(bytes: Uint8Array): ReadableStream<Uint8Array> {
   let at = 0;
-  return new ReadableStream<Uint8Array>({
-    pull(controller) {
-      if (at < bytes.length) controller.enqueue(bytes.subarray(at, at += sliceBytes));
-      else controller.close();
+  return new ReadableStream<Uint8Array>(
+    {
+      pull(controller) {
+        if (at < bytes.length) controller.enqueue(bytes.subarray(at, at += sliceBytes));
+        else controller.close();
+      },
     },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** All bytes of a stream. A Response would do the same, but browsers then hide the error. */
@@ -274,30 +280,33 @@ function counted(
   const { content: { size: total }, onProgress } = sending;
   let done = 0;
   let isLeft = false;
-  return new ReadableStream({
-    async pull(controller) {
-      const read = await reader.read().catch((cause) => {
-        failed.cause = cause;
-        throw cause;
-      });
-      // After a broken connection, the end of the body says nothing about its length.
-      if (isLeft) return;
-      if (!read.done) {
-        done += read.value.length;
-        // A browser gathers the body first, and has sent nothing yet.
-        onProgress({ done: isBrowser ? 0 : done, total });
-      }
-      if (total !== undefined && (done > total || (read.done && done < total))) {
-        const message = `Cannot send: the body has ${done} bytes, but ${total} were declared`;
-        failed.cause = new SkyringError("short_body", message);
-        throw failed.cause;
-      }
-      if (read.done) controller.close();
-      else controller.enqueue(read.value as Uint8Array<ArrayBuffer>);
+  return new ReadableStream(
+    {
+      async pull(controller) {
+        const read = await reader.read().catch((cause) => {
+          failed.cause = cause;
+          throw cause;
+        });
+        // After a broken connection, the end of the body says nothing about its length.
+        if (isLeft) return;
+        if (!read.done) {
+          done += read.value.length;
+          // A browser gathers the body first, and has sent nothing yet.
+          onProgress({ done: isBrowser ? 0 : done, total });
+        }
+        if (total !== undefined && (done > total || (read.done && done < total))) {
+          const message = `Cannot send: the body has ${done} bytes, but ${total} were declared`;
+          failed.cause = new SkyringError("short_body", message);
+          throw failed.cause;
+        }
+        if (read.done) controller.close();
+        else controller.enqueue(read.value as Uint8Array<ArrayBuffer>);
+      },
+      cancel: (reason) => {
+        isLeft = true;
+        return reader.cancel(reason);
+      },
     },
-    cancel: (reason) => {
-      isLeft = true;
-      return reader.cancel(reason);
-    },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }

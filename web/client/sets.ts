@@ -196,9 +196,11 @@ function isMember(
     return false;
   }
   const path = read.output.proof.map(bytesOfHex);
-  return provesMember(leafHash(bytes), { index, treeSize: known.size, path }, {
-    root: bytesOfHex(known.root),
-  });
+  return provesMember(
+    leafHash(bytes),
+    { index, treeSize: known.size, path },
+    { root: bytesOfHex(known.root) },
+  );
 }
 
 function wrongMember(

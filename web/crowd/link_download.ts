@@ -75,14 +75,17 @@ export class LinkDownload {
     this.#api = new LinkApi({ ...target, cid: file.cid });
     this.#options = options;
     const blocks = this.#blocks();
-    this.body = new ReadableStream({
-      pull: async (controller) => {
-        const { done, value } = await blocks.next();
-        if (done) controller.close();
-        else controller.enqueue(value);
+    this.body = new ReadableStream(
+      {
+        pull: async (controller) => {
+          const { done, value } = await blocks.next();
+          if (done) controller.close();
+          else controller.enqueue(value);
+        },
+        cancel: () => this.stop(),
       },
-      cancel: () => this.stop(),
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   /** See openLink(). */

@@ -35,9 +35,11 @@ async function check(at: HTMLElement): Promise<void> {
       JSON.parse(proof),
     );
     const leaf = await leafOf(member);
-    const isRight = provesMember(leaf, { index, treeSize, path: hashes.map(bytesOf) }, {
-      root: bytesOf(root),
-    });
+    const isRight = provesMember(
+      leaf,
+      { index, treeSize, path: hashes.map(bytesOf) },
+      { root: bytesOf(root) },
+    );
     if (isRight) say(at, "held", "Checked in this browser: the member belongs to this set.");
     else say(at, "risk", "This member and its proof do not match the set's Merkle root.");
   } catch {

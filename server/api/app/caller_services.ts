@@ -26,11 +26,15 @@ export function servicesOf(node: Services, caller: Caller): Services {
     ? { pool: node.pool, content: undefined }
     : guardedPool(node.pool, caller);
   const setReplicas: Pool["setReplicas"] = (name, ...change) =>
-    withAudit({ accounts: node.accounts, caller }, {
-      action: "file.copies",
-      subject: name,
-      detailOf: (info: FileInfo) => formWords(formOf(formOfFile(info))),
-    }, () => pool.setReplicas(name, ...change));
+    withAudit(
+      { accounts: node.accounts, caller },
+      {
+        action: "file.copies",
+        subject: name,
+        detailOf: (info: FileInfo) => formWords(formOf(formOfFile(info))),
+      },
+      () => pool.setReplicas(name, ...change),
+    );
   const common = { ...node, caller, pool: inEitherForm({ ...pool, setReplicas }) };
   if (content === undefined) return { ...common, ...audited(common) };
   return {

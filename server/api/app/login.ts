@@ -318,10 +318,9 @@ async function logInByForm(request: Request, { desk, address }: Visit): Promise<
     }
     const isRetry = data["reason"] === "wrong_code";
     if (v.is(challengeShape, data)) return challengePage(data, { ...step, isRetry });
-    const refused = (["locked", "suspended", "expired"] as const).find((one) =>
-      one === data["reason"]
-    ) ??
-      (code === "busy" ? "tries" : code === "unauthorized" ? "password" : "unavailable");
+    const refused =
+      (["locked", "suspended", "expired"] as const).find((one) => one === data["reason"]) ??
+        (code === "busy" ? "tries" : code === "unauthorized" ? "password" : "unavailable");
     // Going back from the page of recovery codes can submit the finished setup again.
     const isOldSetup = refused === "expired" && isSetupChallenge(given.challenge ?? "");
     if (isOldSetup && await isLoggedIn(request.headers, desk)) {

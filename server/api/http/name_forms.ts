@@ -6,19 +6,20 @@ import type { Pool } from "../../engine/files/pool.ts";
 
 /** The pool for requests that name existing files. @throws never */
 export function inEitherForm(pool: Pool): Pool {
-  const named = <Options extends unknown[], Result>(
-    act: (name: string, ...options: Options) => Promise<Result>,
-  ) =>
-  async (name: string, ...options: Options): Promise<Result> => {
-    const composed = name.normalize("NFC");
-    try {
-      return await act(name, ...options);
-    } catch (error) {
-      const isMissing = hasCode(error, "not_found");
-      if (!isMissing || composed === name) throw error;
-      return await act(composed, ...options);
-    }
-  };
+  const named =
+    <Options extends unknown[], Result>(
+      act: (name: string, ...options: Options) => Promise<Result>,
+    ) =>
+    async (name: string, ...options: Options): Promise<Result> => {
+      const composed = name.normalize("NFC");
+      try {
+        return await act(name, ...options);
+      } catch (error) {
+        const isMissing = hasCode(error, "not_found");
+        if (!isMissing || composed === name) throw error;
+        return await act(composed, ...options);
+      }
+    };
   return {
     ...pool,
     open: named(pool.open),

@@ -32,11 +32,14 @@ export function systemd({ isSystem, configFolder, run }: {
   return {
     folder,
     ending: ".service",
-    filesOf: (service) => [{
-      path: join(folder, `${service.name}.service`),
-      text: unitOf(service, { isSystem, secretsPath: secretsPath(service.name) }),
-      isPrivate: false,
-    }, { path: secretsPath(service.name), text: secretsOf(service), isPrivate: true }],
+    filesOf: (service) => [
+      {
+        path: join(folder, `${service.name}.service`),
+        text: unitOf(service, { isSystem, secretsPath: secretsPath(service.name) }),
+        isPrivate: false,
+      },
+      { path: secretsPath(service.name), text: secretsOf(service), isPrivate: true },
+    ],
     otherPaths: (name) => [secretsPath(name)],
     variablesOf: (name) => variablesIn(readTextFile(secretsPath(name)) ?? ""),
     // Containers and WSL often have systemctl, but no systemd that answers it.

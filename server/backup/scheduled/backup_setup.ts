@@ -87,11 +87,10 @@ export class BackupSetup {
         ...tested,
         id,
         lastRunAt: now,
-        ...changeRetention({ keep: "all" }, {
-          wanted: tested.keep,
-          now,
-          trusted: own.clock.trusted(),
-        }),
+        ...changeRetention(
+          { keep: "all" },
+          { wanted: tested.keep, now, trusted: own.clock.trusted() },
+        ),
       }
       : { ...tested, id, lastRunAt: 0, task: { kind: "run" } };
     await announcePlan(own, { ...plan, node, nodes, now, claim: exists ? "existing" : "new" });

@@ -373,7 +373,7 @@ export class SentCopies {
       isQuorum: (responses) =>
         ledger.distinctRows().every((row) =>
           ledger.holdersOf(row).filter((id) => responses.has(id)).length >=
-            this.#quorum(ledger.needAt(row))
+          this.#quorum(ledger.needAt(row))
         ),
     });
     for (const peer of peers.filter((id) => !counted.has(id))) {

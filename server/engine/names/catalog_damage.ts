@@ -25,8 +25,7 @@ export interface WholeEntry extends StoredEntry, EntryMark {
 /** The `sum` of a row that had none, and that the other copies of its record contradict. */
 export const outvotedSum = -1;
 
-const inIndex = (index: string, where: string) =>
-  `EXISTS (SELECT 1 FROM catalog INDEXED BY ${index}
+const inIndex = (index: string, where: string) => `EXISTS (SELECT 1 FROM catalog INDEXED BY ${index}
      WHERE ${where} AND kind = own.kind AND name = own.name)`;
 
 /** The SQL for `WholeEntry` rows, up to its conditions. */

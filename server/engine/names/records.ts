@@ -151,9 +151,11 @@ export class Records {
   ): Promise<RecordRead> {
     const { catalog: { era } } = this.#options;
     const awaited = this.#awaitedFor(key);
-    const outcome = await this.#options.operate(key, { kind: "get", settle }, {
-      deadlineMs: awaited.length === 0 ? deadlineMs : awaitedMs,
-    });
+    const outcome = await this.#options.operate(
+      key,
+      { kind: "get", settle },
+      { deadlineMs: awaited.length === 0 ? deadlineMs : awaitedMs },
+    );
     if (outcome.kind === "ok") {
       // The read of a key need not wait for the catalog, and consensus calls decided() by itself.
       if (key.kind !== "key") await this.#noted(key, outcome.value, era);

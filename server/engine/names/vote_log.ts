@@ -39,10 +39,13 @@ export function readVoteLogRun(database: Database): string | undefined {
  * `run`, the ID of this run of the node process.
  */
 export function claimVoteLog(run: string, registers: readonly string[]): Statement[] {
-  return [{
-    sql: "INSERT INTO vote_log (key) SELECT unhex(value) FROM json_each(?)",
-    params: [hexList(registers)],
-  }, { sql: "INSERT OR REPLACE INTO vote_log_run (one, run) VALUES (1, ?)", params: [run] }];
+  return [
+    {
+      sql: "INSERT INTO vote_log (key) SELECT unhex(value) FROM json_each(?)",
+      params: [hexList(registers)],
+    },
+    { sql: "INSERT OR REPLACE INTO vote_log_run (one, run) VALUES (1, ?)", params: [run] },
+  ];
 }
 
 /** The sequence number of the newest entry, or 0 if the log is empty. */

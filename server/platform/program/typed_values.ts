@@ -44,8 +44,10 @@ export function readOrigin(text: string): string | undefined {
 export function itemsOf(text: string): string[] {
   return text.split(/[,;]/).flatMap((part) =>
     // A mail program breaks an invite token into lines. Its base32 has no dot, colon or digit 1.
-    unquoted(part).replace(/\bsky1[a-z2-7]*(?:\s+[a-z2-7]+(?!\S))+/gi, (token) =>
-      token.replace(/\s+/g, "")).split(/\s+/)
+    unquoted(part).replace(
+      /\bsky1[a-z2-7]*(?:\s+[a-z2-7]+(?!\S))+/gi,
+      (token) => token.replace(/\s+/g, ""),
+    ).split(/\s+/)
   ).filter((item) => item !== "");
 }
 

@@ -378,12 +378,15 @@ export const settingTable = [
     },
   }),
 
-  declareSetting({
-    /** In ms since the epoch. */
-    stored: { createdAt: v.optional(v.number()) },
-    shown: {},
-    accepted: {},
-  }, { rename: { createdAt: null }, view: () => ({}), rows: () => ({}), options: {} }),
+  declareSetting(
+    {
+      /** In ms since the epoch. */
+      stored: { createdAt: v.optional(v.number()) },
+      shown: {},
+      accepted: {},
+    },
+    { rename: { createdAt: null }, view: () => ({}), rows: () => ({}), options: {} },
+  ),
 ] as const;
 
 function daysText(days: number): string {

@@ -80,9 +80,8 @@ function takeSegment(
   if (marker === 0xc2) {
     if (reading.frame !== undefined) throw new RangeError("a second frame");
     reading.frame = frameOf(segment);
-    reading.isRgb ||= String.fromCharCode(...reading.frame.components.map(({ id }) =>
-      id
-    )) === "RGB";
+    reading.isRgb ||=
+      String.fromCharCode(...reading.frame.components.map(({ id }) => id)) === "RGB";
   } else if (marker === 0xdb) {
     for (let at = 0; at < segment.byteLength;) {
       const [isWide, number] = [segment.getUint8(at) > 15, segment.getUint8(at) & 15];

@@ -101,9 +101,11 @@ function fixture(clock: { readonly now: number }) {
       })),
       next: "more",
       // Every fourth file lacks copies, each in another place.
-      pieces: Array.from({ length: limit }, (_, file) =>
-        Array.from({ length: 48 }, (_, at) =>
-          file % 4 === 0 && (at * 7 + file) % 11 < 3 ? 2 : 3)),
+      pieces: Array.from(
+        { length: limit },
+        (_, file) =>
+          Array.from({ length: 48 }, (_, at) => file % 4 === 0 && (at * 7 + file) % 11 < 3 ? 2 : 3),
+      ),
     });
   pool.level = (_, { limit }) =>
     Promise.resolve({
@@ -130,24 +132,27 @@ function fixture(clock: { readonly now: number }) {
       }),
       next: after + limit,
     });
-  return createFixture({}, {
-    pool,
-    nodes: () => nodes,
-    status: () => ({ ...status, ...nodes[0], roster: { ...status.roster, members: nodeCount } }),
-    ring: () => ring,
-    blockMap: () => Promise.resolve({ kind: "ranges", nodes: ranges }),
-    peers: () =>
-      nodes.map(({ id }, index) => ({
-        id: asNodeId(id),
-        role: "member" as const,
-        address: `/ip4/127.0.0.1/tcp/${index}/p2p/${id}`,
-        direction: "inbound" as const,
-        since: now,
-        bytesIn: index * 1e6,
-        bytesOut: index * 1e5,
-      })),
-    now: () => clock.now,
-  });
+  return createFixture(
+    {},
+    {
+      pool,
+      nodes: () => nodes,
+      status: () => ({ ...status, ...nodes[0], roster: { ...status.roster, members: nodeCount } }),
+      ring: () => ring,
+      blockMap: () => Promise.resolve({ kind: "ranges", nodes: ranges }),
+      peers: () =>
+        nodes.map(({ id }, index) => ({
+          id: asNodeId(id),
+          role: "member" as const,
+          address: `/ip4/127.0.0.1/tcp/${index}/p2p/${id}`,
+          direction: "inbound" as const,
+          since: now,
+          bytesIn: index * 1e6,
+          bytesOut: index * 1e5,
+        })),
+      now: () => clock.now,
+    },
+  );
 }
 
 /** About twice the calls that each part needs. */

@@ -231,9 +231,8 @@ function checkSpace(
     [`Files is not ${sizeOf(files.values())}`]: shown("Files") !== sizeOf(files.values()),
     [`versions and trash are below ${sizeOf(earlier)}`]: past < sizeOf(earlier),
     "the total is not the sum": shown("Total") !== past + shown("Files", "Unfinished uploads"),
-    [`the largest files are not ${largest}`]: `${
-      largest.map((name) => files.get(name)?.size)
-    }` !== `${sizes.slice(0, largestFilesMax)}`,
+    [`the largest files are not ${largest}`]:
+      `${largest.map((name) => files.get(name)?.size)}` !== `${sizes.slice(0, largestFilesMax)}`,
   }).flatMap(([text, hasFailed]) => hasFailed ? [text] : []);
   stage.judgments.count("result: the figures of Space match, and add up");
   if (failures.length === 0) return;

@@ -100,10 +100,10 @@ for (const name of Object.keys(scenes)) {
 
 Deno.test("a fast uplink and writes of one block get no orders", async () => {
   for (const name of ["gigabit", "one block"]) {
-    const { orders } = await runScene({ ...scenes[name], isCold: true }, {
-      seed: 1,
-      forwards: true,
-    });
+    const { orders } = await runScene(
+      { ...scenes[name], isCold: true },
+      { seed: 1, forwards: true },
+    );
     assert.equal(orders, 0, name);
   }
 });

@@ -177,11 +177,14 @@ class Exchange extends EventEmitter {
     process.world.note(`${process.machine.name} ${req.method} ${req.url} ${status}`);
     this.#reply(0, () => {
       const isEmpty = req.method === "HEAD" || [204, 205, 304].includes(status);
-      const body = isEmpty ? null : new ReadableStream({
-        start: (controller) => void (this.#body = controller),
-        pull: () => this.#resumeDownload?.(),
-        cancel: this.#abort,
-      }, { highWaterMark: 4 });
+      const body = isEmpty ? null : new ReadableStream(
+        {
+          start: (controller) => void (this.#body = controller),
+          pull: () => this.#resumeDownload?.(),
+          cancel: this.#abort,
+        },
+        { highWaterMark: 4 },
+      );
       this.#response.resolve(new Response(body, { status, headers }));
     });
   }

@@ -121,16 +121,19 @@ export class OpenFile {
   readonly truncate = this.#async(this.truncateSync);
 
   get readable(): ReadableStream<Uint8Array> {
-    return new ReadableStream({
-      pull: async (stream) => {
-        const bytes = new Uint8Array(65_536);
-        const count = await this.read(bytes);
-        if (count !== null) return stream.enqueue(bytes.subarray(0, count));
-        this.close();
-        stream.close();
+    return new ReadableStream(
+      {
+        pull: async (stream) => {
+          const bytes = new Uint8Array(65_536);
+          const count = await this.read(bytes);
+          if (count !== null) return stream.enqueue(bytes.subarray(0, count));
+          this.close();
+          stream.close();
+        },
+        cancel: this.close,
       },
-      cancel: this.close,
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   #async<Args extends unknown[], Result>(call: (...args: Args) => Result) {

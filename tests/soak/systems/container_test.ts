@@ -34,13 +34,13 @@ Deno.test({
     const start = (user: number, owner: number) =>
       box.start(`unshare --pid --mount --fork --kill-child bash -ec 'mount -t proc none view/proc
         mount --bind of-${owner} view/data; exec ${
-        inside(user, [...config.Entrypoint, ...config.Cmd])
-      }'`);
+          inside(user, [...config.Entrypoint, ...config.Cmd])
+        }'`);
     for (
-      const [owner, remedy] of [[0, /user 1993\. .* chown -R 1993\n/], [
-        1_000,
-        /--user 1000/,
-      ]] as const
+      const [owner, remedy] of [
+        [0, /user 1993\. .* chown -R 1993\n/],
+        [1_000, /--user 1000/],
+      ] as const
     ) {
       const refused = start(1_993, owner);
       assert.notEqual(await refused.ended, 0);

@@ -65,15 +65,18 @@ Deno.test("the overview offers an erasure code only to a calm pool that is filli
 
 Deno.test("polls share one map until a figure changes, and do not wait for a slow one", async () => {
   const pool = { at: now, held: 1, reads: 0, isStalled: false };
-  const { ask } = createFixture({}, {
-    now: () => pool.at,
-    nodes: () => [{ ...node, blocks: { ...node.blocks, held: pool.held } }],
-    blockMap() {
-      pool.reads++;
-      const map = { kind: "blocks", blocks: [], silent: [] } as const;
-      return pool.isStalled ? new Promise(() => undefined) : Promise.resolve(map);
+  const { ask } = createFixture(
+    {},
+    {
+      now: () => pool.at,
+      nodes: () => [{ ...node, blocks: { ...node.blocks, held: pool.held } }],
+      blockMap() {
+        pool.reads++;
+        const map = { kind: "blocks", blocks: [], silent: [] } as const;
+        return pool.isStalled ? new Promise(() => undefined) : Promise.resolve(map);
+      },
     },
-  });
+  );
   const poll = async () => {
     pool.at += 2_000;
     assert.match(await (await ask("/ui/part/overview")).text(), /One mark per block/);

@@ -99,21 +99,24 @@ Deno.test("every page shows hostile words of other nodes as text", async () => {
   };
   const many = Array.from({ length: 30 }, (_, index) => ({ ...foreign, id: `x${index}` }));
   for (const nodes of [[node, foreign], many]) {
-    const fixture = createFixture({}, {
-      nodes: () => nodes,
-      status: () => ({ ...status, name: text, group: text }),
-      workers: {
-        list: () => [{
-          name: text,
-          state: "failed",
-          progress: text,
-          lastError: text,
-          lastErrorAt: 1,
-        }],
-        pause: () => false,
-        resume: () => false,
+    const fixture = createFixture(
+      {},
+      {
+        nodes: () => nodes,
+        status: () => ({ ...status, name: text, group: text }),
+        workers: {
+          list: () => [{
+            name: text,
+            state: "failed",
+            progress: text,
+            lastError: text,
+            lastErrorAt: 1,
+          }],
+          pause: () => false,
+          resume: () => false,
+        },
       },
-    });
+    );
     for (const path of pages) assertTame(await (await fixture.ask(path)).text(), path);
     for (const order of ["leave", "stop", "resize", "forget"]) {
       const query = new URLSearchParams({ node: nodes[1]?.id ?? "", order, size: `1GiB${text}` });

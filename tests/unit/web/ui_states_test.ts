@@ -136,8 +136,10 @@ Deno.test("a node's page collapses IDs and workers, but shows a worker that fail
     lastError: null,
   }));
   const look = () => Promise.resolve({ wanted: [], connections: [], workers });
-  const nodes =
-    () => [{ ...node, zone: "3fa91c07be52" }, { ...node, id: "b", name: "b", zone: "cellar" }];
+  const nodes = () => [
+    { ...node, zone: "3fa91c07be52" },
+    { ...node, id: "b", name: "b", zone: "cellar" },
+  ];
   const { ask } = createFixture({}, { nodes, nodeActions: { ...createFakeActions(), look } });
   const [list, html] = [
     await (await ask("/ui/nodes")).text(),

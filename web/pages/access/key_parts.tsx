@@ -66,10 +66,14 @@ export function KeyTable({ keys, now, showsOwner = false }: {
     <Table
       label="Keys"
       look="table-stack table-pairs"
-      columns={["Label", "Permission", "Last used", "Expires", ["Key ID", "hide-s"], [
-        "Revoke",
-        "sr",
-      ]]}
+      columns={[
+        "Label",
+        "Permission",
+        "Last used",
+        "Expires",
+        ["Key ID", "hide-s"],
+        ["Revoke", "sr"],
+      ]}
     >
       {keys.map(({ rights, usedAt, expires, isFixed, ...key }) => (
         <tr>

@@ -144,8 +144,9 @@ export function SecondFactorSection(
     >
       <p>Your second factor is {secondFactorText(user)}.</p>
       <div class="acts block-s">
-        {changes.map(({ id, label }) => <a class="btn" href={`#${id}`} data-sheet={id}>{label}…
-        </a>)}
+        {changes.map(({ id, label }) => (
+          <a class="btn" href={`#${id}`} data-sheet={id}>{label}…</a>
+        ))}
       </div>
       {changes.map(({ id, label, says }) => {
         const form = bindForm(frame, secondFactorForms[id], {});

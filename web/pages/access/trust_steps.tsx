@@ -171,9 +171,13 @@ function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSte
   }, {
     label: "Linux",
     agents: /Linux/,
-    steps: [unix("sha256sum"), [
-      "Let other programs trust it. On Fedora or Arch, use sudo trust anchor ~/skyring-ca.pem instead:",
-      "sudo cp ~/skyring-ca.pem /usr/local/share/ca-certificates/skyring.crt && sudo update-ca-certificates",
-    ], ["In your browser's certificate settings, import skyring-ca.pem as a trusted authority."]],
+    steps: [
+      unix("sha256sum"),
+      [
+        "Let other programs trust it. On Fedora or Arch, use sudo trust anchor ~/skyring-ca.pem instead:",
+        "sudo cp ~/skyring-ca.pem /usr/local/share/ca-certificates/skyring.crt && sudo update-ca-certificates",
+      ],
+      ["In your browser's certificate settings, import skyring-ca.pem as a trusted authority."],
+    ],
   }];
 }

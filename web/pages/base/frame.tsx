@@ -105,8 +105,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           <link rel="manifest" href={view.assets.manifest} crossorigin="use-credentials" />
           <link rel="stylesheet" href={view.assets.style} />
           {[...view.assets.scripts, ...scripts].map((source) => (
-            <script src={source} defer>
-            </script>
+            <script src={source} defer></script>
           ))}
         </head>
         <body
@@ -134,8 +133,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
             data-member={view.user?.isMember ? "" : undefined}
             hx-preserve
             hidden
-          >
-          </section>
+          ></section>
           <div
             id="stream"
             hx-preserve
@@ -143,8 +141,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
             hx-trigger="skyring-watch"
             hx-swap="none"
             hidden
-          >
-          </div>
+          ></div>
         </body>
       </html>
     </>

@@ -39,10 +39,12 @@ export interface ShownHold extends Hold {
 }
 
 const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
-const ticks = [["1 week", 7 * dayMs], ["1 day", dayMs], ["1 hour", hourMs], [
-  "5 min",
-  5 * minuteMs,
-]] as const;
+const ticks = [
+  ["1 week", 7 * dayMs],
+  ["1 day", dayMs],
+  ["1 hour", hourMs],
+  ["5 min", 5 * minuteMs],
+] as const;
 
 /** The address of a folder as it was. */
 export function pastHref(prefix: string, at: number, more: Record<string, string> = {}): string {

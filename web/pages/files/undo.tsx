@@ -274,8 +274,10 @@ export function JobProgress(
 ) {
   return (
     <p>
-      <progress {...total > 0 && { max: String(total), value: String(done) }} aria-label="Files">
-      </progress>{" "}
+      <progress
+        {...total > 0 && { max: String(total), value: String(done) }}
+        aria-label="Files"
+      ></progress>{" "}
       {note}
     </p>
   );

@@ -68,10 +68,12 @@ export function routeBackupPages(app: App, ui: Ui): void {
     spec: backupTaskForm,
     async run({ subject: { id }, values: { task: kind } }) {
       if (kind === "cancel") await changePlan(services, { name: "backup.cancel", input: { id } });
-      else {await callNode((await locate(services, id)).node, "backup.start", {
+      else {
+        await callNode((await locate(services, id)).node, "backup.start", {
           id,
           task: { kind },
-        });}
+        });
+      }
       return {};
     },
   });

@@ -49,10 +49,11 @@ export function routeSets(app: App, { sets, config }: Services): void {
     app,
     setApi.putMember,
     ({ params, query, request }) =>
-      pushMember(setIdOf(params), { index: indexOf(params), count: query.count }, {
-        request,
-        sets,
-      }),
+      pushMember(
+        setIdOf(params),
+        { index: indexOf(params), count: query.count },
+        { request, sets },
+      ),
   );
   serve(
     app,

@@ -37,36 +37,39 @@ export function eventStream(
   let wakeUp: () => void = () => undefined;
   const subscription: Subscription = hub.subscribe(lastId, () => wakeUp());
   let greeted = false;
-  return new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      const encoder = new TextEncoder();
-      if (!greeted) {
-        greeted = true;
-        controller.enqueue(encoder.encode(": skyring\nretry: 2000\n\n"));
-        return;
-      }
-      let events = subscription.take();
-      if (events.length === 0 && !hub.stopped) {
-        const woken = new AbortController();
-        wakeUp = () => woken.abort();
-        await waitFor(heartbeatMs, woken.signal);
-        events = subscription.take();
-      }
-      if (hub.stopped) {
+  return new ReadableStream<Uint8Array>(
+    {
+      async pull(controller) {
+        const encoder = new TextEncoder();
+        if (!greeted) {
+          greeted = true;
+          controller.enqueue(encoder.encode(": skyring\nretry: 2000\n\n"));
+          return;
+        }
+        let events = subscription.take();
+        if (events.length === 0 && !hub.stopped) {
+          const woken = new AbortController();
+          wakeUp = () => woken.abort();
+          await waitFor(heartbeatMs, woken.signal);
+          events = subscription.take();
+        }
+        if (hub.stopped) {
+          subscription.stop();
+          onEnd?.();
+          controller.close();
+          return;
+        }
+        const text = events.length === 0 ? ": heartbeat\n\n" : events.map(eventText).join("");
+        controller.enqueue(encoder.encode(text));
+      },
+      cancel() {
         subscription.stop();
         onEnd?.();
-        controller.close();
-        return;
-      }
-      const text = events.length === 0 ? ": heartbeat\n\n" : events.map(eventText).join("");
-      controller.enqueue(encoder.encode(text));
+        wakeUp();
+      },
     },
-    cancel() {
-      subscription.stop();
-      onEnd?.();
-      wakeUp();
-    },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** JSON holds no line break, so `data` is one line. */

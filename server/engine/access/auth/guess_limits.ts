@@ -93,10 +93,13 @@ export class GuessLimits {
     // Subtract that overlap, so that they do not count twice.
     const overlap = writing !== undefined && stored.count >= writing.total ? writing.added : 0;
     const now = this.#ports.now();
-    assertMayGuess({
-      count: stored.count + local.count - overlap + local.running,
-      lastAt: local.running > 0 ? now : Math.max(stored.lastAt, local.lastAt),
-    }, { factor: guess.factor, now });
+    assertMayGuess(
+      {
+        count: stored.count + local.count - overlap + local.running,
+        lastAt: local.running > 0 ? now : Math.max(stored.lastAt, local.lastAt),
+      },
+      { factor: guess.factor, now },
+    );
     local.running++;
     try {
       if (await verify()) return await this.clear(guess).then(() => true);

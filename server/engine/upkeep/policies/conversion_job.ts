@@ -205,9 +205,9 @@ class ConversionRun {
     }
     const { mark } = this.#run;
     if (mark === "") await this.#run.setMark(left.join(), { final: false });
-    else {this.#done = mark.split(",").map((all, at) =>
-        Math.max(0, +all - (left[at] ?? 0))
-      ) as Amount;}
+    else {
+      this.#done = mark.split(",").map((all, at) => Math.max(0, +all - (left[at] ?? 0))) as Amount;
+    }
     this.#total = left.map((count, at) => count + (this.#done[at] ?? 0)) as Amount;
     this.#report();
   }

@@ -31,9 +31,10 @@ function inStep(test: (bench: Bench) => Promise<void>): Promise<void> {
   }, ({ url }) => {
     if (isCursorExpired && /api\/changes.*cursor=/.test(url)) {
       isCursorExpired = false;
-      return Response.json({ code: "cursor_expired", status: 410, detail: "expired" }, {
-        status: 410,
-      });
+      return Response.json(
+        { code: "cursor_expired", status: 410, detail: "expired" },
+        { status: 410 },
+      );
     }
     const isStatus = new URL(url).pathname === "/api/status";
     return isStatus ? Response.json({ ...status, bootId: `boot ${boots}` }) : undefined;

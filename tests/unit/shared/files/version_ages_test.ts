@@ -10,10 +10,12 @@ import {
 
 Deno.test("VersionAges names the oldest bytes, and tells recent versions apart exactly", () => {
   const now = 40 * 86_400_000;
-  const versions = [[now - 30 * 86_400_000, 10], [now - 3_600_000, 10], [now - 9, 10], [
-    now - 8,
-    5,
-  ]];
+  const versions = [
+    [now - 30 * 86_400_000, 10],
+    [now - 3_600_000, 10],
+    [now - 9, 10],
+    [now - 8, 5],
+  ];
   const ages = new VersionAges(now);
   for (const [replacedAt, bytes] of versions) ages.add(replacedAt, bytes);
   const excess = (allowed) => {

@@ -15,20 +15,23 @@ const payloadBytesMax = 1_000;
 function scan(pieces: readonly Uint8Array[], accept = (_: number) => true) {
   const frames: Frame[] = [];
   const gatherer = createFrameGatherer({ onFrame: (frame) => frames.push(frame) > 0 });
-  const scanner = createFrameScanner({
-    ...gatherer,
-    begin: (header) => accept(header.kind) && gatherer.begin(header),
-  }, { payloadBytesMax });
+  const scanner = createFrameScanner(
+    { ...gatherer, begin: (header) => accept(header.kind) && gatherer.begin(header) },
+    { payloadBytesMax },
+  );
   let fault: FrameFault | undefined;
   for (const piece of pieces) fault = scanner.push(piece);
   return { frames, fault, partial: scanner.partial };
 }
 
-const frameArbitrary = fc.record({
-  kind: fc.integer({ min: 0, max: 255 }),
-  id: fc.integer({ min: 0, max: 2 ** 32 - 1 }),
-  payload: fc.uint8Array({ maxLength: payloadBytesMax }),
-}, { noNullPrototype: true });
+const frameArbitrary = fc.record(
+  {
+    kind: fc.integer({ min: 0, max: 255 }),
+    id: fc.integer({ min: 0, max: 2 ** 32 - 1 }),
+    payload: fc.uint8Array({ maxLength: payloadBytesMax }),
+  },
+  { noNullPrototype: true },
+);
 
 /** Cuts bytes at the given places, modulo the rest. */
 function cut(bytes: Uint8Array, places: readonly number[]): Uint8Array[] {

@@ -15,11 +15,14 @@ function faultOf(text: string): string {
 
 Deno.test("decodeInvite() reads back what encodeInvite() wrote", () => {
   const text = fc.string({ minLength: 1, maxLength: 60, unit: "grapheme-ascii" });
-  const invites = fc.record({
-    group: text,
-    addresses: fc.array(text, { minLength: 1, maxLength: 16 }),
-    secret: fc.option(text, { nil: undefined }),
-  }, { noNullPrototype: true });
+  const invites = fc.record(
+    {
+      group: text,
+      addresses: fc.array(text, { minLength: 1, maxLength: 16 }),
+      secret: fc.option(text, { nil: undefined }),
+    },
+    { noNullPrototype: true },
+  );
   fc.assert(fc.property(invites, (invite) => {
     const token = encodeInvite(invite);
     assert.match(token, /^sky1[a-z2-7]+$/);

@@ -157,14 +157,13 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
       {plan
         ? <PlanPanel plan={plan} now={now} nodeName={nodeName} fault={fault?.error} />
         : node && <Refusal text={error ?? orphaned} />}
-      {plan && [fault?.error, ...plan.result?.lines ?? []].some((line) =>
-        line?.includes(" --")
-      ) && (
-        <p class="caption">
-          The flags above belong to <code>{asInstalled("skyring backup")}</code>. Your saved{" "}
-          {recoveryFileName} is its key file, and has the commands that open this backup.
-        </p>
-      )}
+      {plan && [fault?.error, ...plan.result?.lines ?? []].some((line) => line?.includes(" --")) &&
+        (
+          <p class="caption">
+            The flags above belong to <code>{asInstalled("skyring backup")}</code>. Your saved{" "}
+            {recoveryFileName} is its key file, and has the commands that open this backup.
+          </p>
+        )}
       {!node && conditionOf(report, now) === "overdue" && (
         <TextNotice sign="suspect" tone="risk">
           It is overdue. Check <code>skyring service status</code> on the computer that runs it.
@@ -173,10 +172,14 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
       {runs.length > 0 && (
         <Table
           label={`Runs to ${target}`}
-          columns={["Started", "Result", ["Files", "num"], ["Size", "num"], ["New", "num"], [
-            "Took",
-            "num hide-s",
-          ]]}
+          columns={[
+            "Started",
+            "Result",
+            ["Files", "num"],
+            ["Size", "num"],
+            ["New", "num"],
+            ["Took", "num hide-s"],
+          ]}
         >
           {runs.map((run) => <Run run={run} now={now} />)}
         </Table>

@@ -150,8 +150,9 @@ function Preview(
   return (
     <Section id={id} title={title} small={rows.length}>
       <ul>
-        {rows.slice(0, previewRowsMax).map((row) => <li class="said">{describeCredential(row)}
-        </li>)}
+        {rows.slice(0, previewRowsMax).map((row) => (
+          <li class="said">{describeCredential(row)}</li>
+        ))}
         {rows.length > previewRowsMax && <li>and {rows.length - previewRowsMax} more</li>}
       </ul>
     </Section>

@@ -332,10 +332,10 @@ function NodeTable({ view }: { readonly view: RingPageView }) {
               </td>
               <td class="bars">
                 <Picture
-                  svg={bar({ held: entry.firstSlots / most * 1_000 }, {
-                    label: percent(entry.firstSlots / shape.slotCount),
-                    thin: true,
-                  })}
+                  svg={bar(
+                    { held: entry.firstSlots / most * 1_000 },
+                    { label: percent(entry.firstSlots / shape.slotCount), thin: true },
+                  )}
                 />
               </td>
               <td class="num">{whole(entry.firstSlots)}</td>

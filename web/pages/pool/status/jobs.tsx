@@ -87,8 +87,7 @@ export function Job({ job, now }: { readonly job: JobSnapshot; readonly now: num
         <progress
           {...(total > 0 ? { max: String(total), value: String(done) } : {})}
           aria-label={job.what}
-        >
-        </progress>
+        ></progress>
       )}
       <span class="soft">
         <Advice text={job.error === null ? job.note : `${job.error.detail}.`} />

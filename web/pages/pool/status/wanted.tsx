@@ -254,9 +254,10 @@ function NodeBars({ nodes }: { readonly nodes: readonly NodeSnapshot[] }) {
           <>
             <a href={wantedHref(node.id)} class="clip" title={node.name}>{node.name}</a>
             <Picture
-              svg={bar({ held: held / all * 1_000, wanted: Math.max(4, wanted / all * 1_000) }, {
-                label: `${node.name} has ${counted(held, "block")} and needs ${whole(wanted)}`,
-              })}
+              svg={bar(
+                { held: held / all * 1_000, wanted: Math.max(4, wanted / all * 1_000) },
+                { label: `${node.name} has ${counted(held, "block")} and needs ${whole(wanted)}` },
+              )}
             />
             <span>{whole(wanted)} wanted</span>
           </>

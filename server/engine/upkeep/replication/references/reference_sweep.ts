@@ -487,10 +487,10 @@ export class ReferenceSweep implements WantedView {
     if (isUrgent) state.check ??= checkStart; // the table was replaced meanwhile
     const rests = isBusy || Math.abs(began - this.#checkRests.from) < this.#checkRests.ms;
     if (state.check === null || rests && !isUrgent) return false;
-    state.check = await checkStep({ ...this.#options, feed: this.#feed }, {
-      at: state.check,
-      signal,
-    });
+    state.check = await checkStep(
+      { ...this.#options, feed: this.#feed },
+      { at: state.check, signal },
+    );
     const ms = isUrgent ? 0 : checkRestMs(clock.now() - began, this.#isDiskResting);
     this.#checkRests = { from: clock.now(), ms };
     // The background check of all block references pauses between its steps. On an idle node, sleep

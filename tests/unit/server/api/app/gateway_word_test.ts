@@ -100,10 +100,10 @@ Deno.test("the page of an order to a process says why its plan is not known, and
     [gatewayHeader]: sealWord({ ...said, cluster: { processes, refusal: null } }, testToken),
   };
   const pause = async (stop: typeof actions.stop, state: typeof node.state = "alive") => {
-    const { ask } = createFixture({}, {
-      nodes: () => [{ ...node, id: "node-1", state }],
-      nodeActions: { ...actions, stop },
-    });
+    const { ask } = createFixture(
+      {},
+      { nodes: () => [{ ...node, id: "node-1", state }], nodeActions: { ...actions, stop } },
+    );
     return await ask("/ui/cluster?order=pause&node=node-1", { headers });
   };
   const failing = (error: Error) => () => Promise.reject(error);

@@ -48,10 +48,10 @@ Deno.test("links and invitations use HTTP if HTTPS would need the pool CA", asyn
     const [invitation, client] = [await post("/api/users/anna/invitation"), { url: word.origin }];
     assert.equal(sharedLinkIn(invitation, atTerminal), `http://${host}${invitation.url}`);
     for (
-      const terminal of [{ outputIsTerminal: false, remark() {} }, {
-        outputIsTerminal: true,
-        json: true,
-      }]
+      const terminal of [
+        { outputIsTerminal: false, remark() {} },
+        { outputIsTerminal: true, json: true },
+      ]
     ) {
       assert.equal(sharedLinkIn(invitation, { client, terminal }), client.url + invitation.url);
     }

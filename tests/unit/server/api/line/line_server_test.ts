@@ -42,25 +42,28 @@ async function withLine(use: (bench: Bench) => Promise<void>, options: BenchOpti
   const pool = createFixturePool();
   const at = (id: string, line: string) => ({ ...node, id, line });
   const inRing = { name: "", position: "", tokens: 1, predecessor: null, successor: null };
-  const { app } = createFixture({}, {
-    pool: { ...pool, ...options.change?.(pool) },
-    status: () => ({ ...status, id: "A" }),
-    nodes: () => [at("A", "127.0.0.1:7100"), { ...at("B", "127.0.0.1:7101"), state: "dead" }],
-    ring: () => ({
-      epoch: 1,
-      slotCount: 16_384,
-      zones: [],
-      chord: null,
-      nodes: [{ ...inRing, id: "A" }, { ...inRing, id: "B" }],
-      slots: [{ from: 0, to: 16_383, owners: ["B", "A"] }],
-    }),
-    walk: () =>
-      Promise.resolve({
-        steps: ["A", "B"].map((id) => ({ node: asNodeId(id), ms: 1, answered: true })),
-        broken: null,
+  const { app } = createFixture(
+    {},
+    {
+      pool: { ...pool, ...options.change?.(pool) },
+      status: () => ({ ...status, id: "A" }),
+      nodes: () => [at("A", "127.0.0.1:7100"), { ...at("B", "127.0.0.1:7101"), state: "dead" }],
+      ring: () => ({
+        epoch: 1,
+        slotCount: 16_384,
+        zones: [],
+        chord: null,
+        nodes: [{ ...inRing, id: "A" }, { ...inRing, id: "B" }],
+        slots: [{ from: 0, to: 16_383, owners: ["B", "A"] }],
       }),
-    heal: options.heal ?? (() => reportOf(0)),
-  });
+      walk: () =>
+        Promise.resolve({
+          steps: ["A", "B"].map((id) => ({ node: asNodeId(id), ms: 1, answered: true })),
+          broken: null,
+        }),
+      heal: options.heal ?? (() => reportOf(0)),
+    },
+  );
   const server = createLineServer({
     fetch: (request) => app.fetch(request),
     discover: () => undefined,

@@ -37,11 +37,10 @@ export async function startFake(options: FakeOptions = {}): Promise<FakeNode> {
   const port = freePort();
   // On another clock than the app's, the receipt of a form would seem too old to show.
   const pool = createFixturePool(() => now);
-  const { app } = createFixture({ port, ...options.config }, {
-    nodes: () => [],
-    ...options.services,
-    pool: { ...pool, ...options.change?.(pool) },
-  });
+  const { app } = createFixture(
+    { port, ...options.config },
+    { nodes: () => [], ...options.services, pool: { ...pool, ...options.change?.(pool) } },
+  );
   const asked: { method: string; path: string; headers: Headers }[] = [];
   const http = createHttpServer(async (request, connection) => {
     const { pathname, search } = new URL(request.url);

@@ -64,10 +64,11 @@ Deno.test("a share link opens its page through a gateway, for one file and for s
       });
       return /value="(http[^"]+)"/.exec(await answer.text())?.[1] ?? "";
     };
-    const one = await form("/ui/forms/file/share", [["_page", "/ui/file?name=a.txt"], [
-      "name",
-      "a.txt",
-    ], ["days", "1"]]);
+    const one = await form("/ui/forms/file/share", [
+      ["_page", "/ui/file?name=a.txt"],
+      ["name", "a.txt"],
+      ["days", "1"],
+    ]);
     assert.match(await page(one), /<h1>a\.txt<\/h1>/);
     const picks = [["pick", "a.txt"], ["pick", "b.txt"]];
     const several = await form("/ui/forms/files/share", [...picks, ["days", "1"]]);

@@ -161,10 +161,10 @@ Deno.test("savedSecrets() reads back the secrets, and no other setting, on each 
 
 Deno.test("secretsIn() tells an invitation from an address", () => {
   const found = (join: string) => secretsIn(`install --join ${join}`, { SKYRING_JOIN: join });
-  assert.deepEqual([found(`http://a:1,${invitation}`), found("http://a:1")], [
-    ["SKYRING_JOIN"],
-    [],
-  ]);
+  assert.deepEqual(
+    [found(`http://a:1,${invitation}`), found("http://a:1")],
+    [["SKYRING_JOIN"], []],
+  );
 });
 
 Deno.test("install refuses a new disk alone beside a stopped pool", () =>

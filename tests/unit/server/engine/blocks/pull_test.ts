@@ -148,13 +148,15 @@ Deno.test("openDag() never gives a wrong or short file under any mixture of faul
         pool.node(reader).manner = "well";
         const result = await pulled(pool, root, reader).catch((cause: unknown) => cause);
         if (result instanceof Uint8Array) assert.ok(Buffer.from(result).equals(bytes));
-        else {assert.ok(
+        else {
+          assert.ok(
             result instanceof SkyringError && result.code === "unavailable",
             String(result),
-          );}
-        const honest = list.filter((manner, at) =>
-          at === reader || manner === "well" || manner === "slow"
-        ).length;
+          );
+        }
+        const honest =
+          list.filter((manner, at) => at === reader || manner === "well" || manner === "slow")
+            .length;
         if (honest >= 3) assert.ok(result instanceof Uint8Array, String(result));
       }),
       { numRuns: 25 },

@@ -143,10 +143,12 @@ Deno.test("a rename sends nothing again when one holder's disk pauses", () =>
 
 Deno.test("a nearby stand-in replaces an offline owner if the first stand-in is distant", () =>
   inVirtualTime(async (clock) => {
-    const { pool, ports, write } = poolWith(clock, [{}, {}, {}, {
-      responseMs: 900,
-      roundTripMs: 100,
-    }]);
+    const { pool, ports, write } = poolWith(clock, [
+      {},
+      {},
+      {},
+      { responseMs: 900, roundTripMs: 100 },
+    ]);
     pool.node(1).manner = "dead";
     for (let count = 0; count < 30; count++) {
       const { root, least } = await write(100);

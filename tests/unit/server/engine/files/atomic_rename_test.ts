@@ -135,10 +135,10 @@ Deno.test("a reused request key neither blocks a name nor deletes a later file",
   for (const isRepeated of [false, true]) {
     await put(pool, "c", "second");
     await pool.remove("c", { renamed: { to: "b" }, request: "other key" });
-    assert.deepEqual([entryOf("c").current !== undefined, entryOf("c").mark], [
-      isRepeated,
-      undefined,
-    ]);
+    assert.deepEqual(
+      [entryOf("c").current !== undefined, entryOf("c").mark],
+      [isRepeated, undefined],
+    );
   }
 });
 

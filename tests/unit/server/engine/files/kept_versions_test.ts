@@ -111,10 +111,11 @@ Deno.test("a locked version stays through every change of the pool, also inside 
     await refused(remove(mild));
     const weaken = { versionId: strict, bypassesGovernance: true };
     for (
-      const retention of [undefined, { mode: "COMPLIANCE", until }, {
-        mode: "GOVERNANCE",
-        until: until + 9 * dayMs,
-      }] as const
+      const retention of [
+        undefined,
+        { mode: "COMPLIANCE", until },
+        { mode: "GOVERNANCE", until: until + 9 * dayMs },
+      ] as const
     ) {
       await refused(pool.kept.setLock("box/a", { ...weaken, lock: { retention } }));
     }

@@ -115,11 +115,14 @@ Deno.test("a purge is logged before it begins, and spares the versions that it m
     await put("22");
     await pool.remove("box/a");
     const logged: number[][] = [];
-    await purgeFiles({ pool, signal, tally: newTally(0), retry: (work) => work() }, {
-      purger: purgerOf(bucket, () => void logged.push(expiringOf(bucket))),
-      prefix: "box/",
-      files: [{ name: "box/a", size: 2, until: Infinity, keeps: [cid] }],
-    });
+    await purgeFiles(
+      { pool, signal, tally: newTally(0), retry: (work) => work() },
+      {
+        purger: purgerOf(bucket, () => void logged.push(expiringOf(bucket))),
+        prefix: "box/",
+        files: [{ name: "box/a", size: 2, until: Infinity, keeps: [cid] }],
+      },
+    );
     assert.deepEqual([logged[0], logged.at(-1)], [[2, 1], [1]]);
   }));
 
@@ -146,11 +149,11 @@ Deno.test("the deletion that finishes a move obeys its condition", () =>
   }));
 
 Deno.test("a renamed folder's old name loses only a single version that has moved", async () => {
-  const cases = [[["moved"], []], [["other"], ["-", "other"]], [["moved", "moved"], [
-    "-",
-    "moved",
-    "moved",
-  ]]];
+  const cases = [
+    [["moved"], []],
+    [["other"], ["-", "other"]],
+    [["moved", "moved"], ["-", "moved", "moved"]],
+  ];
   for (const [versions, left] of cases) {
     await withBucket(versioned, async ({ pool, put, texts, clock }) => {
       for (const text of versions) await put(text);

@@ -88,10 +88,10 @@ Deno.test("a level has each name and common prefix once, in byte order over all 
     }
     const query = { prefix: "b/", delimiter: "/", after: "b/a/1", limit: 2, hidden: ".skyring/" };
     const rows = node.catalog.level("file", query);
-    assert.deepEqual(rows.map(({ name, common }) => [name, common]), [["b/a0", null], [
-      "b/c--1",
-      null,
-    ]]);
+    assert.deepEqual(rows.map(({ name, common }) => [name, common]), [
+      ["b/a0", null],
+      ["b/c--1", null],
+    ]);
   } finally {
     await node.stop();
   }

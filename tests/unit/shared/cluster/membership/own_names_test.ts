@@ -5,10 +5,11 @@ import { isNamed, withOwnNames } from "../../../../../shared/cluster/membership/
 import { node } from "../../../../http/app_fixture.ts";
 
 Deno.test("withOwnNames() adds the end of the id only where machines share a name", () => {
-  const rows = [["12D3KooWaaaaaaaa", "pi"], ["12D3KooWbbbbbbbb", "pi"], [
-    "12D3KooWcccccccc",
-    "desk",
-  ]]
+  const rows = [
+    ["12D3KooWaaaaaaaa", "pi"],
+    ["12D3KooWbbbbbbbb", "pi"],
+    ["12D3KooWcccccccc", "desk"],
+  ]
     .map(([id = "", name = ""]) => ({ ...node, id, name }));
   const shown = withOwnNames(rows);
   assert.deepEqual(shown.map(({ name }) => name), ["pi-aaaaaaaa", "pi-bbbbbbbb", "desk"]);

@@ -37,16 +37,16 @@ const profile = fc.record(
   { noNullPrototype: true },
 );
 const body: fc.Arbitrary<SwimBody> = fc.oneof(
-  fc.record({ kind: fc.constantFrom("ping", "ack", "nack"), seq: count }, {
-    noNullPrototype: true,
-  }),
+  fc.record(
+    { kind: fc.constantFrom("ping", "ack", "nack"), seq: count },
+    { noNullPrototype: true },
+  ),
   fc.record({ kind: fc.constant("ask"), seq: count, target: id }, { noNullPrototype: true }),
   fc.constant({ kind: "gossip" }),
-  fc.record({
-    kind: fc.constant("exchange"),
-    round: fc.constantFrom(0, 1, 2),
-    known: fc.array(known),
-  }, { noNullPrototype: true }),
+  fc.record(
+    { kind: fc.constant("exchange"), round: fc.constantFrom(0, 1, 2), known: fc.array(known) },
+    { noNullPrototype: true },
+  ),
 ) as fc.Arbitrary<SwimBody>;
 const message = fc.record(
   { body, updates: fc.array(update), profiles: fc.array(profile) },

@@ -59,11 +59,14 @@ Deno.test("step() sees a kill among twelve within 8 s, half of them within 6.5 s
 
 Deno.test("step() sees a kill in groups of 2 to 50, and under loss", () => {
   for (
-    const [nodes, loss, most] of [[2, 0, 8], [3, 0, 8], [5, 0, 8], [24, 0, 8], [50, 0, 9], [
-      12,
-      0.1,
-      11,
-    ]]
+    const [nodes, loss, most] of [
+      [2, 0, 8],
+      [3, 0, 8],
+      [5, 0, 8],
+      [24, 0, 8],
+      [50, 0, 9],
+      [12, 0.1, 11],
+    ]
   ) {
     const times = detectionTimes({
       nodes: nodes as number,

@@ -115,10 +115,11 @@ Deno.test("a key never reaches more files than before, and is named when it reac
     resource,
   });
   const policy = fc.array(statement, { minLength: 1, maxLength: 4 });
-  const pairs = [["GetObject", "read"], ["PutObject", "create"], [
-    "DeleteObject",
-    "delete",
-  ]] as const;
+  const pairs = [
+    ["GetObject", "read"],
+    ["PutObject", "create"],
+    ["DeleteObject", "delete"],
+  ] as const;
   fc.assert(
     fc.property(fc.array(policy, { minLength: 1, maxLength: 2 }), (policies) => {
       const [inherited = [], own] = policies.map((statements) =>

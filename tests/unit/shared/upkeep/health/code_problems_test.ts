@@ -11,22 +11,25 @@ function reportOf(
 
 Deno.test("a pool with a code is well, and has the room of that code", () => {
   const { status, summary, room } = reportOf("a b c d e f");
-  assert.deepEqual([status, summary], [
-    "ok",
-    "Every block has all its copies or shards. Any one node can be offline.",
-  ]);
+  assert.deepEqual(
+    [status, summary],
+    ["ok", "Every block has all its copies or shards. Any one node can be offline."],
+  );
   assert.deepEqual(room, { used: 0, free: 4 * 270 * MiB, copies: 3, need: 4, limitedBy: null });
   assert.equal(reportOf("a b c d e f", { folder: "films/" }).room.need, undefined);
 });
 
 Deno.test("a pool with fewer members than its code has shards says what that costs", () => {
   const [problem] = reportOf("a b c d e", { folder: "films/" }).problems;
-  assert.deepEqual([problem?.code, problem?.message], [
-    "code_too_wide",
-    "Erasure code 4+2, used in films/, needs 6 nodes, but the pool has 5. The affected files " +
-    "can survive the loss of " +
-    "only 1 node.",
-  ]);
+  assert.deepEqual(
+    [problem?.code, problem?.message],
+    [
+      "code_too_wide",
+      "Erasure code 4+2, used in films/, needs 6 nodes, but the pool has 5. The affected files " +
+      "can survive the loss of " +
+      "only 1 node.",
+    ],
+  );
   assert.match(reportOf("a b c").summary, /has 3\. New files are stored as copies/);
   const count = { blocks: [0, 10, 0, 0], short: 0, narrow: { blocks: 10, nodes: 6 } } as const;
   const { summary, room } = reportOf("a b c d", { count });

@@ -55,11 +55,10 @@ Deno.test("fastestSource() spreads over holders by their speed, and never over a
     assert.ok(peer !== undefined);
     inFlight.set(peer, (inFlight.get(peer) ?? 0) + 1);
   }
-  assert.deepEqual([inFlight.get("fast"), inFlight.get("slow"), inFlight.get("off")], [
-    6,
-    2,
-    undefined,
-  ]);
+  assert.deepEqual(
+    [inFlight.get("fast"), inFlight.get("slow"), inFlight.get("off")],
+    [6, 2, undefined],
+  );
   const full = { stateOf: () => ({ bytesPerSecond: 1, inFlight: 6 }), perPeerMax: 6 };
   assert.equal(fastestSource(["slow", "fast"], full), undefined);
 });

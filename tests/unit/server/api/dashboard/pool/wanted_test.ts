@@ -14,14 +14,17 @@ Deno.test("the page of wanted blocks says why each is wanted and who will give i
     items: readonly { lost: boolean; triedAt: number | null }[],
     from: string[],
   ) => {
-    const { ask } = createFixture({}, {
-      nodes: () => nodes,
-      wanted: () => ({ items: items.map((item) => ({ ...block, ...item })), next: null }),
-      holders: (cids) => {
-        asked++;
-        return Promise.resolve(cids.map(() => from));
+    const { ask } = createFixture(
+      {},
+      {
+        nodes: () => nodes,
+        wanted: () => ({ items: items.map((item) => ({ ...block, ...item })), next: null }),
+        holders: (cids) => {
+          asked++;
+          return Promise.resolve(cids.map(() => from));
+        },
       },
-    });
+    );
     await (await ask("/ui/part/wanted")).body?.cancel();
     return await (await ask("/ui/wanted")).text();
   };
@@ -37,11 +40,14 @@ Deno.test("the page of wanted blocks says why each is wanted and who will give i
 Deno.test("the page of wanted blocks has one count, even if a list and a report differ", async () => {
   const nodes = [{ ...node, blocks: { held: 30, wanted: 5, surplus: 0 } }];
   for (const [length, count] of [[12, 12], [3, 5]]) {
-    const { ask } = createFixture({}, {
-      nodes: () => nodes,
-      wanted: () => ({ items: Array(length).fill({ ...block, lost: false }), next: null }),
-      holders: (cids) => Promise.resolve(cids.map(() => [])),
-    });
+    const { ask } = createFixture(
+      {},
+      {
+        nodes: () => nodes,
+        wanted: () => ({ items: Array(length).fill({ ...block, lost: false }), next: null }),
+        holders: (cids) => Promise.resolve(cids.map(() => [])),
+      },
+    );
     const page = await (await ask("/ui/wanted")).text();
     assert.match(
       page,
@@ -56,12 +62,15 @@ Deno.test("the page of wanted blocks has the list of every node, or says who sen
     id === "n2"
       ? Promise.resolve({ wanted: [{ cid, file: "of n2.txt" }], connections: [], workers: [] })
       : Promise.reject(new SkyringError("timeout", "Cannot ask n3"));
-  const { ask } = createFixture({}, {
-    nodes: () => nodes,
-    nodeActions: { ...createFakeActions(), look },
-    wanted: () => ({ items: [{ ...block, lost: false }], next: null }),
-    holders: (cids) => Promise.resolve(cids.map(() => ["n3"])),
-  });
+  const { ask } = createFixture(
+    {},
+    {
+      nodes: () => nodes,
+      nodeActions: { ...createFakeActions(), look },
+      wanted: () => ({ items: [{ ...block, lost: false }], next: null }),
+      holders: (cids) => Promise.resolve(cids.map(() => ["n3"])),
+    },
+  );
   const all = await (await ask("/ui/wanted")).text();
   assert.match(all, /Blocks that 12D3KooWA needs.*Blocks that n2 needs.*of n2\.txt.*>n3</s);
   assert.match(all, /n3 did not send its list/);

@@ -57,11 +57,10 @@ Deno.test("an order names the certificate that it replaces, and reads the renewa
   const { orders, checked, window, checkAfterMs, failure } = await orderFromMock(({ replaces }) =>
     replaces ? Response.json({ detail: "already replaced" }, { status: 409 }) : undefined
   );
-  assert.deepEqual([failure, window, checkAfterMs], [
-    undefined,
-    { from: now, to: now + 9 },
-    600_000,
-  ]);
+  assert.deepEqual(
+    [failure, window, checkAfterMs],
+    [undefined, { from: now, to: now + 9 }, 600_000],
+  );
   assert.deepEqual(orders.map(({ replaces }) => replaces), [checked[0], undefined]);
   const [keyId, serial] = checked[0].split(".").map((part) =>
     Uint8Array.fromBase64(part, { alphabet: "base64url" })
@@ -73,10 +72,10 @@ Deno.test("an order names the certificate that it replaces, and reads the renewa
 
 Deno.test("an order stops at a Retry-After, in seconds or as a date", async () => {
   for (
-    const [status, after] of [[429, "7200"], [
-      503,
-      new Date(now + 7_200_000).toUTCString(),
-    ]] as const
+    const [status, after] of [
+      [429, "7200"],
+      [503, new Date(now + 7_200_000).toUTCString()],
+    ] as const
   ) {
     const { orders, retryAfterMs, failure } = await orderFromMock(() =>
       Response.json({ detail: "too many" }, { status, headers: { "retry-after": after } })

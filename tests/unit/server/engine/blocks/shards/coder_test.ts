@@ -95,10 +95,13 @@ Deno.test("decodeLeaf() finds the one right set of 8+4, and skips doubles and ot
 Deno.test("a shard keeps its stored form, and its CRC covers every byte and its id", () => {
   const coded = codedLeaf(100, 2);
   const shard = encodeShard(coded, 200);
-  assert.deepEqual([coded.id, Buffer.from(shard).toString("hex", 0, 18)], [
-    "bafkqeifvnx67zh4net4l4nif4vxos276mz4vtcwwjtj3jn6a3zvrsp4sym",
-    "4768b2ffc802000000646fa41b8167d6e024",
-  ]);
+  assert.deepEqual(
+    [coded.id, Buffer.from(shard).toString("hex", 0, 18)],
+    [
+      "bafkqeifvnx67zh4net4l4nif4vxos276mz4vtcwwjtj3jn6a3zvrsp4sym",
+      "4768b2ffc802000000646fa41b8167d6e024",
+    ],
+  );
   for (let at = 0; at < shard.length; at++) {
     assert.ok(!isIntactShard(coded.id, shard.with(at, (shard[at] ?? 0) ^ 4)));
     assert.ok(!isIntactShard(coded.id, shard.subarray(0, at)));

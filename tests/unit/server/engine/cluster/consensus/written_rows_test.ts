@@ -22,10 +22,13 @@ Deno.test("WrittenRows.take() gives the last state of each row, once", () => {
   const written = new WrittenRows();
   written.note([rowOf("a", 1), rowOf("b", 2), { kind: "floor", slot, floor: ballot(1) }]);
   written.note([rowOf("a", 3), { kind: "drop row", slot, key: "b" }]);
-  assert.deepEqual([...written.take()?.values() ?? []], [
-    { key: "a", version: ballot(3), stampMs: 3, deleted: false },
-    { key: "b", version: null, stampMs: 0, deleted: false },
-  ]);
+  assert.deepEqual(
+    [...written.take()?.values() ?? []],
+    [
+      { key: "a", version: ballot(3), stampMs: 3, deleted: false },
+      { key: "b", version: null, stampMs: 0, deleted: false },
+    ],
+  );
   assert.equal(written.take()?.size, 0);
 });
 

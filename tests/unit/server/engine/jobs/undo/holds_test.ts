@@ -44,14 +44,7 @@ Deno.test("a hold begins when many files are replaced, renamed or deleted", asyn
   await put("docs/w/100.txt.locked", "junk");
   await times(3, (at) => pool.remove(`docs/w/${at + 105}.txt`));
   const [{ folder, files, replaced, renamed, deleted, by, since } = assert.fail()] = await held();
-  assert.deepEqual([folder, files, replaced, renamed, deleted, by], [
-    "docs/",
-    106,
-    98,
-    5,
-    3,
-    null,
-  ]);
+  assert.deepEqual([folder, files, replaced, renamed, deleted, by], ["docs/", 106, 98, 5, 3, null]);
   assert.ok(since > before, "ben's edit is no part of it");
   await pool.remove("docs/w/108.txt");
   assert.equal((await held())[0]?.files, 107);
@@ -140,10 +133,10 @@ Deno.test("thinning keeps the version from before a held change", async () => {
 
 Deno.test("a folder whose held versions have twice its quota takes no more content", async () => {
   const { own, ports, put, pass, files, restore } = undoPool();
-  await changeSettings({ own, now: ports.now }, {
-    bucket: "docs",
-    edit: () => ({ quota: 1_200_000 }),
-  });
+  await changeSettings(
+    { own, now: ports.now },
+    { bucket: "docs", edit: () => ({ quota: 1_200_000 }) },
+  );
   const round = (text: string) =>
     times(12, (at) => put(`docs/${at}`, `${text}${at}`.padEnd(100_000)));
   await round("original");

@@ -54,10 +54,10 @@ Deno.test("after random changes, each time is shown and restored as it was", asy
   for (let seed = 1; seed <= repetitions({ gate: 4, exhaustive: 12 }); seed++) {
     const { pool, own, ports, put, move, pass, files, restore } = undoPool();
     if (seed % 3 === 0) {
-      await changeSettings({ own, now: ports.now }, {
-        bucket: "box",
-        edit: () => ({ versioning: "Enabled" }),
-      });
+      await changeSettings(
+        { own, now: ports.now },
+        { bucket: "box", edit: () => ({ versioning: "Enabled" }) },
+      );
     }
     const prng = createPrng(seed);
     const pick = (count: number) => prng.int(count);

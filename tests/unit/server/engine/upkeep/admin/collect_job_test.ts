@@ -20,15 +20,18 @@ async function collectWith(refusal: SkyringError, { untilMs = Infinity, lacksMem
   const seen = { time: 0, own: 0, reports: [] as JobReport[] };
   const { signal } = new AbortController();
   const done = { kind: "collected", blocks: 1, freedBytes: 5, keptBytes: 0 } as const;
-  const failure = await collectAll({ signal, report: (one) => void seen.reports.push(one) }, {
-    self: attic,
-    others: () => [{ id: desk, state: "suspect" }, ...lacksMember ? [dead] : []],
-    nameOf: (id) => id === attic ? "attic" : "desk",
-    control: { ask: () => seen.time < untilMs ? Promise.reject(refusal) : Promise.resolve(done) },
-    collect: () => Promise.resolve((seen.own++, done)),
-    release: () => assert.fail("it was not forced"),
-    clock: { now: () => seen.time, sleep: (ms) => Promise.resolve(void (seen.time += ms)) },
-  }).then(() => undefined, (error: Error) => error.message);
+  const failure = await collectAll(
+    { signal, report: (one) => void seen.reports.push(one) },
+    {
+      self: attic,
+      others: () => [{ id: desk, state: "suspect" }, ...lacksMember ? [dead] : []],
+      nameOf: (id) => id === attic ? "attic" : "desk",
+      control: { ask: () => seen.time < untilMs ? Promise.reject(refusal) : Promise.resolve(done) },
+      collect: () => Promise.resolve((seen.own++, done)),
+      release: () => assert.fail("it was not forced"),
+      clock: { now: () => seen.time, sleep: (ms) => Promise.resolve(void (seen.time += ms)) },
+    },
+  ).then(() => undefined, (error: Error) => error.message);
   return { ...seen, failure };
 }
 
@@ -64,17 +67,20 @@ Deno.test("collectAll() gives up at last, and at once where waiting is of no use
 
 Deno.test("collectAll() adds up the bytes that stay on all nodes", async () => {
   const done = { kind: "collected", blocks: 1, freedBytes: 5, keptBytes: 1_000_000 } as const;
-  const kept = await collectAll({ signal: new AbortController().signal }, {
-    self: attic,
-    others: () => [{ id: desk, state: "alive" }],
-    nameOf: (id) => id,
-    control: {
-      ask: () => Promise.resolve(done),
+  const kept = await collectAll(
+    { signal: new AbortController().signal },
+    {
+      self: attic,
+      others: () => [{ id: desk, state: "alive" }],
+      nameOf: (id) => id,
+      control: {
+        ask: () => Promise.resolve(done),
+      },
+      collect: () => Promise.resolve({ ...done, keptBytes: 2_000_000 }),
+      release: () => assert.fail("it was not forced"),
+      clock: { now: () => 0, sleep: () => assert.fail("nothing is to wait for") },
     },
-    collect: () => Promise.resolve({ ...done, keptBytes: 2_000_000 }),
-    release: () => assert.fail("it was not forced"),
-    clock: { now: () => 0, sleep: () => assert.fail("nothing is to wait for") },
-  });
+  );
   assert.match(kept, /^; 3(\.0+)? MB .* is kept for about two more minutes/);
 });
 

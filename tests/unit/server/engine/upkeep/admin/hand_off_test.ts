@@ -258,11 +258,10 @@ Deno.test("mayLackCopies() accepts a full member only if the pool has counted al
 Deno.test("killRisks() trusts an estimate only if no copy is missing", () => {
   const doubts = (estimated, mayLackCopies) =>
     /may be missing/.test(killRisks({ lost: 0, estimated }, { mayLackCopies }).join());
-  assert.deepEqual([doubts(true, true), doubts(true, false), doubts(false, true)], [
-    true,
-    false,
-    false,
-  ]);
+  assert.deepEqual(
+    [doubts(true, true), doubts(true, false), doubts(false, true)],
+    [true, false, false],
+  );
 });
 
 Deno.test("handOff() ends although uploads bring a new block during every pass", () =>

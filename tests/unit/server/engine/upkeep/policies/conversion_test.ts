@@ -404,12 +404,15 @@ Deno.test("every policy can have a job, and those beyond sixteen wait for their 
     const runners: JobRunner[] = [];
     const mayGo = Promise.withResolvers<undefined>();
     const { change, finish } = ports.store;
-    registerConversions({
-      register(_, runner, { runningMax = 0 } = {}) {
-        assert.ok(runningMax > policiesMax);
-        runners.push(runner);
+    registerConversions(
+      {
+        register(_, runner, { runningMax = 0 } = {}) {
+          assert.ok(runningMax > policiesMax);
+          runners.push(runner);
+        },
       },
-    }, { ...ports, store: { get: () => mayGo.promise, change, finish } });
+      { ...ports, store: { get: () => mayGo.promise, change, finish } },
+    );
     const notes: (string | undefined)[] = [];
     const report = ({ note }: JobReport) => void notes.push(note);
     const run = { id: "", params: {}, mark: "", signal, report, setMark: () => Promise.resolve() };

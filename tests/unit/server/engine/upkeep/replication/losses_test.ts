@@ -176,11 +176,14 @@ Deno.test("lossesOf() on a large node checks by file only what the check by slot
     const ports = lossPorts(pool, [entryOf(0), entryOf(1)]);
     const lookups = [];
     const sizeOf = (cid) => lookups.push(cid) && ports.store.sizeOf(cid);
-    const { files, blocksChecked } = await lossesOf({
-      ...ports,
-      store: { ...ports.store, use: () => ({ blocks: 1e6 }), sizeOf },
-      usePages: () => [[0, 1].map((root) => ({ cid: cidOf(root), root }))],
-    }, { rosters: [], gone: new Set([pool.node(1).id]), signal: new AbortController().signal });
+    const { files, blocksChecked } = await lossesOf(
+      {
+        ...ports,
+        store: { ...ports.store, use: () => ({ blocks: 1e6 }), sizeOf },
+        usePages: () => [[0, 1].map((root) => ({ cid: cidOf(root), root }))],
+      },
+      { rosters: [], gone: new Set([pool.node(1).id]), signal: new AbortController().signal },
+    );
     assert.deepEqual([files, blocksChecked, lookups], [["file-1"], 2, [0, 1, 1].map(cidOf)]);
   }));
 
