@@ -128,8 +128,8 @@ const patches = {
   // H2
   "previous-configuration-only": [{
     file: "handover.ts",
-    from: "const from = level.configuration;",
-    to: "return true;\n      const from = level.configuration;",
+    from: "const from = round.configuration;",
+    to: "return true;\n      const from = round.configuration;",
   }],
   // H2
   "one-yes-stops": [{
@@ -412,7 +412,7 @@ const patches = {
   // H5: registers of lost disks start without the catalog.
   "given-up-is-empty": [{
     file: "handover.ts",
-    from: 'if (!level.answers.has("catalog")) return false;',
+    from: 'if (!round.answers.has("catalog")) return false;',
     to: "return true;",
   }],
   // F3

@@ -1,16 +1,17 @@
-// How a new decider gets the registers of its slot (CONSENSUS.md H2, H3, H5). It reads the earlier
-// configurations, newest first, until a majority of one of them had everything. Their members
-// answer only at the reader's epoch, so they accept nothing older any more. Rows go to a stage on
-// disk page by page, and are installed together.
+// How a new voter fetches the registers of its slots from their earlier voters (CONSENSUS.md H2, H3
+// and H5). Each slot is in one of these states:
 //
-// If most deciders of a configuration were declared lost, the reader asks the remaining ones and
-// then its own catalog (H5). A catalog entry wins over single rows. Then it asks living deciders of
-// older configurations for the contents that catalogs lack. A member that leaves may be one.
+//   queued    waits until fewer than `handoverSlots` slots are active, or a client needs it
+//   active    is being read in rounds (see Round); its rows are staged on disk, page by page
+//   deferred  needs a voter that does not respond. It is queued again after a backoff, or when
+//             that voter returns, and then restarts at its first round
+//   complete  a majority of one round had all its data, or no older round remains. `arrived` then
+//             installs its staged rows together
 //
-// A bounded number of slots is read at a time, with one message to each peer. A slot keeps its
-// progress while its witnesses answer, however slowly. If it needs one that is silent, it rests and
-// costs no work. Later it starts again from its newest configuration, where a no may have changed.
+// Invariants: a slot is in one state at a time, and completes once per begin(). Its rounds go
+// strictly back in time, and the first one does not follow a read of the catalog.
 
+import { assert } from "../../base/assert.ts";
 import type { NodeId, Slot } from "../../base/ids.ts";
 import { isCreated, sameBallot } from "./ballot.ts";
 import { majority } from "./roster_change.ts";
@@ -22,8 +23,15 @@ import type { Ballot } from "./value.ts";
 /** Who is asked: deciders of an earlier configuration, and at the end this node's own catalog. */
 export type Witness = NodeId | "catalog";
 
-/** The answers from one configuration so far. */
-interface Level {
+/**
+ * The answers from one configuration: a run of epochs in which a slot had the same voters. A voter
+ * answers "yes" with its rows if it had all of the slot's data, and otherwise "no". It answers only
+ * at the reader's epoch, so it no longer accepts older requests.
+ *
+ * If most of the voters were declared lost, this node's catalog is read too, and its entries win
+ * over single rows. Older rounds then only supply the contents that the catalog lacks.
+ */
+interface Round {
   readonly configuration: Configuration;
   readonly since: number;
   /** Complete answers: a yes with all its pages, or a no. */
@@ -33,19 +41,20 @@ interface Level {
   /** Whether it was requested by itself, for a waiting client. */
   isExpedited?: boolean;
   /** All remaining deciders have answered, and only the catalog is missing (H5). */
-  isLast: boolean;
+  needsCatalog: boolean;
   /** The catalog has answered before. These rows only complete its values. */
-  readonly completes: boolean;
+  readonly isAfterCatalog: boolean;
 }
 
-interface Walk {
+/** The progress of one slot. */
+interface SlotRead {
   readonly slot: Slot;
-  levels: Level[];
+  rounds: Round[];
   /** Versions of first values (P8) that deciders have shown, by key. Kept while disks are lost. */
   readonly created: Map<string, Ballot>;
-  /** When to look whether it still gets answers. */
+  /** When to check whether it must be deferred. */
   checkAt: number;
-  rests: number;
+  deferrals: number;
 }
 
 export interface Handover {
@@ -62,15 +71,15 @@ export interface Handover {
   awaited(): ReadonlyMap<NodeId, number>;
 }
 
-/** Looking at all walks is expensive, and their time-outs are much longer. */
+/** Checking all active slots is expensive, and their time-outs are much longer. */
 const lookEveryMs = 100;
 
 /** Time-outs grow to four times their first length. */
 const doublingsMax = 2;
 /** They grow further for a peer whose answers come late, since each question adds load. */
 const lateDoublingsMax = 3;
-/** A rest for nodes that are away grows to a minute. Their return ends it at once. */
-const restDoublingsMax = 6;
+/** A deferral for offline nodes grows to a minute. Their return ends it at once. */
+const deferralDoublingsMax = 6;
 /** After so many questions without an answer, a living member is not waited for (H5). */
 const unansweredMax = 5;
 /** With more urgent slots than this, or fewer slots in all, separate requests gain nothing. */
@@ -83,12 +92,12 @@ export function createHandover(
   core: Core,
   arrived: (slots: readonly Slot[]) => void,
 ): Handover {
-  const walks = new Map<Slot, Walk>();
+  const active = new Map<Slot, SlotRead>();
   const outstanding = new Map<Witness, { readonly ask: number; readonly until: number }>();
   /** In reverse order: removing the first of thousands would move all others. */
-  let queue: (Slot | Walk)[] = [];
-  let resting: Walk[] = [];
-  const urgent = new Set<Walk>();
+  let queue: (Slot | SlotRead)[] = [];
+  let deferred: SlotRead[] = [];
+  const urgent = new Set<SlotRead>();
   /** The nodes to which a slot's handover may still have a request to send. */
   const needed = new Set<Witness>();
   let wakeAt = Infinity;
@@ -105,102 +114,118 @@ export function createHandover(
   const lateness = new Map<Witness, number>();
 
   function open(slot: Slot): void {
-    const walk: Walk = { slot, levels: [], created: new Map(), checkAt: retryIn(0), rests: 0 };
-    walks.set(slot, walk);
+    const read: SlotRead = {
+      slot,
+      rounds: [],
+      created: new Map(),
+      checkAt: retryIn(0),
+      deferrals: 0,
+    };
+    activate(active, read);
     core.write({ kind: "unstage", slot });
-    addLevel(walk, lastOf(slot));
+    addRound(read, lastOf(slot));
   }
 
-  function addLevel(walk: Walk, last: number, completes = false): void {
-    const at = { slot: walk.slot, last, placement: core.placement };
+  function addRound(read: SlotRead, last: number, isAfterCatalog = false): void {
+    const newer = read.rounds.at(-1)?.configuration.last ?? Infinity;
+    assert(last < newer, "each round reads an older configuration than the one before");
+    const at = { slot: read.slot, last, placement: core.placement };
     const configuration = configurationAt(core.history, at);
     if (configuration === undefined) return;
-    walk.levels.push({
+    read.rounds.push({
       configuration,
       since: core.now,
       answers: new Map(),
       cursors: new Map(),
-      isLast: false,
-      completes,
+      needsCatalog: false,
+      isAfterCatalog,
     });
     for (const id of configuration.deciders) needed.add(id);
   }
 
-  /** Goes on as far as the answers allow. @returns whether the slot's rows are complete */
-  function advance(walk: Walk): boolean {
+  /** Starts further rounds as the answers allow. @returns whether the slot is complete */
+  function advance(read: SlotRead): boolean {
     for (;;) {
-      const level = walk.levels[walk.levels.length - 1];
-      if (level === undefined) return false;
-      const { deciders } = level.configuration;
-      // Each tick visits thousands of walks, and most still wait for their first answer.
-      if (level.answers.size === 0 && !level.completes && lost().length === 0) return false;
-      const yes = deciders.filter((id) => level.answers.get(id)).length;
+      const round = read.rounds[read.rounds.length - 1];
+      if (round === undefined) return false;
+      const { deciders } = round.configuration;
+      // Each tick visits thousands of slots, and most still wait for their first answer.
+      if (round.answers.size === 0 && !round.isAfterCatalog && lost().length === 0) return false;
+      const yes = deciders.filter((id) => round.answers.get(id)).length;
       if (yes >= majority(deciders.length)) return true;
       const rest = deciders.filter((id) => !lost().includes(id));
-      if (level.completes && rest.some((id) => !level.answers.has(id) && isHeard(id))) return false;
-      const heard = rest.filter((id) => level.answers.has(id)).length;
+      if (round.isAfterCatalog && rest.some((id) => !round.answers.has(id) && isResponsive(id))) {
+        return false;
+      }
+      const heard = rest.filter((id) => round.answers.has(id)).length;
       const isGivenUp = rest.length < majority(deciders.length);
-      if (!level.completes) {
+      if (!round.isAfterCatalog) {
         if (heard < Math.min(majority(deciders.length), rest.length)) return false;
-        const patient = core.now - level.since < core.settings.handoverPatienceMs;
+        const patient = core.now - round.since < core.settings.handoverPatienceMs;
         if (heard < rest.length && patient) return false;
       }
-      const from = level.configuration;
-      const at = { slot: walk.slot, from, placement: core.placement };
+      const from = round.configuration;
+      const at = { slot: read.slot, from, placement: core.placement };
       const older = olderThan(core.history, at);
-      if (!level.completes && (isGivenUp || older.kind === "trimmed")) {
-        level.isLast = heard === rest.length;
+      if (!round.isAfterCatalog && (isGivenUp || older.kind === "trimmed")) {
+        round.needsCatalog = heard === rest.length;
         needed.add("catalog");
-        if (!level.answers.has("catalog")) return false;
+        if (!round.answers.has("catalog")) return false;
       }
       if (older.kind !== "configuration") return true;
-      addLevel(walk, older.configuration.last, level.completes || level.answers.has("catalog"));
+      addRound(
+        read,
+        older.configuration.last,
+        round.isAfterCatalog || round.answers.has("catalog"),
+      );
     }
   }
 
-  const isHeard = (id: NodeId) => core.alive.has(id) && (unanswered.get(id) ?? 0) < unansweredMax;
+  const isResponsive = (id: NodeId) =>
+    core.alive.has(id) && (unanswered.get(id) ?? 0) < unansweredMax;
 
-  /** Lets a walk rest if it can only go on with nodes that do not answer. */
-  function check(walk: Walk): void {
-    const level = walk.levels.at(-1);
-    const silent = missing(walk).filter((id) => !lost().includes(id));
-    const goesOn = level !== undefined && (level.completes || level.isLast ||
-      core.now - level.since <= core.settings.handoverPatienceMs || silent.some(isHeard));
-    if (goesOn) return void (walk.checkAt = retryIn(0));
+  /** Defers a slot that can continue only with nodes that do not respond. */
+  function check(read: SlotRead): void {
+    const round = read.rounds.at(-1);
+    const silent = missing(read).filter((id) => !lost().includes(id));
+    const canContinue = round !== undefined && (round.isAfterCatalog || round.needsCatalog ||
+      core.now - round.since <= core.settings.handoverPatienceMs || silent.some(isResponsive));
+    if (canContinue) return void (read.checkAt = retryIn(0));
     const away = silent.filter((id) => !core.alive.has(id));
-    const last = level?.configuration.last ?? 0;
+    const last = round?.configuration.last ?? 0;
     for (const id of away) awaited.set(id, Math.min(awaited.get(id) ?? last, last));
     const isAway = away.length > 0 && away.length === silent.length;
-    const doublings = Math.min(walk.rests++, isAway ? restDoublingsMax : doublingsMax);
+    const doublings = Math.min(read.deferrals++, isAway ? deferralDoublingsMax : doublingsMax);
     wakeAt = Math.min(wakeAt, retryIn(doublings));
-    walks.delete(walk.slot);
-    resting.push(walk);
+    deactivate(active, read);
+    deferred.push(read);
   }
 
-  /** Ends all rests when their time is over, or an awaited node is back. */
+  /** Queues all deferred slots once their backoff has passed, or an awaited node is back. */
   function wake(): void {
     const back = [...awaited.keys()].filter((id) => core.alive.has(id));
     for (const id of back) awaited.delete(id);
     if (back.length === 0 && core.now < wakeAt) return;
-    queue = [...resting.toReversed(), ...queue];
-    resting = [];
+    queue = [...deferred.toReversed(), ...queue];
+    deferred = [];
     wakeAt = Infinity;
   }
 
-  /** Starts again from the newest configuration. A yes stays valid, a no may have changed. */
-  function resume(walk: Walk): void {
-    const [newest] = walk.levels;
-    walk.checkAt = retryIn(0);
-    walks.set(walk.slot, walk);
-    if (newest === undefined) return addLevel(walk, lastOf(walk.slot));
+  /** Restarts at the newest round. A voter that said no may have got the data since. */
+  function resume(read: SlotRead): void {
+    const [newest] = read.rounds;
+    read.checkAt = retryIn(0);
+    activate(active, read);
+    if (newest === undefined) return addRound(read, lastOf(read.slot));
+    assert(!newest.isAfterCatalog, "a slot's first round precedes the catalog");
     for (const [id, yes] of newest.answers) if (!yes) newest.answers.delete(id);
-    walk.levels = [{ ...newest, since: core.now }];
+    read.rounds = [{ ...newest, since: core.now }];
     for (const id of newest.configuration.deciders) needed.add(id);
-    if (newest.isLast) needed.add("catalog");
+    if (newest.needsCatalog) needed.add("catalog");
   }
 
   function fill(): void {
-    while (walks.size < core.settings.handoverSlots) {
+    while (active.size < core.settings.handoverSlots) {
       const next = queue.pop();
       if (next === undefined) return;
       if (typeof next === "number") open(next);
@@ -213,24 +238,24 @@ export function createHandover(
     return asked !== undefined && core.now < asked.until;
   }
 
-  const urgentFirst = () => new Set([...urgent, ...walks.values()]);
+  const urgentFirst = () => new Set([...urgent, ...active.values()]);
 
   function ask(): void {
     const questions = new Map<Witness, SlotQuestion[]>();
-    for (const walk of urgent) if (walks.get(walk.slot) !== walk) urgent.delete(walk);
-    for (const walk of urgent) expedite(core, walk, { urgent: urgent.size, all: remaining() });
+    for (const read of urgent) if (active.get(read.slot) !== read) urgent.delete(read);
+    for (const read of urgent) expedite(core, read, { urgent: urgent.size, all: remaining() });
     const free = new Set(needed.values().filter((id) => !isBusy(id)));
     for (const id of lost()) free.delete(id);
-    for (const { slot, levels } of urgent.size === 0 ? walks.values() : urgentFirst()) {
+    for (const { slot, rounds } of urgent.size === 0 ? active.values() : urgentFirst()) {
       if (free.size === 0) break;
-      const level = levels[levels.length - 1];
-      if (level === undefined) continue;
-      const asked = level.configuration.deciders;
-      for (const id of level.isLast ? [...asked, "catalog" as const] : asked) {
-        if (!free.has(id) || level.answers.has(id)) continue;
+      const round = rounds[rounds.length - 1];
+      if (round === undefined) continue;
+      const asked = round.configuration.deciders;
+      for (const id of round.needsCatalog ? [...asked, "catalog" as const] : asked) {
+        if (!free.has(id) || round.answers.has(id)) continue;
         const list = questions.get(id) ?? [];
-        const { last } = level.configuration;
-        list.push({ slot, last, after: level.cursors.get(id) ?? "" });
+        const { last } = round.configuration;
+        list.push({ slot, last, after: round.cursors.get(id) ?? "" });
         questions.set(id, list);
         if (list.length >= core.settings.slotsPerMessage) free.delete(id);
       }
@@ -258,13 +283,13 @@ export function createHandover(
     else if (asked.ask > number) lateness.set(from, Math.min(lateDoublingsMax, late + 1));
   }
 
-  const remaining = () => walks.size + queue.length + resting.length;
+  const remaining = () => active.size + queue.length + deferred.length;
 
-  /** Looks only at these walks: there are thousands, and a message changes few. */
-  function settle(changed: Iterable<Walk>): void {
+  /** Advances only these slots: there are thousands, and a message changes few. */
+  function settle(changed: Iterable<SlotRead>): void {
     const complete = [...changed].filter(advance);
-    for (const walk of complete) walks.delete(walk.slot);
-    if (complete.length > 0) arrived(complete.map((walk) => walk.slot));
+    for (const read of complete) deactivate(active, read);
+    if (complete.length > 0) arrived(complete.map((read) => read.slot));
     if (remaining() === 0) awaited.clear();
     fill();
     ask();
@@ -272,42 +297,42 @@ export function createHandover(
 
   return {
     begin(slots, last) {
-      walks.clear();
+      active.clear();
       outstanding.clear();
       unanswered.clear();
       lateness.clear();
       awaited.clear();
-      resting = [];
+      deferred = [];
       wakeAt = Infinity;
       queue = slots.toReversed();
       lastOf = last;
-      settle(walks.values());
+      settle(active.values());
     },
     hurry(slot) {
-      const at = walks.has(slot) ? -1 : queue.indexOf(slot);
+      const at = active.has(slot) ? -1 : queue.indexOf(slot);
       if (at >= 0) open(queue.splice(at, 1)[0] as Slot);
-      const walk = walks.get(slot);
-      if (walk === undefined) return;
-      urgent.add(walk);
-      expedite(core, walk, { urgent: urgent.size, all: remaining() });
+      const read = active.get(slot);
+      if (read === undefined) return;
+      urgent.add(read);
+      expedite(core, read, { urgent: urgent.size, all: remaining() });
     },
     rows(from, body) {
       if (body.ask !== expeditedAsk) noteAnswer(from, body.ask);
-      const changed = new Set<Walk>();
+      const changed = new Set<SlotRead>();
       for (const { slot, last, after, yes, rows, next } of body.slots) {
-        const walk = walks.get(slot);
-        const level = walk?.levels.find((one) => one.configuration.last === last);
-        if (walk === undefined || level === undefined || level.answers.has(from)) continue;
-        if (from !== "catalog" && !level.configuration.deciders.includes(from)) continue;
+        const read = active.get(slot);
+        const round = read?.rounds.find((one) => one.configuration.last === last);
+        if (read === undefined || round === undefined || round.answers.has(from)) continue;
+        if (from !== "catalog" && !round.configuration.deciders.includes(from)) continue;
         // A doubled or late page: the next one was already requested.
-        if ((level.cursors.get(from) ?? "") !== after) continue;
-        const better = from === "catalog" ? rows.filter((row) => !isShown(walk, row)) : rows;
-        const { completes } = level;
+        if ((round.cursors.get(from) ?? "") !== after) continue;
+        const better = from === "catalog" ? rows.filter((row) => !isShown(read, row)) : rows;
+        const completes = round.isAfterCatalog;
         if (better.length > 0) core.write({ kind: "stage", slot, rows: better, completes });
-        if (lost().length > 0) noteCreated(walk, better);
-        if (yes && next !== null) level.cursors.set(from, next);
-        else level.answers.set(from, yes);
-        changed.add(walk);
+        if (lost().length > 0) noteCreated(read, better);
+        if (yes && next !== null) round.cursors.set(from, next);
+        else round.answers.set(from, yes);
+        changed.add(read);
       }
       settle(changed);
     },
@@ -316,41 +341,51 @@ export function createHandover(
       if (remaining() === 0 || looked) return;
       lookedAt = core.now;
       wake();
-      settle(walks.values());
-      for (const walk of [...walks.values()]) if (core.now >= walk.checkAt) check(walk);
+      settle(active.values());
+      for (const read of [...active.values()]) if (core.now >= read.checkAt) check(read);
     },
     waiting: (limit) =>
-      [...resting.slice(0, limit), ...walks.values().take(limit)].slice(0, limit)
-        .map((walk) => ({ slot: walk.slot, for: missing(walk) })),
+      [...deferred.slice(0, limit), ...active.values().take(limit)].slice(0, limit)
+        .map((read) => ({ slot: read.slot, for: missing(read) })),
     remaining,
     awaited: () => awaited,
   };
+}
+
+function activate(active: Map<Slot, SlotRead>, read: SlotRead): void {
+  assert(!active.has(read.slot), "a queued slot is not active");
+  active.set(read.slot, read);
+}
+
+function deactivate(active: Map<Slot, SlotRead>, read: SlotRead): void {
+  assert(active.get(read.slot) === read, "only an active slot is deferred or completed");
+  active.delete(read.slot);
 }
 
 /**
  * Requests one slot at once, so that a client does not wait for two full pages of other slots. If
  * the request is lost, the next regular one includes the slot.
  */
-function expedite(core: Core, walk: Walk, counts: Record<"urgent" | "all", number>): void {
-  const level = walk.levels.at(-1);
-  if (level === undefined || level.isExpedited) return;
+function expedite(core: Core, read: SlotRead, counts: Record<"urgent" | "all", number>): void {
+  const round = read.rounds.at(-1);
+  if (round === undefined || round.isExpedited) return;
   if (counts.urgent > expeditedMax || counts.all <= expeditedMax) return;
-  level.isExpedited = true;
-  const { last } = level.configuration;
-  for (const to of missing(walk)) {
+  round.isExpedited = true;
+  const { last } = round.configuration;
+  for (const to of missing(read)) {
     if (!core.alive.has(to) || rosterOf(core)?.lost.includes(to)) continue;
-    const slots = [{ slot: walk.slot, last, after: level.cursors.get(to) ?? "" }];
+    const slots = [{ slot: read.slot, last, after: round.cursors.get(to) ?? "" }];
     core.send(to, { kind: "slot-read", ask: expeditedAsk, slots });
   }
 }
 
-/** The deciders of a walk's oldest configuration whose answers are missing. */
-function missing({ levels }: Walk): NodeId[] {
-  const level = levels.at(-1);
-  return level?.configuration.deciders.filter((id) => !level.answers.has(id)) ?? [];
+/** The deciders of a read's oldest configuration whose answers are missing. */
+function missing({ rounds }: SlotRead): NodeId[] {
+  const round = rounds.at(-1);
+  return round?.configuration.deciders.filter((id) => !round.answers.has(id)) ?? [];
 }
 
-function noteCreated({ created }: Walk, rows: readonly AcceptedRow[]): void {
+function noteCreated({ created }: SlotRead, rows: readonly AcceptedRow[]): void {
   for (const { key, accepted, value } of rows) {
     if (isCreated(accepted) && value !== null) created.set(key, value.version);
   }
@@ -360,7 +395,7 @@ function noteCreated({ created }: Walk, rows: readonly AcceptedRow[]): void {
  * Whether a decider has shown the catalog's value. Its row has a lower ballot than that of the
  * catalog, but it also has the content.
  */
-function isShown({ created }: Walk, { key, value }: AcceptedRow): boolean {
+function isShown({ created }: SlotRead, { key, value }: AcceptedRow): boolean {
   const version = created.get(key);
   return version !== undefined && value !== null && sameBallot(version, value.version);
 }

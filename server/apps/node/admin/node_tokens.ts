@@ -23,7 +23,7 @@ export async function makeTokens(
     folder,
     token,
     isProvisional: seat.awaitsToken && token === seat.token,
-    isApart: config.control === "self",
+    isStandalone: config.control === "self",
     revocation: () => network.keyring.revocation(),
     now: Date.now,
     log,

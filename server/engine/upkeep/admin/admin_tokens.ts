@@ -1,10 +1,16 @@
-// The admin tokens that this node accepts: its own one, in the file `token`, and that of its pool,
-// in `pool-token.json`. An order for a new token makes both the same, and ends the earlier ones.
+// The admin tokens that this node accepts: its own, in the file `token`, and its pool's, in
+// `pool-token.json`. Members exchange claims to the pool's token, and the highest-ranked one wins
+// (token_claim.ts). A node is in one of these states:
 //
-// `token` is written first. After a crash between the two files, the node takes its token for one
-// that an operator has set, and learns the rest from the other members again.
+//   standalone  started with `--control self`: accepts only its own token, and never shares it
+//   unjoined    has no claim yet, and accepts its own token; enter() ends this state
+//   separate    accepts its own token and the pool's, which differ
+//   unified     its own token is the pool's. A rotation leads here, and revokes the earlier tokens
+//   outdated    the roster has a revocation that is newer than its claim. It accepts only that
+//               revocation's token, even if neither file is writable, until follow() stores it
 //
-// A revocation applies from memory as soon as the roster has it, even if neither file is writable.
+// Invariants: changes run one at a time. A standalone node stores no claim. No revoked token is
+// adopted. Within a lineage, no stored revocation or rotation is ever undone.
 
 import { join } from "node:path";
 import * as v from "valibot";
@@ -14,6 +20,7 @@ import {
   outranks,
   type TokenClaim,
 } from "../../../../shared/upkeep/admin/token_claim.ts";
+import { assert } from "../../../../shared/base/assert.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { hashOfToken } from "../../access/auth/credentials.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
@@ -47,7 +54,7 @@ export interface AdminTokenOptions {
   /** Nobody has seen that token, so the pool's may take its place in the folder. */
   readonly isProvisional: boolean;
   /** `--control self`: the node accepts only its own token, and tells it to nobody. */
-  readonly isApart: boolean;
+  readonly isStandalone: boolean;
   readonly revocation?: () => ActiveRevocation | undefined;
   readonly now: () => number;
   readonly log: Log;
@@ -71,7 +78,7 @@ export class AdminTokens {
   /** Reads the folder, and notices a token that an operator has replaced. */
   static async open(options: AdminTokenOptions): Promise<AdminTokens> {
     const tokens = new AdminTokens(options);
-    const state = options.isApart ? undefined : await readState(options);
+    const state = options.isStandalone ? undefined : await readState(options);
     if (state === undefined) return tokens;
     const { claim } = state;
     const own = hashOfToken(options.token);
@@ -95,8 +102,8 @@ export class AdminTokens {
   }
 
   /** Whether this node runs with `--control self`. */
-  get isApart(): boolean {
-    return this.#options.isApart;
+  get isStandalone(): boolean {
+    return this.#options.isStandalone;
   }
 
   /** The further tokens that this node accepts. */
@@ -122,7 +129,7 @@ export class AdminTokens {
       const { lineage, parent, older = [] } = roster;
       const since = roster.members.find(({ id }) => id === self)?.since;
       const state = this.#state;
-      if (this.#options.isApart || since === undefined || state?.lineage === lineage) return;
+      if (this.#options.isStandalone || since === undefined || state?.lineage === lineage) return;
       if (state && [parent, ...older].some((place) => place?.lineage === state.lineage)) {
         return await this.#store({ ...state, lineage });
       }
@@ -133,9 +140,9 @@ export class AdminTokens {
 
   /**
    * Takes a member's claim if it is better than the known one. `ended` are hashes of tokens that
-   * the member refuses: a node that joins after an order may still have one in its settings.
+   * the member refuses: a node that joins after a rotation may still have one in its settings.
    */
-  hear(lineage: string, claim: TokenClaim, ended: readonly string[]): Promise<void> {
+  receive(lineage: string, claim: TokenClaim, ended: readonly string[]): Promise<void> {
     return this.#change(async () => {
       if (this.#state?.lineage !== lineage || this.#isRevoked(claim.token)) return;
       if (outranks(claim, this.#state.claim)) await this.#adopt(this.#state, claim);
@@ -153,7 +160,7 @@ export class AdminTokens {
     const { token, generation, since: orderedIn, endedTokens } = revocation;
     // The generation ranks this claim, so its time need only show that it was ordered.
     const claim = { token, generation, orderedAt: 1, orderedIn, setAt: 0, since: 0 };
-    if (!this.#options.isApart) return await this.hear(lineage, claim, endedTokens);
+    if (!this.#options.isStandalone) return await this.receive(lineage, claim, endedTokens);
     // A node with --control self may have been given the same token as the revoked machine.
     await this.#change(async () => {
       if (!endedTokens.includes(hashOfToken(this.#own))) return;
@@ -164,9 +171,9 @@ export class AdminTokens {
   }
 
   /** Makes `token` the only one. @throws {SkyringError} forbidden, not_ready, bad_request */
-  order(token: string, roster: Roster | undefined): Promise<void> {
+  rotate(token: string, roster: Roster | undefined): Promise<void> {
     return this.#change(async () => {
-      if (this.#options.isApart) {
+      if (this.#options.isStandalone) {
         const text = "Cannot change the pool's token here: a node with --control self keeps its " +
           "own token. Use another node, or start this one with a new --token";
         throw new SkyringError("forbidden", text);
@@ -201,11 +208,14 @@ export class AdminTokens {
   #isValid(token: string): boolean {
     const { generation = 0, since = 0 } = this.#options.revocation?.() ?? {};
     const state = this.#state;
-    const isBehind = state && state.joinedIn <= since && (state.claim.generation ?? 0) < generation;
-    return !isBehind && !this.#isRevoked(token);
+    const isOutdated = state && state.joinedIn <= since &&
+      (state.claim.generation ?? 0) < generation;
+    return !isOutdated && !this.#isRevoked(token);
   }
 
   async #adopt(state: State, claim: TokenClaim): Promise<void> {
+    assert(state === this.#state, "a claim is compared with the current state");
+    assert(!this.#isRevoked(claim.token), "no revoked token is adopted");
     if (!endsOwnToken(claim, state)) {
       const own = this.#provisional === undefined ? this.#own : claim.token;
       return await this.#store({ ...state, claim }, own);
@@ -216,11 +226,22 @@ export class AdminTokens {
     this.#options.log.info("token_changed", {});
   }
 
+  /**
+   * Writes `token` first. After a crash between the two files, the node treats its token as one
+   * that an operator has set, and learns the rest from the other members again.
+   */
   async #store(next: Omit<State, "own">, own = this.#own): Promise<void> {
-    const { folder } = this.#options;
+    const { folder, isStandalone } = this.#options;
+    const before = this.#state;
+    assert(!isStandalone, "a standalone node stores no claim");
+    assert(
+      before?.lineage !== next.lineage || !predates(next.claim, before.claim),
+      "a revocation or rotation is never undone",
+    );
     const state = { ...next, own: hashOfToken(own) };
     if (own !== this.#own) await writeSecret(folder, "token", own);
     await writeDurably(join(folder, poolTokenFile), `${JSON.stringify(state)}\n`);
+    assert(this.#state === before, "changes of the tokens run one at a time");
     [this.#state, this.#own] = [state, own];
   }
 
@@ -234,6 +255,10 @@ export async function readPoolToken(
   place: StatePlace,
 ): Promise<string | undefined> {
   return (await readState(place))?.claim.token;
+}
+
+function predates(one: TokenClaim, other: TokenClaim): boolean {
+  return ((one.generation ?? 0) - (other.generation ?? 0) || one.orderedAt - other.orderedAt) < 0;
 }
 
 async function readState(

@@ -207,7 +207,7 @@ function requireRoster({ consensus, tokens }: RevokePorts): Roster {
   if (roster === undefined || !member) {
     throw new SkyringError("not_ready", "Cannot revoke: this node has not joined a pool yet");
   }
-  if (tokens.isApart) {
+  if (tokens.isStandalone) {
     const text = "Cannot revoke here: a node with --control self cannot change the pool's token. " +
       "Use another node";
     throw new SkyringError("forbidden", text);

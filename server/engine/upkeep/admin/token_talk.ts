@@ -83,12 +83,12 @@ export class TokenTalk {
 
   /**
    * Makes `token` the pool's only token. @returns the members that have not confirmed it
-   * @throws {SkyringError} as AdminTokens.order()
+   * @throws {SkyringError} as AdminTokens.rotate()
    */
   async change(token: string): Promise<NodeId[]> {
     const { tokens, roster } = this.#ports;
     await this.#enter();
-    await tokens.order(token, roster());
+    await tokens.rotate(token, roster());
     return await this.confirm(token);
   }
 
@@ -159,7 +159,7 @@ export class TokenTalk {
     if (lineage !== this.#lineage) return false;
     // A node that has missed a revocation would pass the new token on to the revoked machine.
     if ((claim.generation ?? 0) > generationOf(this.#ports.roster())) return false;
-    await tokens.hear(lineage, claim, ended);
+    await tokens.receive(lineage, claim, ended);
     this.#shown.set(from, claim);
     return true;
   }

@@ -95,7 +95,7 @@ Deno.test("revoke() refuses some requests even with force", async () => {
     [{}, { nodes: [self] }, /cannot revoke itself/],
     [{ member: false }, {}, /has not joined/],
 
-    [{ tokens: { isApart: true } }, {}, /--control self/],
+    [{ tokens: { isStandalone: true } }, {}, /--control self/],
     [{ online: [self] }, {}, /b would be shut out too/],
     [starting, { nodes: [other, lost] }, /it waits/],
   ];

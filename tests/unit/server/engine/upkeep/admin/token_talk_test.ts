@@ -33,7 +33,14 @@ function poolIn(root: string) {
     const token = given.token ?? await readSecret(folder, "token") ?? name;
     await writeSecret(folder, "token", token);
     const now = () => pool.now++;
-    const options = { folder, token, isProvisional: false, isApart: false, now, log: unreadLog };
+    const options = {
+      folder,
+      token,
+      isProvisional: false,
+      isStandalone: false,
+      now,
+      log: unreadLog,
+    };
     const tokens = await AdminTokens.open({ ...options, ...given });
     const talk = new TokenTalk({
       self,
@@ -81,7 +88,7 @@ function test(name: string, run: (pool: ReturnType<typeof poolIn>) => Promise<vo
 test("members also accept the eldest's token, and a new one stores it", async (pool) => {
   pool.names = "abcd";
   await pool.start("c", { isProvisional: true });
-  await pool.start("d", { isApart: true });
+  await pool.start("d", { isStandalone: true });
   for (const name of "bax") await pool.start(name);
   assert.equal(await pool.settled(), "a b+a a+c d x", "x is no member");
   await pool.start("c");
@@ -91,7 +98,7 @@ test("members also accept the eldest's token, and a new one stores it", async (p
 test("change() ends all earlier tokens, also in settings and at stopped nodes", async (pool) => {
   pool.names = "abcd";
   for (const name of "ac") await pool.start(name);
-  const [talk, apart] = [await pool.start("b"), await pool.start("d", { isApart: true })];
+  const [talk, apart] = [await pool.start("b"), await pool.start("d", { isStandalone: true })];
   await pool.settled();
   pool.stop("c");
   assert.deepEqual(await talk.change("new"), ["c", "d"]);
