@@ -5,7 +5,7 @@
 import type { Step } from "../../shared/sync/sides.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { SmallFiles } from "../transfer/small_files.ts";
-import type { Round } from "./sync_steps.ts";
+import type { Round } from "./step_context.ts";
 
 /** This many downloads run at once anyway, so a batch would save no round trip. */
 const singlesMax = 32;

@@ -40,7 +40,7 @@ import {
   namesOfChains,
   namesWithin,
 } from "./sync_scope.ts";
-import { noteSettled } from "./sync_steps.ts";
+import { noteSettled } from "./step_context.ts";
 import {
   checkContents,
   type Listing,

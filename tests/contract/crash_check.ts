@@ -3,10 +3,10 @@
 
 import assert from "node:assert/strict";
 import { openBlockFiles } from "../../server/engine/blocks/store/block_files.ts";
+import { listSegments } from "../../server/engine/blocks/store/segment_rows.ts";
 import {
   blockMigrations,
   lastBlocks,
-  listSegments,
   readIndexed,
 } from "../../server/engine/blocks/store/block_index.ts";
 import { type Database, openDatabase } from "../../server/platform/disk/database.ts";

@@ -9,7 +9,7 @@ import { infoOf, knownOf, ownersUsable } from "./file_info.ts";
 import { isImpliedRecord } from "./folder_marks.ts";
 import type { EntryPage, EntryQuery, FilePage, KnownFile, Pool } from "./pool.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
-import type { LevelPage, LevelRow } from "../names/catalog_table.ts";
+import type { LevelPage, LevelRow } from "../names/catalog_lists.ts";
 import { hasLeft, listedFile } from "./rename_settlement.ts";
 import type { PoolPorts } from "./pool_ports.ts";
 

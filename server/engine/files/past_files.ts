@@ -17,7 +17,7 @@ import { requireCurrent } from "./pool_reads.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import type { Cutoffs } from "../names/index/index_writer.ts";
 import type { FoundRecord } from "../names/index/trash_queries.ts";
-import type { DeletedPage } from "../names/catalog_table.ts";
+import type { DeletedPage } from "../names/catalog_lists.ts";
 import { chunkBytesOf } from "../../../shared/blocks/file_layout.ts";
 import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
 import type { PoolPorts } from "./pool_ports.ts";

@@ -16,25 +16,27 @@ import { type Tables, tablesInMemory } from "../../platform/disk/memory_tables.t
 import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import { damagedKeyOf, unlessDamaged } from "./catalog_damage.ts";
 import {
-  catalogMigrations,
   type DeletedPage,
-  dropEntry,
-  type KeyPage,
   type LevelPage,
   type LevelRow,
   type NamePage,
-  putEntry,
-  readAfter,
-  readBelow,
   readBodyBytes,
   readDeleted,
-  readEntry,
   readLevel,
-  readMarked,
-  readMarks,
   readNames,
   readNamesOnly,
   readWithVersions,
+} from "./catalog_lists.ts";
+import {
+  catalogMigrations,
+  dropEntry,
+  type KeyPage,
+  putEntry,
+  readAfter,
+  readBelow,
+  readEntry,
+  readMarked,
+  readMarks,
 } from "./catalog_table.ts";
 
 const savedAtOnce = 500;

@@ -7,7 +7,7 @@ import { fileKey } from "../../../shared/files/file_record.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { compareAsListed } from "../../../shared/access/people/rights.ts";
 import type { Catalog } from "./catalog.ts";
-import type { LevelRow, NamePage } from "./catalog_table.ts";
+import type { LevelRow, NamePage } from "./catalog_lists.ts";
 import { trees } from "./index/index_tables.ts";
 import { searchWords } from "./index/word_search.ts";
 import { nextTurn } from "../../platform/work/clock.ts";

@@ -15,7 +15,11 @@ interface Mutant extends Patch {
 const patched = "server/sync";
 const smallBatches = { file: "sync_pass.ts", from: "batchSize: 1_500", to: "batchSize: 6" };
 const noGuard = { file: "upload_guard.ts", from: "!isSendable", to: "false" };
-const noCommitCheck = { file: "sync_steps.ts", from: "isExcluded(round, outgoing)", to: "false" };
+const noCommitCheck = {
+  file: "step_transfers.ts",
+  from: "isExcluded(round, outgoing)",
+  to: "false",
+};
 const loaded = new Map<Patch, Verb>();
 
 export const syncMutants: Readonly<Record<string, Mutant>> = {
@@ -26,14 +30,14 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     scenario: "pattern-added-after-planning",
   },
   "replace-unchecked": {
-    file: "sync_steps.ts",
+    file: "step_transfers.ts",
     from: "await requireContent(context, { path: sideOf(survey.here, name).path, content });",
     to: "",
     invariant: "loss",
     scenario: "edit-during-download",
   },
   "upload-unconditionally": {
-    file: "sync_steps.ts",
+    file: "step_transfers.ts",
     from: 'old === undefined ? "absent" as const : { cid: old.cid }',
     to: "undefined",
     invariant: "loss",
@@ -76,7 +80,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     scenario: "same-mtime-after-kill",
   },
   "no-local-content": {
-    file: "sync_steps.ts",
+    file: "step_transfers.ts",
     from: "source: round.sources.pathFor(name),",
     to: "",
     invariant: "transfer",
@@ -97,7 +101,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     scenario: "power-failure-after-upload-error",
   },
   "forget-operation": {
-    file: "sync_steps.ts",
+    file: "step_transfers.ts",
     from: "operation: round.operation",
     to: "operation: undefined",
     invariant: "choice",

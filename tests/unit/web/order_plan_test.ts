@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeRecreation } from "../../../web/pages/pool/orders/order.tsx";
+import { describeRecreation } from "../../../web/pages/pool/orders/order_plan.tsx";
 
 Deno.test("describeRecreation() gives a range while surplus copies may still be trimmed", () => {
   const words = (below: number) => describeRecreation({ held: 8, heldBytes: 1_490_000, below });

@@ -10,12 +10,12 @@ import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.
 import { clusterHref } from "../../../../web/pages/pool/orders/cluster.tsx";
 import { processOf } from "../../../../web/pages/pool/status/node_sign.ts";
 import type { PoolView } from "../../../../web/pages/base/pool_view.ts";
+import type { SharesAfter } from "../../../../web/pages/pool/orders/order_plan.tsx";
 import {
   MachinePage,
   orderHref,
   OrderPage,
   type OrderView,
-  type SharesAfter,
 } from "../../../../web/pages/pool/orders/order.tsx";
 import type { NodeActions } from "../../../engine/upkeep/admin/node_actions.ts";
 import { assertPlan } from "../../../engine/upkeep/admin/move_plan.ts";

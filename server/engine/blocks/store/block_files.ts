@@ -10,7 +10,7 @@
 
 import { Buffer } from "node:buffer";
 import { assert } from "../../../../shared/base/assert.ts";
-import { hasCode, messageOf, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import {
   putsWaitingBytesMax,
@@ -19,33 +19,23 @@ import {
   segmentWasteShareFull,
   syncGroupBytesMax,
 } from "../../../../shared/base/disk_limits.ts";
-import { blockBytesMax, KiB } from "../../../../shared/base/limits.ts";
-import { spansOf } from "../../../../shared/base/spans.ts";
+import { blockBytesMax } from "../../../../shared/base/limits.ts";
 import type {
-  BlockAtPlace,
   NewBlock,
   PutOutcome,
-  ReadOptions,
   VerifiableStore,
 } from "../../../../shared/blocks/block_store.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
 import type { BlockPart } from "../../../../shared/peer/block_message.ts";
 import { pointOfShard } from "../shards/shard_format.ts";
+import { emptiestSegment, loadWaste, sumWaste } from "./segment_rows.ts";
 import {
-  type BlockRow,
   deleteBlock,
-  emptiestSegment,
   hasFutureLease,
-  hasSumsAt,
   listBlocksByPlace,
-  loadWaste,
-  placeOfListed,
   putScrubState,
-  putSums,
-  putSumsAt,
   readScrubState,
   resetLease,
-  sumWaste,
   touchBlocks,
   verifyBlocks,
 } from "./block_index.ts";
@@ -53,30 +43,25 @@ import { createBlockPaths, keepForInspection, listQuarantined } from "./block_pa
 import { BlockReader, type ReaderOptions } from "./block_reader.ts";
 import { recoverBlocks } from "./block_recovery.ts";
 import { BlockSpace, type SpaceOptions } from "./block_space.ts";
-import {
-  type LeafRange,
-  makeSums,
-  matchesSums,
-  needsSums,
-  piecesAround,
-  stepOfSums,
-} from "./block_sums.ts";
+import { type LeafRange, makeSums } from "./block_sums.ts";
 import { BufferedIndex } from "./buffered_index.ts";
 import { compact, type CompactionParts, type ReadChecked } from "./compaction.ts";
 import { CacheStreak } from "../../../platform/disk/cache_streak.ts";
 import type { Statement } from "../../../platform/disk/database.ts";
-import { isOutOfHandles, isUnreadable } from "../../../platform/disk/disk_errors.ts";
-import { explainDiskError } from "../../../platform/disk/disk_failure.ts";
 import { freeBytes, openDiskReserve, reservePath } from "../../../platform/disk/disk_space.ts";
 import { createKeyedTurns } from "../../../platform/work/keyed_turns.ts";
-import { readSmallBlock } from "./loose_blocks.ts";
 import { dropMissingBlocks } from "./missing_segments.ts";
-import { offsetOf, parseHeader, recordHeaderBytes, segmentOf } from "./segment_format.ts";
 import { SegmentWriter } from "./segment_writer.ts";
 import { matches } from "./verified_store.ts";
-
-/** Blocks that are read together share a buffer, so the unused bytes between them are limited. */
-const smallSpans = { gapBytesMax: 8 * KiB, bytesMax: 512 * KiB };
+import {
+  getBytes,
+  getSmall,
+  getSummed,
+  noteHashed,
+  readInPlace,
+  readPart,
+  verifyInPlace,
+} from "./block_reads.ts";
 
 export interface BlockFilesOptions
   extends Omit<SpaceOptions, "reserve" | "index" | "freeBytes">, Pick<ReaderOptions, "allocate"> {
@@ -328,183 +313,6 @@ function throwIfOver(parts: Parts): void {
   if (parts.stopping) {
     throw new SkyringError("stopped", "Cannot access blocks: the node is stopping");
   }
-}
-
-async function getBytes(
-  parts: Parts,
-  cid: Cid,
-  how?: ReadOptions,
-): Promise<Uint8Array | undefined> {
-  let row = await parts.index.load(cid);
-  while (row !== undefined) {
-    const bytes = await readRow(parts, cid, { ...row, ...how });
-    if (bytes !== undefined) return bytes;
-    // The block was moved, removed or lost during the read. Its present row tells which.
-    const again = parts.index.find(cid);
-    if (again?.place === row.place) {
-      // Somebody removed or cut this file, so blocks that are appended to it would be lost, too.
-      if (segmentOf(row.place) === parts.writer.end.segment) parts.writer.leaveSegment();
-      throw await missing(parts, cid);
-    }
-    row = again;
-  }
-  return undefined;
-}
-
-async function getSummed(
-  parts: Parts,
-  leaf: Parameters<BlockFiles["getSummed"]>[0],
-): Promise<Uint8Array | undefined> {
-  const { cid } = leaf;
-  const row = await parts.database.whenCached(() => parts.index.findSummed(cid));
-  if (row === undefined) return undefined;
-  const { sums, bytes: size } = row;
-  const range = "size" in leaf ? leaf : { size, from: 0, to: size };
-  if (range.size !== size) return undefined;
-  const { from, to } = piecesAround(range, stepOfSums(sums, size));
-  const pieces = await undefinedIf("corrupt", readPart(parts, row, { cid, from, to }));
-  if (pieces === undefined || !matchesSums(pieces, { sums, size, from })) return undefined;
-  return pieces.subarray(range.from - from, range.to - from);
-}
-
-async function getSmall(
-  parts: Parts,
-  cids: readonly Cid[],
-  bytesMax: number,
-): Promise<Map<Cid, Uint8Array>> {
-  const placed = await parts.index.loadPlaces([...new Set(cids)]);
-  // Only in a segment is a place an offset.
-  const small = placed.filter(({ bytes, place }) => bytes <= bytesMax && segmentOf(place) > 0);
-  const found = new Map<Cid, Uint8Array>();
-  const extents = small.map(({ cid, bytes, place }) => (
-    { cid, place, file: segmentOf(place), offset: offsetOf(place), length: bytes }
-  ));
-  await Promise.all(
-    spansOf(extents, smallSpans).map(async ({ start, end, members }) => {
-      const [{ cid, place }] = members;
-      const span = await undefinedIf("corrupt", readRow(parts, cid, { place, bytes: end - start }));
-      for (const { cid, offset, length } of members) {
-        const bytes = span?.subarray(offset - start, offset - start + length);
-        if (bytes !== undefined && matches(cid, bytes)) found.set(cid, bytes);
-      }
-    }),
-  );
-  return found;
-}
-
-/** Takes the block's size from its record's header, which is on the disk just before it. */
-async function readInPlace(parts: Parts, block: BlockAtPlace): Promise<Uint8Array | undefined> {
-  const { paths, reader } = parts;
-  const place = placeOfListed(block);
-  if (segmentOf(place) < 1) return undefined;
-  const path = paths.segment(segmentOf(place));
-  const start = await reader.read(
-    { path, offset: offsetOf(place), bytes: recordHeaderBytes },
-    true,
-  );
-  const size = start && parseHeader(start)?.bytes;
-  if (size === undefined) return undefined;
-  const bytes = await readRow(parts, block.cid, { place, bytes: size, fromDisk: true });
-  return bytes !== undefined && matches(block.cid, bytes) ? bytes : undefined;
-}
-
-async function verifyInPlace(parts: Parts, block: BlockAtPlace): Promise<number | undefined> {
-  const bytes = await readInPlace(parts, block);
-  if (bytes === undefined) return undefined;
-  const size = bytes.length;
-  // The block is intact even if this fails. The database itself reports a failed disk.
-  await addMissingSums(parts, { cid: block.cid, place: placeOfListed(block), bytes }).catch(() =>
-    undefined
-  );
-  parts.release?.(bytes);
-  return size;
-}
-
-/** Stores the checksums of a verified leaf that has none, as after an upgrade or a rebuild. */
-async function addMissingSums(
-  { database, space }: Parts,
-  { cid, place, bytes }: Omit<NewBlock, "kind"> & Pick<BlockRow, "place">,
-): Promise<void> {
-  if (!needsSums(cid, bytes.length) || space.isDiskFull()) return;
-  if (await database.whenCached(() => hasSumsAt(database, place))) return;
-  const sums = makeSums(cid, bytes);
-  if (sums) await database.write([putSumsAt({ cid, place }, sums)], { synced: false });
-}
-
-/** Gives checksums to a block of an earlier release or of a recovery, and replaces damaged ones. */
-function noteHashed({ index, database }: Parts, cid: Cid, bytes: Uint8Array): void {
-  const sums = makeSums(cid, bytes);
-  if (sums === undefined) return;
-  const save = async () => {
-    const known = (await database.whenCached(() => index.findSummed(cid)))?.sums;
-    if (known !== undefined && Buffer.compare(known, sums) === 0) return;
-    await database.write([putSums(cid, sums)], { synced: false });
-  };
-  // If this fails, the next read hashes again. The database itself reports a failed disk.
-  save().catch(() => undefined);
-}
-
-function readPart(
-  parts: Parts,
-  row: Pick<BlockRow, "bytes" | "place"> | undefined,
-  { cid, from, to }: BlockPart,
-): Promise<Uint8Array | undefined> {
-  // Only in a segment is a place an offset.
-  if (row === undefined || segmentOf(row.place) < 1 || to > row.bytes) {
-    return Promise.resolve(undefined);
-  }
-  return readRow(parts, cid, { bytes: to - from, place: row.place + BigInt(from) });
-}
-
-async function readRow(
-  { database, paths, reader }: Parts,
-  cid: Cid,
-  { bytes, place, fromDisk }: Pick<BlockRow, "bytes" | "place"> & ReadOptions,
-): Promise<Uint8Array | undefined> {
-  if (place < 0n) return readSmallBlock(database, place);
-  const segment = segmentOf(place);
-  const range = segment > 0
-    ? { path: paths.segment(segment), offset: offsetOf(place) + recordHeaderBytes, bytes }
-    : { path: paths.loose(offsetOf(place), cid), offset: 0, bytes };
-  try {
-    return await reader.read(range, fromDisk);
-  } catch (thrown) {
-    throw readError(thrown, { cid, path: range.path });
-  }
-}
-
-/** Missing bytes concern one block. A missing folder (unmounted) means that the disk failed. */
-async function missing({ paths }: Parts, cid: Cid): Promise<SkyringError> {
-  try {
-    await Deno.stat(paths.segments);
-    return corrupt(cid, "its bytes are missing");
-  } catch (cause) {
-    const options = { data: { file: paths.root }, cause };
-    return new SkyringError(
-      "disk_failed",
-      `Cannot read blocks: ${paths.root} is gone. Check that its disk is connected and mounted`,
-      options,
-    );
-  }
-}
-
-/** `corrupt` leads to the removal of the block, so it is only for errors in its own bytes. */
-function readError(
-  thrown: unknown,
-  { cid, path }: { readonly cid: Cid; readonly path: string },
-): SkyringError {
-  const state = `${path}: ${explainDiskError(thrown) ?? messageOf(thrown)}`;
-  if (thrown instanceof SkyringError || isUnreadable(thrown)) return corrupt(cid, state, thrown);
-  const options = { data: { cid }, cause: thrown, retriable: isOutOfHandles(thrown) };
-  const code = options.retriable ? "busy" : "disk_failed";
-  return new SkyringError(code, `Cannot read block ${cid}: ${state}`, options);
-}
-
-function corrupt(cid: Cid, state: string, cause?: unknown): SkyringError {
-  return new SkyringError("corrupt", `Cannot read block ${cid}: ${state}`, {
-    data: { cid },
-    cause,
-  });
 }
 
 function remove(parts: Parts, cid: Cid, touchedBefore?: number): Promise<boolean> {

@@ -11,19 +11,16 @@ import { rewriteTail } from "../../../platform/disk/cache_recovery.ts";
 import { readAt } from "../../../platform/disk/durable_file.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 import { pointOfShard, shardHeaderBytes } from "../shards/shard_format.ts";
+import { clearDoomedLists, listDoomedLists, listSegments, usedOf } from "./segment_rows.ts";
 import {
   addBlock,
   type BlockEntry,
-  clearDoomedLists,
   countPoints,
   deleteScrubState,
-  listDoomedLists,
-  listSegments,
   markIndexed,
   readIndexed,
   readTotals,
   replaceBlock,
-  usedOf,
 } from "./block_index.ts";
 import { openFolders, type StoreDisk } from "./block_paths.ts";
 import type { Statement } from "../../../platform/disk/database.ts";

@@ -13,7 +13,8 @@ import {
   segmentWasteShare,
   segmentWasteShareFull,
 } from "../../../../shared/base/disk_limits.ts";
-import { deleteSegment, lastBlocks, type SegmentRow, usedOf } from "./block_index.ts";
+import { deleteSegment, type SegmentRow, usedOf } from "./segment_rows.ts";
+import { lastBlocks } from "./block_index.ts";
 import type { StoreDisk } from "./block_paths.ts";
 import type { BlockReader } from "./block_reader.ts";
 import type { BlockSpace } from "./block_space.ts";

@@ -6,7 +6,8 @@
 
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
 import { codecOf, parseCid } from "../../../../shared/blocks/cid.ts";
-import { addBlock, usedOf } from "./block_index.ts";
+import { usedOf } from "./segment_rows.ts";
+import { addBlock } from "./block_index.ts";
 import type { BlockPaths, StoreDisk } from "./block_paths.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { namesIn, removeIfThere } from "../../../platform/disk/durable_file.ts";

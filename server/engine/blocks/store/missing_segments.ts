@@ -8,15 +8,8 @@ import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Database, Statement } from "../../../platform/disk/database.ts";
 import { ifExists } from "../../../platform/disk/disk_errors.ts";
 import { nextTurn } from "../../../platform/work/clock.ts";
-import {
-  deleteBlocksBeyond,
-  deleteSegment,
-  lastBlocks,
-  listSegmentEnds,
-  putSegmentEnd,
-  readIndexed,
-  readTotals,
-} from "./block_index.ts";
+import { deleteSegment, listSegmentEnds, putSegmentEnd } from "./segment_rows.ts";
+import { deleteBlocksBeyond, lastBlocks, readIndexed, readTotals } from "./block_index.ts";
 import type { StoreDisk } from "./block_paths.ts";
 import { offsetOf, recordHeaderBytes, segmentOf } from "./segment_format.ts";
 

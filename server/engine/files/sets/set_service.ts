@@ -17,7 +17,7 @@ import {
   pagePrefix,
   type SetRecord,
 } from "../../../../shared/files/sets/set_record.ts";
-import type { NamePage } from "../../names/catalog_table.ts";
+import type { NamePage } from "../../names/catalog_lists.ts";
 import { readCounted } from "../activity.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { Records } from "../../names/records.ts";

@@ -8,7 +8,8 @@ import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.
 import type { PageProps } from "../../base/frame.tsx";
 import { processOf } from "../status/node_sign.ts";
 import { LastNodeNotice } from "./last_node.tsx";
-import { NowAndThen, OrderFrame, type OrderWords, Plan } from "./order.tsx";
+import { NowAndThen, Plan } from "./order_plan.tsx";
+import { OrderFrame, type OrderWords } from "./order.tsx";
 import { Glyph, Section, TextNotice } from "../../base/picture.tsx";
 import type { ClusterProcess, PoolView } from "../../base/pool_view.ts";
 import { capital } from "../../base/words.ts";

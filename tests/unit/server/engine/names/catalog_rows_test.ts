@@ -2,11 +2,8 @@
 
 import assert from "node:assert/strict";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
-import {
-  catalogMigrations,
-  putEntry,
-  readLevel,
-} from "../../../../../server/engine/names/catalog_table.ts";
+import { readLevel } from "../../../../../server/engine/names/catalog_lists.ts";
+import { catalogMigrations, putEntry } from "../../../../../server/engine/names/catalog_table.ts";
 import type { Database } from "../../../../../server/platform/disk/database.ts";
 import { tablesInMemory } from "../../../../../server/platform/disk/memory_tables.ts";
 import { hasCode, SkyringError } from "../../../../../shared/base/errors.ts";
