@@ -9,4 +9,13 @@ import "./apps/launch/task_setup_main.ts";
 import { pathToFileURL } from "node:url";
 import { partFile, quickestOf } from "./platform/program/program.ts";
 
-await import(pathToFileURL(quickestOf(partFile("server/skyring_main.ts"))).href);
+const source = partFile("server/skyring_main.ts");
+const script = quickestOf(source);
+const isHelp = Deno.args.includes("--help") || Deno.args.includes("-h");
+// The tasks pass --quiet, so Deno says nothing while it downloads and compiles.
+if (script === source && !isHelp && Deno.stderr.isTerminal()) {
+  console.error(
+    "Preparing Skyring: downloading and compiling its packages. Later starts skip this.",
+  );
+}
+await import(pathToFileURL(script).href);

@@ -27,6 +27,7 @@ async function install(): Promise<void> {
   if (existsSync(folder) && !existsSync(script)) {
     throw new Error(`Cannot install in ${folder}: it contains other files`);
   }
+  console.log(`Building Skyring in ${folder}. This can take a minute or two.`);
   // The installed command stays as it is if the build fails.
   const fresh = `${folder}.new`;
   await deno(["task", "--quiet", "package", fresh], "null");

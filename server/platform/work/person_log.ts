@@ -31,6 +31,8 @@ const sentences: ReadonlySet<string> = new Set([
 ]);
 /** The `help` of these events says all that their other fields do. */
 const selfExplaining: ReadonlySet<string> = new Set(["peer_refused"]);
+/** The fields of these events matter only for debugging. */
+const withoutDetails: ReadonlySet<string> = new Set(["node_left"]);
 const repeatMs = 60_000;
 /** Peers can cause warnings that differ, so those of one event are limited, too. */
 const linesOfEventMax = 5;
@@ -55,7 +57,12 @@ export function createPersonLog({ tell, now, nameOf, isInCluster }: PersonLogOpt
     if (isInCluster && /^gateway_(node_silent|netmap_failed)$/.test(event)) return;
     const words = phrases.get(event) ?? event.replace(/[_.]/g, " ");
     const { help } = fields;
-    const details = Object.entries(help && selfExplaining.has(event) ? { help } : fields)
+    const shown = withoutDetails.has(event)
+      ? {}
+      : help && selfExplaining.has(event)
+      ? { help }
+      : fields;
+    const details = Object.entries(shown)
       .filter(([name, value]) => value !== undefined && name !== "stack")
       .map(([name, value]) => `${sentences.has(name) ? "" : `${name} `}${plainValue(value)}`);
     const text = printable([capital(label + words), details.join("; ")].filter(Boolean).join(": "))

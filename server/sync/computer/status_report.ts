@@ -2,6 +2,7 @@
 // folders and problems there are.
 
 import { hostname } from "node:os";
+import { isAbsolute } from "node:path";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import type { FolderState } from "../../../shared/sync/local_status.ts";
@@ -76,6 +77,8 @@ export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): S
   const fatal = crash === undefined ? [] : [failureOf(crash).message];
   const folderErrors = [...new Set([...fatal, ...errors, ...broken])];
   const failed = statuses.flatMap(({ failed }) => failed);
+  // A state that could not be saved is listed under the synced folder's own path, and is no file.
+  const files = failed.filter(({ name }) => !isAbsolute(name)).length;
   const inUse = failed.filter(({ error }) => isInUse(error)).length;
   const isDiskFull = [crash, ...[...statuses, ...failed].map(({ error }) => error)].some(
     lacksSpace,
@@ -103,7 +106,7 @@ export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): S
     computer: shorten(hostname(), reportLimits.name),
     folder: name(folder ?? statuses[0]?.folder ?? ""),
     isContinuous: !options.isOnce,
-    failed: failed.length,
+    failed: files,
     isWaiting: questions.length > 0,
     details: {
       root: name(root),
@@ -114,7 +117,7 @@ export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): S
         ? finished.slice(0, reportLimits.finished).map((one) => shareKey(name(one)))
         : undefined,
       errors: lines([...folderErrors, ...first(failed).map(failureLine)]),
-      failedFolders: folderErrors.length,
+      failedFolders: folderErrors.length + (files === 0 ? failed.length : 0),
       ...crash !== undefined && { hasCrashed: true },
       ...inUse > 0 && { inUse },
       ...isDiskFull && { isDiskFull },

@@ -209,6 +209,19 @@ Deno.test("one machine is a step in a loopback pool, and the headline in any oth
   assert.equal(headlineOf(onLoopback(view({ of, count: short(1) }))).word, "Copies missing");
 });
 
+Deno.test("an empty trial shows one step, and no warning to accept", () => {
+  const stepsWith = (files: number) => {
+    const pool = onLoopback(viewOf({ facts: poolOf("a"), outage: undefined }, { files }));
+    const html = String(NextSteps({ view: pool, headline: headlineOf(pool) }));
+    return html.replace(/<details.*/s, "").match(/<li.*?<\/li>/gs) ?? [];
+  };
+  const [first, ...others] = stepsWith(0);
+  assert.match(first, /Start another node/);
+  assert.doesNotMatch(first, /Accept|wanted/);
+  assert.deepEqual(others, []);
+  assert.match(stepsWith(1).join(), /wanted.*Start another node.*Accept.*Add a second machine/s);
+});
+
 Deno.test("a full second machine gets one remedy, with the number of files that it lacks", () => {
   const [first, second] = ["vm", "attic"].map((zone) => ({ zone, capacity: 10 * 2 ** 30 }));
   const of = { a: first, b: first, c: first, d: { ...second, report: { diskFull: true } } };

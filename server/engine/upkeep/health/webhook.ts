@@ -139,7 +139,8 @@ function factsOf({ code, id, severity, message, action, remedy, nodes, files }: 
 }
 
 function commonFields(words: { title: string; detail: string }, { group, node, now }: Sender) {
-  const [title, detail] = [`Skyring ${group}: ${words.title}`, words.detail].map(printable);
+  const from = group.toLowerCase() === "skyring" ? "Skyring" : `Skyring ${group}`;
+  const [title, detail] = [`${from}: ${words.title}`, words.detail].map(printable);
   // Mattermost has no switch for mentions, nor does Discord for links, so a zero-width space breaks
   // them up. An @ inside a word, as in a command that the reader may copy, is no mention.
   const text = `${title}\n${detail}`.replace(/(?<![a-z\d])@|\](?=\()/gi, "$&\u200b");

@@ -194,7 +194,9 @@ function absenceOf(node: NodeSnapshot, view: PoolView): string {
 function commandsOf(node: NodeSnapshot, view: PoolView): (readonly [string, string])[] {
   if (answers(node, view)) {
     if (node.phase.phase === "leaving") return [];
-    return [["Resize…", orderHref(node.id, "resize")], ["Kill…", orderHref(node.id, "kill")]];
+    const resize = ["Resize…", orderHref(node.id, "resize")] as const;
+    // A failure drill needs another node to watch it from.
+    return view.nodes.length > 1 ? [resize, ["Kill…", orderHref(node.id, "kill")]] : [resize];
   }
   if (needsStart(node, view)) return [["Start…", startHref(node.id)]];
   const process = processOf(node, view);

@@ -67,9 +67,14 @@ const networkPath = "/ui/network";
 
 /** The list, the most urgent step first. */
 export function NextSteps(props: NextStepsProps) {
-  const steps = stepsOf(props);
-  const critical = props.headline.others.filter(({ severity }) => severity === "critical");
-  const unfolded = Math.max(unfoldedMax, Math.min(problemsMax, critical.length));
+  const { view, headline: { others } } = props;
+  // An empty pool has nothing to lose, so its limits are no warnings yet.
+  const isNew = view.files === 0 && !others.some(isFault);
+  const steps = stepsOf(props).map(({ look, ...step }) =>
+    isNew || !look ? step : { ...step, look }
+  );
+  const critical = others.filter(({ severity }) => severity === "critical");
+  const unfolded = isNew ? 1 : Math.max(unfoldedMax, Math.min(problemsMax, critical.length));
   const folded = steps.slice(unfolded);
   return (
     <Section id="steps" title="Next steps" look="next-steps">
@@ -151,12 +156,16 @@ function trialSteps(design: readonly Problem[], view: PoolView): Step[] {
   if (design.length === 0) return [];
   const look = { sign: "joining", tone: "wanted" } as const;
   const code = design.find(({ code }) => code === "single_zone")?.code;
+  const isEmpty = view.files === 0;
   const oneMachine: Step[] = code === undefined && view.nodes.length > 1 ? [] : [{
     code,
     look,
     title: "Add a second machine.",
-    text: "Every copy is on this one.",
-    buttons: buttonFor(["Open to my network…", networkPath], code && <AcceptButton code={code} />),
+    text: `Every copy ${isEmpty ? "will be" : "is"} on this one.`,
+    buttons: buttonFor(
+      ["Open to my network…", networkPath],
+      code && !isEmpty && <AcceptButton code={code} />,
+    ),
   }];
   const command = "deno task node";
   const others = design.filter(({ code }) => code !== "single_zone").map((problem): Step => {
@@ -165,8 +174,8 @@ function trialSteps(design: readonly Problem[], view: PoolView): Step[] {
       return problemStep(problem, view);
     }
     const step = { code: problem.code, look, title: "Start another node." };
-    const text = `Files have only ${counted(length, "copy")}.`;
-    const accept = <AcceptButton code={problem.code} />;
+    const text = `Files ${isEmpty ? "will have" : "have"} only ${counted(length, "copy")}.`;
+    const accept = !isEmpty && <AcceptButton code={problem.code} />;
     if (view.cluster !== null) {
       return {
         ...step,

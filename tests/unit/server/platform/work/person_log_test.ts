@@ -38,3 +38,9 @@ Deno.test("createPersonLog() repeats a warning once a minute, and bounds those t
   for (let port = 0; port < 100; port++) log.warn("peer_refused", { port });
   assert.equal(told.length, 5);
 });
+
+Deno.test("a node that has left says only that", () => {
+  const { log, told } = opened();
+  log.info("node_left", { told: 2 });
+  assert.deepEqual(told, ["This node has left the pool"]);
+});

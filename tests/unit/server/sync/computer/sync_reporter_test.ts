@@ -89,3 +89,13 @@ Deno.test("a computer with a postponed file is syncing, unless another file has 
   assert.equal(stateWith({ postponed: 1 }), "syncing");
   assert.equal(stateWith({ postponed: 1, failed: [{ name: "a/b", error: "no" }] }), "failing");
 });
+
+Deno.test("reportOf() does not count an unsaved state as a file, but still reports it", () => {
+  const countsWith = (...names: string[]) => {
+    const failed = names.map((name) => ({ name, error: new Error("disk is full") }));
+    const report = reportOf([{ ...idle, failed }], overview);
+    return [report.failed, report.details?.errors.length, computerState({ report, seenAt: 0 }, 0)];
+  };
+  assert.deepEqual(countsWith("b.txt", "/a"), [1, 2, "failing"]);
+  assert.deepEqual(countsWith("/a"), [0, 1, "failing"]);
+});

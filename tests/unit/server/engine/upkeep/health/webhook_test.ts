@@ -12,10 +12,10 @@ Deno.test("postNotice() logs in, follows no redirect, and keeps the address secr
   });
   const host = `127.0.0.1:${server.addr.port}`;
   const down = problem("node_down", { message: "büro is away.", action: "Start it." });
-  const post = (url: string, told = down) =>
+  const post = (url: string, told = down, group = "home") =>
     postNotice(url, {
       notice: { key: "", event: "problem", problem: told },
-      sender: { group: "home", node: "attic", now: 0 },
+      sender: { group, node: "attic", now: 0 },
       signal: new AbortController().signal,
     });
   const isDiscreet = (error: Error) =>
@@ -35,6 +35,8 @@ Deno.test("postNotice() logs in, follows no redirect, and keeps the address secr
     assert.ok(content.includes(`\n<!channel> ${inert} R&D??me@nas x`), content);
     assert.ok(detail.startsWith("<!channel> @all [Recover](https://a.example) R&D??me@nas x"));
     assert.deepEqual([content.length, allowed_mentions], [2_000, { parse: [] }]);
+    await post(`http://${host}/hook`, down, "skyring");
+    assert.equal(got.at(-1).body.title, "Skyring: Node offline");
   } finally {
     await server.shutdown();
   }
