@@ -5,6 +5,7 @@ import * as v from "valibot";
 import { SkyringError } from "../base/errors.ts";
 import { folderOf } from "../base/paths.ts";
 import { isUnlistedName } from "./own_names.ts";
+import { formatOf, type RecordShape } from "./record_format.ts";
 
 /** A record that its schema rejects. Times are in ms since the epoch. */
 export interface UnreadableRecord {
@@ -30,20 +31,25 @@ export interface ReadablePart<Value> {
 const fieldsMax = 10;
 const jsonShape = v.pipe(v.string(), v.parseJson());
 
-/** Parses a record's JSON. A record without any has the value `{}`. */
-export function parseRecord<Value>(
-  shape: v.GenericSchema<unknown, Value>,
-  json = "{}",
-): Pick<UnreadableRecord, "fields" | "stored"> & { readonly value: Value | undefined } {
+/** A record's JSON after parsing. `value` is undefined if the schema rejects it. */
+export interface ParsedRecord<Value> extends Pick<UnreadableRecord, "fields" | "stored"> {
+  readonly value: Value | undefined;
+  /** The part of `stored` that the schema knows, before the upgrade. */
+  readonly known?: unknown;
+}
+
+/** Parses and upgrades a record's JSON. A record without any has the value `{}`. */
+export function parseRecord<Value>(shape: RecordShape<Value>, json = "{}"): ParsedRecord<Value> {
   const parsed = v.safeParse(jsonShape, json);
   // Object schemas accept an array.
   if (!parsed.success || !isObject(parsed.output)) {
     return { value: undefined, stored: undefined, fields: [] };
   }
-  const { success, output, issues = [] } = v.safeParse(shape, parsed.output);
+  const [format, stored] = [formatOf(shape), parsed.output];
+  const { success, output: known, issues = [] } = v.safeParse(format.schema, stored);
+  if (success) return { value: format.upgrade(known), known, stored, fields: [] };
   const fields = [...new Set(issues.flatMap((issue) => v.getDotPath(issue) ?? []))];
-  const value = success ? output as Value : undefined;
-  return { value, stored: parsed.output, fields: fields.slice(0, fieldsMax) };
+  return { value: undefined, stored, fields: fields.slice(0, fieldsMax) };
 }
 
 /**

@@ -11,6 +11,7 @@ import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts
 import { moment, move, put, restore, share } from "./past_steps.ts";
 import { testToken } from "./token_fetch.ts";
 import { postForm } from "./html_forms.ts";
+import { issueDerivedKey } from "../derived_keys.ts";
 
 const officeTest = (title: string, test) => Deno.test(title, () => withOffice(test));
 
@@ -30,7 +31,7 @@ async function openSite(office: Office): Promise<(name: string) => Promise<strin
   await order("PATCH /api/buckets/site", { public: "download" });
   await order("PATCH /api/users/carl", { grants: [{ folder: "site", access: "read" }] });
   const link = await office.link(admin, { kind: "folder", names: ["site/"] });
-  const derived = await order("POST /api/access", { bucket: "site", rights: "read" });
+  const derived = await issueDerivedKey(order, { bucket: "site", rights: "read" });
   const grants = ["site/", "other/"].map((prefix) => ({ prefix, actions: ["list", "read"] }));
   const stored = await order("POST /api/access", { grants });
   await office.add("root", { role: "admin" });
@@ -212,7 +213,7 @@ officeTest("a key that a revocation has paused follows a rename", async (office)
 officeTest("a deletion pauses keys that are outdated, or have no record", async (office) => {
   const { admin, order, ports: { own } } = office;
   await put(admin, { "site/a": "a" });
-  const derived = () => order("POST /api/access", { bucket: "site", rights: "read" });
+  const derived = () => issueDerivedKey(order, { bucket: "site", rights: "read" });
   const [unrecorded, outdated] = [await derived(), await derived()];
   const grants = [{ prefix: "site/", actions: ["read"] }];
   const stored = await order("POST /api/access", { grants });

@@ -13,6 +13,7 @@ import { codeOf } from "./s3_server.ts";
 import { asking, withTeam } from "./team.ts";
 import { testToken } from "./token_fetch.ts";
 import { postForm } from "./html_forms.ts";
+import { issueDerivedKey } from "../derived_keys.ts";
 
 const key = (id: string) => ({ id, secret: "a-long-secret", rights: "write", buckets: ["docs"] });
 
@@ -52,7 +53,7 @@ Deno.test("a restore brings back no revoked key and no deleted settings, and nam
 
 Deno.test("a node that has not caught up takes no access key of any kind", () =>
   withTeam(async ({ admin, add, clientOf, state }) => {
-    const { json: derived } = await admin("POST /api/access", { body: {} });
+    const derived = await issueDerivedKey(async (line, body) => (await admin(line, { body })).json);
     await admin("POST /api/access", { body: key("app") });
     const keys = [derived, key("app"), (await add("anna")).key];
     const list = (one) => clientOf(one).send(new sdk.ListBucketsCommand());

@@ -7,6 +7,7 @@ import { moment } from "./past_steps.ts";
 import { codeOf } from "./s3_server.ts";
 import type { Ask } from "./team.ts";
 import { formsIn, postForm } from "./html_forms.ts";
+import { issueDerivedKey } from "../derived_keys.ts";
 
 const offers = { from: "team/offers/", to: "team/2026/" };
 const ways: Readonly<Record<string, (ask: Ask, pair: typeof offers) => ReturnType<Ask>>> = {
@@ -83,7 +84,7 @@ for (const [way, move] of Object.entries(ways)) {
 
   Deno.test(`a derived key stops a rename in ${way}, and is named`, () =>
     withOffice(async ({ admin, order, names }) => {
-      const { id } = await order("POST /api/access", { bucket: "team", rights: "read" });
+      const { id } = await issueDerivedKey(order, { bucket: "team", rights: "read" });
       const before = await names();
       const answer = await move(admin, { from: "team/", to: "crew/" });
       assert.equal(answer.status, 409);
@@ -109,11 +110,10 @@ Deno.test("a top folder takes its settings and stored keys along, and leaves no 
     const { policy: _policy, ...before } = await order("GET /api/buckets/box");
 
     const answer = await rename(admin, { from: "box/", to: "crate/" });
-    assert.deepEqual([answer.json.files, answer.json.stayed, answer.json.carried.length], [
-      2,
-      [],
-      7,
-    ]);
+    assert.deepEqual(
+      [answer.json.files, answer.json.stayed, answer.json.carried.length],
+      [2, [], 7],
+    );
     const { policy: _moved, ...after } = await order("GET /api/buckets/crate");
     assert.deepEqual(after, { ...before, name: "crate" });
     assert.equal((await stranger("GET /crate/a")).text, "ten bytes.");
@@ -255,7 +255,7 @@ Deno.test("a confirmed rename revokes a derived key, and leaves old versions pro
       why: /locked.*safe\/sub\/a/,
     });
     await assertRefused(office, { from: "box/", to: "crate/", why: /kept versions.*box\/a/ });
-    await order("POST /api/access", { bucket: "safe", rights: "write" });
+    await issueDerivedKey(order, { bucket: "safe" });
     for (const [from, to] of [["safe/", "vault/"], ["box/", "crate/"]]) {
       assert.deepEqual((await rename(admin, { from, to, confirm: true })).json.stayed, []);
     }
@@ -331,10 +331,11 @@ Deno.test("a rename back asks about a later folder's trash, even if it has the s
 Deno.test("the dashboard asks before it merges two selected folders, and goes on when told", () =>
   withOffice(async ({ admin, anna, order }) => {
     await order("PUT /api/files/carl/offers/secret", "secret");
-    const body = new URLSearchParams([["pick", offers.from], ["pick", "carl/offers/"], [
-      "into",
-      "all",
-    ]]);
+    const body = new URLSearchParams([
+      ["pick", offers.from],
+      ["pick", "carl/offers/"],
+      ["into", "all"],
+    ]);
     const asked = await postForm(admin, "/ui/forms/files/move", body);
     assert.equal(asked.status, 409);
     const question = formsIn(asked.text).find(({ fields }) => fields.has("_consent"));

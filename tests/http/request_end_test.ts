@@ -53,9 +53,7 @@ async function withFailing(error: Error, use: (served: Served) => Promise<void>)
 
 /** Asks S3 with a real key. Its signature is wrong, but the pool is asked before that is seen. */
 async function askS3(base: string): Promise<Response> {
-  const headers = { "content-type": "application/json" };
-  const made = await createFixture().ask("/api/access", { method: "POST", headers, body: "{}" });
-  const credential = `${(await made.json()).id}/20231114/here/s3/aws4_request`;
+  const credential = "rw-0-abcdefgh/20231114/here/s3/aws4_request";
   return await fetch(
     `${base}/bucket/key?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Expires=60&X-Amz-Signature=hidden&X-Amz-Credential=${credential}`,
   );

@@ -40,11 +40,11 @@ Deno.test("a chosen key has its buckets, outlives a new group secret, and is nev
     const first = (await api("GET /api/access?limit=1")).json;
     const second = (await api(`GET /api/access?limit=1&cursor=${first.next}`)).json;
     assert.deepEqual([first.items[0].id, first.items[0].admin], [admin.id, true]);
-    assert.deepEqual([second.items[0].id, second.items[0].bucket, second.next], [
-      "app",
-      "media,more",
-      null,
-    ]);
+    assert.deepEqual(
+      [second.items[0].id, second.items[0].bucket, second.next],
+      ["app", "media,more", null],
+    );
+    await api(`DELETE /api/access/${admin.id}`);
     const [old, fresh] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
     const closed = async (...nodes: Uint8Array[][]) => {
       for (const poolKeys of nodes) await resealSecrets(ports.own, poolKeys);
@@ -209,10 +209,10 @@ Deno.test("lifecycle rules end what fits them, when it is due, and nothing that 
     const put = (Key: string, more = {}) =>
       s3.send(new sdk.PutObjectCommand({ Bucket, Key, Body: "x", ...more }));
     const after = (days: number) =>
-      expireIn({ ...ports, now: () => Date.now() + days * dayMs }, {
-        bucket: Bucket,
-        signal: new AbortController().signal,
-      });
+      expireIn(
+        { ...ports, now: () => Date.now() + days * dayMs },
+        { bucket: Bucket, signal: new AbortController().signal },
+      );
     const left = async () => {
       const { Versions = [], DeleteMarkers = [] } = await s3.send(
         new sdk.ListObjectVersionsCommand({ Bucket }),
@@ -260,12 +260,10 @@ Deno.test("lifecycle rules end what fits them, when it is due, and nothing that 
     await s3.send(new sdk.CreateMultipartUploadCommand({ Bucket, Key: "d" }));
     const uploads = async () =>
       (await s3.send(new sdk.ListMultipartUploadsCommand({ Bucket }))).Uploads?.length ?? 0;
-    assert.deepEqual([await after(1.9), await uploads(), await after(3), await uploads()], [
-      0,
-      1,
-      1,
-      0,
-    ]);
+    assert.deepEqual(
+      [await after(1.9), await uploads(), await after(3), await uploads()],
+      [0, 1, 1, 0],
+    );
     assert.deepEqual(await left(), ["c", "tmp/b"]);
     const trash = async () => (await api("GET /api/trash")).json.items.length;
     assert.equal(await trash(), 1);
@@ -297,11 +295,10 @@ Deno.test("the buckets of the settings are created when the pool can write, and 
     isWritable = true;
     await Promise.all([wanted.create(), wanted.create()]);
     const levelOf = async (name: string) => (await api(`GET /api/buckets/${name}`)).json.public;
-    assert.deepEqual([wanted.left(), await levelOf("old"), await levelOf("new")], [
-      0,
-      "none",
-      "download",
-    ]);
+    assert.deepEqual(
+      [wanted.left(), await levelOf("old"), await levelOf("new")],
+      [0, "none", "download"],
+    );
   }));
 
 Deno.test("an access list is set as it says, or refused", () =>

@@ -26,6 +26,7 @@ import { applyRevocation } from "../../server/engine/access/revocation/key_chang
 import { isBarred, seederRecords } from "../../server/engine/access/people/seeders.ts";
 import { tabLoginRecords } from "../../server/engine/access/people/tab_logins.ts";
 import { stamped } from "./html_forms.ts";
+import { issueDerivedKey } from "../derived_keys.ts";
 
 /** The GET routes without parameters, by path: those that work, and those with a server error. */
 async function requestAll({ app, admin }: Office): Promise<Record<"ok" | "failed", string[]>> {
@@ -194,7 +195,7 @@ Deno.test("no reset opens a permission, link, key or password login", () =>
   withOffice(async (office) => {
     const { admin, anna, order, stranger, ports: { own } } = office;
     const link = await office.link(admin, { names: ["team/offers/a.txt"] });
-    const key = await order("POST /api/access", { label: "a" });
+    const key = await issueDerivedKey(order);
     await order("PATCH /api/users/bob", { password: "correct horse battery" });
     const login = new URLSearchParams({ name: "bob", password: "correct horse battery" });
     const allowed = async () => [

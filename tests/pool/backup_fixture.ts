@@ -10,6 +10,7 @@ import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import type { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { issueDerivedKey } from "../derived_keys.ts";
 
 interface Key {
   readonly id: string;
@@ -58,7 +59,7 @@ export async function giveAccess({ send }: Operator): Promise<Access> {
   await send("PATCH /api/groups/office", { add: ["anna"], grants });
   const chosen = { id: "program", secret: "a-long-chosen-secret" };
   await send("POST /api/access", { ...chosen, rights: "read", buckets: ["team"] });
-  const derived = await send("POST /api/access", { bucket: "team", rights: "read" });
+  const derived = await issueDerivedKey(send, { bucket: "team", rights: "read" });
   const annas = await send("POST /api/users/anna/keys", { label: "laptop" });
   const wish = { kind: "files", names: ["team/plan"], expires: Date.now() + 3_600_000 };
   const { url } = await send("POST /api/links", wish);

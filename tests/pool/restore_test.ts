@@ -10,6 +10,7 @@ import { withProvider } from "../http/fake_provider.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { timeText } from "../../server/command/terminal.ts";
+import { issueDerivedKey } from "../derived_keys.ts";
 
 simulatedTest(
   "a restore brings back an earlier run, and a lone node's users, keys and links",
@@ -144,7 +145,7 @@ simulatedTest("a restore says that links and derived keys need the pool's secret
   await using pool = await LocalPool.start({ nodes: 1 });
   const { send, run } = operate(pool);
   await send("PUT /api/files/team/plan", "the plan");
-  await send("POST /api/access", { bucket: "team", rights: "read" });
+  await issueDerivedKey(send, { bucket: "team", rights: "read" });
   const expires = Date.now() + 3_600_000;
   await send("POST /api/links", { kind: "files", names: ["team/plan"], expires });
   await run("backup saved");

@@ -17,6 +17,7 @@ import { backUpAndRestore, syncTwoFolders } from "./earlier_transfers.ts";
 import { cliOf, currentCli, lastRelease, presentProgram, programOf } from "./releases.ts";
 import { ask } from "./requests.ts";
 import { assertNoHarm } from "./stored/kind.ts";
+import { useKeysAtBoth } from "./mixed_keys.ts";
 
 /** The routes, fields and flags that this release removes. The changelog explains each. */
 const breaks: readonly string[] = [
@@ -76,6 +77,10 @@ Deno.test({
       await step(
         "the present command line moves a folder through the old node",
         () => moveAtEarlierNode(currentCli({ ...user, url: pool.node(2).url }), user.folder),
+      );
+      await step(
+        "access keys work at both releases",
+        () => useKeysAtBoth(pool.node(0), pool.node(2)),
       );
       await step("a feature is refused while a member lacks it, also a stopped one", async () => {
         const refusal = new RegExp(`Upgrade and start n2 \\(${lastRelease.version}\\)$`);

@@ -35,10 +35,8 @@ export interface KeyGrant {
 /** What a key takes away from the rights of its user. */
 export interface KeyLimits {
   readonly access: Access;
-  /** undefined: all folders of its user. */
-  readonly folder?: string | undefined;
-  /** They replace `access` and `folder`. */
-  readonly grants?: readonly KeyGrant[] | undefined;
+  /** They replace `access`. Without them, it applies to all folders of its user. */
+  readonly grants?: readonly Grant[] | undefined;
   /** The deleted folders, in which its grants allow nothing. */
   readonly pausedFolders?: readonly { readonly folder: string }[] | undefined;
 }
@@ -82,7 +80,22 @@ export function checkedGrants(wishes: readonly KeyGrant[]): v.InferOutput<typeof
 /** The grant of a key as a caller has it. */
 export function asGrant({ prefix, actions }: KeyGrant): Grant {
   const access = actions.some(isChange) ? "write" : "read";
-  return { folder: prefix, access, actions, .../^[^/]*\*/.test(prefix) && { isPattern: true } };
+  return { folder: prefix, access, actions, ...isPatternPrefix(prefix) && { isPattern: true } };
+}
+
+/** The inverse of asGrant(), for a list. */
+export function keyGrantsOf(grants: readonly Grant[]): v.InferOutput<typeof keyGrantShape>[] {
+  return grants.map((grant) => ({ prefix: grant.folder, actions: [...actionsOf(grant)] }));
+}
+
+/** Whether the prefix of a stored grant is a pattern of bucket names. */
+export function isPatternPrefix(prefix: string): boolean {
+  return /^[^/]*\*/.test(prefix);
+}
+
+/** The grants for whole buckets, or for all if none are named. */
+export function bucketGrants(buckets: readonly string[] | undefined, access: Access): Grant[] {
+  return (buckets?.map((bucket) => `${bucket}/`) ?? [""]).map((folder) => ({ folder, access }));
 }
 
 /** The folder that a grant lies in, and with which it moves. A pattern has none, and gets "". */
@@ -105,23 +118,27 @@ export function allowsChanges(grants: readonly KeyGrant[]): boolean {
   return grants.some(({ actions }) => actions.some(isChange));
 }
 
-/** The limits of a user's key in one form, however they are stored or sent. */
+/** The limits of a user's key in a request or a response, as grants. */
 export function grantsOfUserKey(
-  { access, folder, grants }: Omit<KeyLimits, "folder" | "pausedFolders"> & {
+  { access, folder, grants }: {
+    readonly access: Access;
     readonly folder?: string | null | undefined;
+    readonly grants?: readonly KeyGrant[] | undefined;
   },
 ): Grant[] {
   return grants?.map(asGrant) ?? [{ folder: folder ?? "", access }];
 }
 
+/** The grants of a user's key. One without limits has a grant on everything. */
+export function grantsOfLimits({ access, grants }: KeyLimits): readonly Grant[] {
+  return grants ?? [{ folder: "", access }];
+}
+
 /** A user who comes with a key. The result never has a right that the user lacks. */
 export function limitedBy(caller: Caller, key: KeyLimits): Caller {
-  const { access, folder, grants: given } = key;
-  const mayWrite = caller.mayWrite && (given ? allowsChanges(given) : access === "write");
-  const stored = given?.map(asGrant) ??
-    (folder === undefined ? undefined : [{ folder, access: "write" } as const]);
-  if (stored === undefined) return mayWrite ? caller : { ...caller, mayWrite, isLimited: true };
-  const limits = activeGrants(stored, key);
+  const mayWrite = caller.mayWrite && grantsOfLimits(key).some(({ access }) => access === "write");
+  if (key.grants === undefined) return mayWrite ? caller : { ...caller, mayWrite, isLimited: true };
+  const limits = activeGrants(key.grants, key);
   const grants = caller.role === "admin"
     ? limits
     : caller.grants.flatMap((right) => limits.flatMap((limit) => overlapOf(right, limit)));

@@ -1,10 +1,7 @@
 // The forms of the ids and secrets of access keys.
 
-/**
- * The id of a made key: rights, expiry, salt and bucket
- * (server/engine/access/auth/derived_keys.ts).
- */
-export const madeIdForm =
+/** The ID of a derived key: rights, expiry, salt and bucket (formats/v0_11/derived_key.ts). */
+export const derivedIdForm =
   /^(rw?)-([0-9a-z]{1,9})-[0-9a-z]{8}(?:-([A-Za-z0-9][A-Za-z0-9._-]{2,254}))?$/;
 
 /** What isChosenId() allows, for messages. */
@@ -15,7 +12,7 @@ export const chosenSecretRule = "8 to 256 characters on one line";
 
 /** Whether an operator may give a key this id. */
 export function isChosenId(id: string): boolean {
-  return /^[\w.+@-]{3,128}$/.test(id) && !madeIdForm.test(id);
+  return /^[\w.+@-]{3,128}$/.test(id) && !derivedIdForm.test(id);
 }
 
 /** Whether an operator may give a key this secret. */

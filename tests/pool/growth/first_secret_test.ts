@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { makeAccessKey } from "../../../server/engine/access/auth/derived_keys.ts";
 import { linkPath } from "../../../server/engine/access/links/link_grant.ts";
 import {
   encodeChangeCursor,
@@ -32,6 +31,7 @@ import {
 } from "../revocation/credentials.ts";
 import { logged, secretOf, underData, untilWhole } from "./local_nodes.ts";
 import { pauseCarryOver, poolWithoutSecret } from "./old_pool.ts";
+import { issueDerivedKey } from "../../derived_keys.ts";
 
 async function furnish(pool: LocalPool): Promise<Record<string, Held>> {
   const { url } = pool.node(0);
@@ -97,7 +97,10 @@ async function listedAt({ url }: LocalNode): Promise<string[]> {
 async function makeUnrecorded({ url }: LocalNode): Promise<() => Promise<boolean[]>> {
   const admin = bearer(url, testToken);
   const { keys } = await must(admin, "POST /api/backup/keys");
-  const key = makeAccessKey({ mayWrite: false }, Buffer.from(keys.access[0], "base64"));
+  const key = await issueDerivedKey((line) => must(admin, line), {
+    rights: "read",
+    isRecorded: false,
+  });
   const { cid } = await must(admin, "PUT /api/files/anna/c.txt", "c");
   const link = linkPath(
     { subject: cid, id: Math.floor(Date.now() / 1_000 + 3_600).toString(36), name: "c.txt" },

@@ -7,6 +7,7 @@ import { until } from "../../e2e/until.ts";
 import { type Ask, asking } from "../../http/team.ts";
 import { sdkClient } from "../fetch_sdk.ts";
 import { stamped } from "../../http/html_forms.ts";
+import { issueDerivedKey } from "../../derived_keys.ts";
 
 export const secretFlag = "--secret=the-secret-of-the-first-day";
 export const anna = { name: "anna", password: "a long password" };
@@ -104,7 +105,10 @@ export const makers = {
     link(admin, { kind: "folder", names: ["anna/"], password: anna.password }, "a.txt"),
   "folder link": (admin) => link(admin, { kind: "folder", names: ["anna/"] }, "a.txt"),
   "following link": (admin) => link(admin, { names: ["anna/a.txt"], follow: true }),
-  "derived key": (admin) => accessKey(admin, {}),
+  async "derived key"(admin) {
+    const key = await issueDerivedKey((request, body) => must(admin, request, body));
+    return { id: key.id, value: key.secret, works: (url) => signs(url, key) };
+  },
   "stored key": (admin) => accessKey(admin, { grants: [{ prefix: "anna/", actions: ["read"] }] }),
   "member's key": (admin) => userKey(admin, "anna"),
   "admin's key": (admin) => userKey(admin, "boss"),

@@ -102,7 +102,7 @@ async function approveComputer(visitor: Visitor): Promise<Answer> {
   return answer.ok ? await visitor.json("POST", "/api/device-logins/poll", { deviceCode }) : answer;
 }
 
-/** Without a folder it is the admin's key. With `chosenId` the pool stores it. */
+/** Without a folder it is the admin's key. */
 export function makeAccessKey(
   model: Model,
   { folder, chosenId, ...admin }:
@@ -111,7 +111,9 @@ export function makeAccessKey(
     & Pick<Credential, "folder" | "chosenId">,
 ): Act {
   const id = `ACCESS_KEY${model.step}`;
-  const title = folder ? `${chosenId ?? "a derived"} key for ${folder}` : "the admin's access key";
+  const title = folder
+    ? `${chosenId ?? "a generated"} key for ${folder}`
+    : "the admin's access key";
   const bucket = folder?.slice(0, -1);
   const secret = chosenId && `the-secret-of-step-${model.step}`;
   return {

@@ -127,7 +127,7 @@ export interface Credential {
   /** It opens nothing outside of this folder. */
   folder?: string | undefined;
   readonly access: Access;
-  /** Of an access key: its id, if the admin chose one. Other access keys are derived. */
+  /** Of an access key: its id, if the admin chose one. */
   readonly chosenId?: string | undefined;
   /** It may also create files in its folder. Only the steps of append_steps.ts use that. */
   readonly appends?: boolean;

@@ -89,9 +89,9 @@ export function endAttachments(model: Model, folder: string): void {
   deleteKeysBelow(model.policies, folder);
 }
 
-/** The id of a derived access key has the name of its bucket. */
-function canMove({ kind, chosenId }: Credential, to: string): boolean {
-  return kind !== "access" || chosenId !== undefined && to === topOf(to) && isInBucket(to);
+/** An access key for a bucket can follow it only to another bucket. */
+function canMove({ kind }: Credential, to: string): boolean {
+  return kind !== "access" || to === topOf(to) && isInBucket(to);
 }
 
 function settingsFor(settings: Bucket, to: string): Bucket {

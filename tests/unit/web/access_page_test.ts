@@ -25,8 +25,8 @@ Deno.test("the page of access keys makes, lists and revokes them", async () => {
   assert.equal(made.status, 200, html);
   assert.equal(made.headers.get("cache-control"), "no-store", "the page has a secret");
   assert.match(html, /Endpoint.*value="https:/s, "behind a proxy that ends TLS");
-  const [, id = ""] = /export AWS_ACCESS_KEY_ID=(r-\w+-\w+-photos) /.exec(html) ?? [];
-  const [, secret = ""] = / AWS_SECRET_ACCESS_KEY=([\w-]{43}) /.exec(html) ?? [];
+  const [, id = ""] = /export AWS_ACCESS_KEY_ID=(KEY\w{14}) /.exec(html) ?? [];
+  const [, secret = ""] = / AWS_SECRET_ACCESS_KEY=([0-9a-f]{40}) /.exec(html) ?? [];
   assert.ok(id !== "" && secret !== "", html);
   const listed = await page();
   assert.ok(listed.includes(id) && listed.includes("1 access key.") && !listed.includes(secret));

@@ -13,7 +13,7 @@ import {
 import { newAccessKeyForm } from "../../../../web/pages/access/access.tsx";
 import { revokeAccessKeyForm, revokeUserKeyForm } from "../../../../web/pages/access/key_parts.tsx";
 import { newUserKeyForm } from "../../../../web/pages/access/user_keys.tsx";
-import { grantsOfKey, makeKey, revokeKey } from "../../../engine/access/auth/access_keys.ts";
+import { makeKey, revokeKey } from "../../../engine/access/auth/access_keys.ts";
 import { checkedLabel } from "../../../engine/access/auth/credentials.ts";
 import { accountNameOf } from "../../../engine/access/people/user_changes.ts";
 import { makeUserKey, revokeUserKey } from "../../../engine/access/people/user_keys.ts";
@@ -106,8 +106,10 @@ async function createAccessKey(
     expiresAt: days === 0 ? undefined : timeAfter(services.now(), days * dayMs),
   };
   const key = await makeKey(keyPortsOf(services), { wish, caller: services.caller });
-  const shown = { bucket: placeToShow(grantsOfKey(wish)), rights: accessRightsText(wish) };
-  return { result: { ...key, ...shown, endpoint: visitedOrigin(request, services.config) } };
+  const { id, secret } = key;
+  const shown = { bucket: placeToShow(key.grants), rights: accessRightsText(key) };
+  const endpoint = visitedOrigin(request, services.config);
+  return { result: { id, secret, ...shown, endpoint } };
 }
 
 /** Checks the field "Also allow" alone, so that its mistakes are shown there. */

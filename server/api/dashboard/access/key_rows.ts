@@ -1,13 +1,7 @@
 // Keys of all kinds as the pages show them: access keys, the key in this node's settings, and the
 // keys of users.
 
-import {
-  grantsOfKey,
-  keysMadeBy,
-  listKeys,
-  type MadeKey,
-} from "../../../engine/access/auth/access_keys.ts";
-import type { AccessRights } from "../../../engine/access/auth/derived_keys.ts";
+import { keysMadeBy, listKeys, type MadeKey } from "../../../engine/access/auth/access_keys.ts";
 import { callerOfKey } from "../../../engine/access/people/directory.ts";
 import { userKeyRow } from "../../../engine/access/people/user_keys.ts";
 import { madeByOf, pausedInOf } from "../../../../shared/api/people_answers.ts";
@@ -15,6 +9,7 @@ import { keyRightsText, pausedText } from "../../../../shared/words/key_words.ts
 import { type ShownKey, shownUserKey } from "../../../../web/pages/access/key_parts.tsx";
 import type { Services } from "../../app/services.ts";
 import { keyPortsOf } from "../../rest/people/access.ts";
+import type { KeyFacts } from "../../../../shared/formats/records/access_key.ts";
 
 /** A page of access keys. The first page has all other keys too. */
 export async function keyPage(
@@ -74,6 +69,6 @@ async function shownUserKeys({ accounts, now }: Services, creator?: string): Pro
 }
 
 /** The rights of an access key in words. */
-export function accessRightsText(rights: AccessRights): string {
-  return keyRightsText(grantsOfKey(rights)) + (rights.isAdmin ? "; admin" : "");
+export function accessRightsText({ grants, isAdmin }: KeyFacts): string {
+  return keyRightsText(grants) + (isAdmin ? "; admin" : "");
 }

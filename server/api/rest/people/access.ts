@@ -19,6 +19,7 @@ import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { withKeyAudit } from "../../../engine/access/people/access_key_audit.ts";
+import { storedRightsOf } from "../../../../shared/formats/records/access_key.ts";
 
 /** Selects the services that are needed to create, list and revoke access keys. */
 export function keyPortsOf(services: Services): KeyPorts {
@@ -33,12 +34,13 @@ export function routeAccess(app: App, services: Services): void {
   serve(app, accessKeyApi.listAccessKeys, async ({ query }) => {
     const { items, next, stale } = await listKeys(ports, pageIn(query));
     const shown = await Promise.all(items.map(async (key) => {
-      const { id, buckets, grants, isAdmin, label, expiresAt = null, madeAt } = key;
+      const { id, isAdmin, label, expiresAt = null, madeAt } = key;
+      const { buckets, grants } = storedRightsOf(key.grants);
       const named = grants?.map(({ prefix }) => prefix.split("/")[0] || "*") ?? buckets;
       return {
         id,
         bucket: named === undefined ? null : [...new Set(named)].join(","),
-        rights: (grants ? allowsChanges(grants) : key.mayWrite)
+        rights: key.grants.some(({ access }) => access === "write")
           ? "write" as const
           : "read" as const,
         ...(isAdmin && { admin: true }),
@@ -51,19 +53,21 @@ export function routeAccess(app: App, services: Services): void {
         ...madeByOf(key.maker),
       };
     }));
-    return jsonResponse({ items: shown, next: encodeCursor(next) }, {
-      headers: staleHeader({ stale }),
-    });
+    return jsonResponse(
+      { items: shown, next: encodeCursor(next) },
+      { headers: staleHeader({ stale }) },
+    );
   });
   serve(app, accessKeyApi.createAccessKey, async ({ body, request }) => {
     const wish = wishOf(body);
-    const { expiresAt: expires, ...key } = await makeKey(ports, {
+    const { id, secret, expiresAt: expires } = await makeKey(ports, {
       wish,
       caller: services.caller,
     });
-    return jsonResponse({ ...key, expires, endpoint: visitedOrigin(request, services.config) }, {
-      status: 201,
-    });
+    return jsonResponse(
+      { id, secret, expires, endpoint: visitedOrigin(request, services.config) },
+      { status: 201 },
+    );
   });
   serve(app, accessKeyApi.revokeAccessKey, ({ params }) => revokeKey(ports, params.id));
 }

@@ -1,31 +1,28 @@
-// Makes, finds, lists and revokes access keys. There are three kinds, looked up in this order:
+// Creates, finds, lists and revokes access keys. A key is a record with a list of grants and an
+// encrypted secret (stored_keys.ts). findKey() describes two other sources in the same way:
 //
-//   derived  works by its id alone (derived_keys.ts), unless a record says that it is revoked; its
-//            own record lists it, and says whether it is an admin's
-//   root     from this node's settings, with all rights
-//   stored   has a record with its secret (stored_keys.ts)
+//   derived  created by an earlier release. It works by its ID alone (derived_keys.ts), unless a
+//            record says that it is revoked
+//   root     from this node's settings, with all permissions
 //
 // A key that a user has made ends when they cease to be an admin, and with the key with which they
 // asked for it.
 
 import * as v from "valibot";
 import type { FormerKeys } from "../../cluster/membership/keyring.ts";
-import { checkedLabel, makerShape, randomKey } from "./credentials.ts";
-import { formerKeysOf, openingKeys } from "./former_keys.ts";
-import {
-  type PausedFolder,
-  pausedFoldersField,
-} from "../../../../shared/access/people/pause_records.ts";
+import { checkedLabel, randomKey } from "./credentials.ts";
+import { formerKeysOf, type KeysInUse, marksOf, openingKeys } from "./former_keys.ts";
 import {
   activeGrants,
   asGrant,
+  bucketGrants,
   checkedGrants,
   folderOfGrant,
+  type KeyGrant,
 } from "../../../../shared/access/people/key_grants.ts";
 import {
   type Caller,
   expiryWithin,
-  type Grant,
   type Maker,
   makerOf,
 } from "../../../../shared/access/people/rights.ts";
@@ -39,24 +36,19 @@ import {
 import { isBucketName } from "../../../../shared/names/bucket_name.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { OwnPage, OwnRecords } from "../../files/own/own_records.ts";
-import {
-  type AccessKey,
-  type AccessRights,
-  makeAccessKey,
-  rightsOf,
-  secretOf,
-} from "./derived_keys.ts";
-import { chosenKeys, hasMarkOf, markOf, openSecret, sealSecret } from "./stored_keys.ts";
+import { type AccessKey, secretOf } from "./derived_keys.ts";
+import { chosenKeys, hasMarkOf, openSecret, sealSecret } from "./stored_keys.ts";
 import { restoredSecrets } from "./restored_secrets.ts";
 import { type OwnRecord, type RecordIndex, sortedById } from "../../files/own/record_index.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
-
-/** All about a key but its secret. */
-export interface KeyFacts extends AccessRights {
-  readonly label?: string | undefined;
-  readonly maker?: Maker | undefined;
-  readonly pausedFolders?: readonly PausedFolder[] | undefined;
-}
+import type { KeyFacts } from "../../../../shared/formats/records/access_key.ts";
+import {
+  derivedKeyFormat,
+  type DerivedKeyRecord,
+  isDerivedId,
+  unrecordedKey,
+  upgradeDerivedKey,
+} from "../../../../shared/formats/v0_11/derived_key.ts";
 
 /** A key in a list. Times in ms since the epoch. */
 export interface MadeKey extends KeyFacts {
@@ -72,27 +64,23 @@ export interface LiveKey {
   readonly isOutdated?: boolean | undefined;
 }
 
-/** A wish for a key. Without `chosen`, its id and secret are new. */
-export interface KeyWish extends Omit<KeyFacts, "maker" | "pausedFolders"> {
+/** A request for a key. Without `chosen`, its ID and secret are generated. */
+export interface KeyWish extends Pick<KeyFacts, "isAdmin" | "expiresAt" | "label"> {
+  /** undefined: all buckets. */
+  readonly buckets: readonly string[] | undefined;
+  readonly mayWrite: boolean;
+  /** They replace `buckets` and `mayWrite`. */
+  readonly grants?: readonly KeyGrant[] | undefined;
   readonly chosen?: AccessKey | undefined;
 }
-
-const madeKeyShape = v.object({
-  isAdmin: v.optional(v.boolean()),
-  label: v.optional(v.string()),
-  maker: v.optional(makerShape),
-  /** The fingerprint of the pool key from which its secret was derived. Absent before 0.9.0. */
-  keyMark: v.optional(v.string()),
-  pausedFolders: pausedFoldersField,
-});
 
 /** The records of derived keys, by key ID. */
 export const madeKeys = {
   folder: ownFolders.access,
-  shape: madeKeyShape,
+  shape: derivedKeyFormat,
   isUrgent: true,
-  keysOf: ({ maker, pausedFolders }: v.InferOutput<typeof madeKeyShape>, id: string): string[] =>
-    searchKeysOf({ ...rightsOf(id), maker, pausedFolders }),
+  keysOf: (record: DerivedKeyRecord, id: string): string[] =>
+    searchKeysOf(upgradeDerivedKey(id, record)),
 };
 const indexedChosenKeys = { ...chosenKeys, keysOf: searchKeysOf };
 /** A record here revokes the derived key with its ID, whatever its value is. */
@@ -102,12 +90,7 @@ export const revokedKeys = {
   isUrgent: true,
   safeValue: () => ({}),
 };
-const allRights: AccessRights = {
-  buckets: undefined,
-  mayWrite: true,
-  isAdmin: true,
-  expiresAt: undefined,
-};
+const rootFacts: KeyFacts = { grants: bucketGrants(undefined, "write"), isAdmin: true };
 
 export interface KeyPorts {
   readonly own: OwnRecords;
@@ -128,37 +111,26 @@ export interface KeyPorts {
 
 /**
  * Makes a key. A chosen one takes the place of one with that id.
- * @throws {SkyringError} bad_setting; conflict beside a node that knows no grants; as Pool.push()
+ * @throws {SkyringError} bad_setting; conflict; as Pool.push()
  */
 export async function makeKey(
   ports: KeyPorts,
-  { wish: { chosen, ...wish }, caller }: { readonly wish: KeyWish; readonly caller: Caller },
-): Promise<AccessKey & { readonly expiresAt: number | undefined }> {
-  checkRights(wish, ports.now());
-  const { buckets = [], isAdmin = false, grants } = wish;
+  { wish, caller }: { readonly wish: KeyWish; readonly caller: Caller },
+): Promise<AccessKey & KeyFacts> {
+  checkWish(wish, ports.now());
+  const { buckets, mayWrite, grants, isAdmin, label, chosen: key = randomAccessKey() } = wish;
   const facts: KeyFacts = {
-    ...wish,
-    // Grants replace these two fields, which must then allow nothing.
-    ...grants && { buckets: [], mayWrite: false },
-    label: wish.label === undefined ? undefined : checkedLabel(wish.label),
+    grants: grants
+      ? checkedGrants(grants).map(asGrant)
+      : bucketGrants(buckets, mayWrite ? "write" : "read"),
+    isAdmin,
+    label: label === undefined ? undefined : checkedLabel(label),
     expiresAt: expiryWithin(caller, wish.expiresAt),
     maker: makerOf(caller, ports.now()),
   };
-  const isDerived = chosen === undefined && grants === undefined && buckets.length <= 1;
-  const [poolKey = new Uint8Array(0)] = ports.poolKeys();
-  const key = chosen ?? (isDerived ? makeAccessKey(facts, poolKey) : randomAccessKey());
-  const value = {
-    ...isAdmin && { isAdmin },
-    label: facts.label,
-    maker: facts.maker,
-    keyMark: markOf(poolKey),
-  };
-  const store = () =>
-    isDerived
-      ? ports.own.change(madeKeys, { id: key.id, edit: () => value })
-      : storeKey(ports, { key, facts });
+  const store = () => storeKey(ports, { key, facts });
   await (ports.audited?.({ verb: "create", id: key.id }, store) ?? store());
-  return { ...key, expiresAt: facts.expiresAt };
+  return { ...key, ...facts };
 }
 
 /** S3 looks for an id with `SKY` among the keys of users, so this one begins otherwise. */
@@ -177,21 +149,11 @@ async function storeKey(
     throw new SkyringError("bad_setting", `Cannot use secret: expected ${chosenSecretRule}`);
   }
   if (id === ports.rootKey?.id) throw inSettings("store", id);
-  const { buckets, mayWrite, isAdmin = false, expiresAt, grants, label, maker } = facts;
-  const value = {
-    buckets: buckets && [...buckets],
-    mayWrite,
-    grants: grants && checkedGrants(grants),
-    isAdmin,
-    label,
-    maker,
-    expiresAt,
-    sealed: sealSecret({ id, secret }, ports.poolKeys()),
-  };
+  const value = { ...facts, sealed: sealSecret({ id, secret }, ports.poolKeys()) };
   await ports.own.change(chosenKeys, { id, edit: () => value });
 }
 
-function checkRights({ buckets, expiresAt, grants }: AccessRights, now: number): void {
+function checkWish({ buckets, expiresAt, grants }: KeyWish, now: number): void {
   if (expiresAt !== undefined && expiresAt <= now) {
     throw new SkyringError("bad_setting", "Cannot use expires: expected a time in the future");
   }
@@ -296,7 +258,7 @@ async function workingKeys(
 export async function liveKey(ports: KeyPorts, id: string): Promise<LiveKey | undefined> {
   const key = await workingKey(ports, id);
   if (key === undefined || key.isSuspended || key.secrets.length === 0) return undefined;
-  const grants = activeGrants(grantsOfKey(key.facts), key.facts);
+  const grants = activeGrants(key.facts.grants, key.facts);
   const caller: Caller = {
     kind: "access-key",
     keyId: id,
@@ -309,16 +271,9 @@ export async function liveKey(ports: KeyPorts, id: string): Promise<LiveKey | un
   return { caller, secrets: key.secrets, isOutdated: key.isOutdated };
 }
 
-/** The rights of a key in one form, however they are stored. */
-export function grantsOfKey({ buckets, mayWrite, grants }: Partial<AccessRights>): Grant[] {
-  const folders = buckets?.map((bucket) => `${bucket}/`) ?? [""];
-  return grants?.map(asGrant) ??
-    folders.map((folder) => ({ folder, access: mayWrite ? "write" : "read" }));
-}
-
-function searchKeysOf({ maker, pausedFolders = [], ...rights }: Partial<KeyFacts>): string[] {
+function searchKeysOf({ grants, maker, pausedFolders = [] }: KeyFacts): string[] {
   return [
-    ...grantsOfKey(rights).map((grant) => `folder/${folderOfGrant(grant)}`),
+    ...grants.map((grant) => `folder/${folderOfGrant(grant)}`),
     ...pausedFolders.map(({ folder }) => `paused/${folder}`),
     ...maker === undefined ? [] : [`maker/${maker.name}`],
   ];
@@ -349,32 +304,32 @@ async function findKey(
   { own, poolKeys, formerKeys, rootKey }: KeyPorts,
   id: string,
 ): Promise<FoundKey | undefined> {
-  const rights = rightsOf(id);
-  if (rights === undefined && id === rootKey?.id) {
-    return { facts: allRights, secrets: [rootKey.secret] };
-  }
+  const isDerived = isDerivedId(id);
+  if (!isDerived && id === rootKey?.id) return { facts: rootFacts, secrets: [rootKey.secret] };
   // Read before the records, which a carry-over may change meanwhile.
   const keys = { current: poolKeys(), former: formerKeys() };
-  if (rights !== undefined) {
-    if (await own.peek(revokedKeys, id, { tolerate: true }) !== undefined) return undefined;
-    const record = await own.peek(madeKeys, id);
-    const { keyMark, ...noted } = record?.value ?? {};
-    const facts = { ...noted, ...rights, isAdmin: rights.mayWrite && noted.isAdmin === true };
-    const secrets = keys.current.map((key) => secretOf(id, key));
-    const restored = await restoredSecrets({ own, poolKeys: () => openingKeys(keys) }, id);
-    const former = record &&
-      formerKeysOf({ ...record, marks: keyMark ? [keyMark] : [] }, keys.former);
-    const earlier = restored.length === 0 && former ? [secretOf(id, former.access)] : restored;
-    const isOutdated = keyMark !== undefined && earlier.length === 0 &&
-      !hasMarkOf([keyMark], keys.current);
-    return { facts, secrets: [...secrets, ...earlier], isOutdated };
-  }
+  if (isDerived) return await findDerivedKey(own, { id, keys });
   const stored = isChosenId(id) ? (await own.peek(chosenKeys, id))?.value : undefined;
   if (stored === undefined) return undefined;
   const secret = openSecret({ id, ...stored }, openingKeys(keys));
-  const { sealed: _sealed, buckets, expiresAt, ...facts } = stored;
-  const secrets = secret === undefined ? [] : [secret];
-  return { facts: { ...facts, buckets, expiresAt }, secrets, isOutdated: secret === undefined };
+  const { sealed: _sealed, ...facts } = stored;
+  return { facts, secrets: secret === undefined ? [] : [secret], isOutdated: secret === undefined };
+}
+
+async function findDerivedKey(
+  own: OwnRecords,
+  { id, keys }: { readonly id: string; readonly keys: KeysInUse },
+): Promise<FoundKey | undefined> {
+  if (await own.peek(revokedKeys, id, { tolerate: true }) !== undefined) return undefined;
+  const record = await own.peek(madeKeys, id);
+  const marks = marksOf(record?.value ?? unrecordedKey);
+  const secrets = keys.current.map((key) => secretOf(id, key));
+  const restored = await restoredSecrets({ own, poolKeys: () => openingKeys(keys) }, id);
+  const former = record && formerKeysOf({ ...record, marks }, keys.former);
+  const earlier = restored.length === 0 && former ? [secretOf(id, former.access)] : restored;
+  const isOutdated = marks.length > 0 && earlier.length === 0 && !hasMarkOf(marks, keys.current);
+  const facts = upgradeDerivedKey(id, record?.value);
+  return { facts, secrets: [...secrets, ...earlier], isOutdated };
 }
 
 /** Ends a key at once, on every node. @throws {SkyringError} not_found, and as Pool.push() */
@@ -388,7 +343,7 @@ export async function revokeUnaudited(
   { own, rootKey }: Pick<KeyPorts, "own" | "rootKey">,
   id: string,
 ): Promise<void> {
-  if (rightsOf(id) !== undefined) {
+  if (isDerivedId(id)) {
     await own.change(revokedKeys, { id, edit: () => ({}) });
     return await own.remove(madeKeys, id);
   }

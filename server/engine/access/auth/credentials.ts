@@ -7,7 +7,6 @@
 
 import { createHash } from "node:crypto";
 import { isSame, sign } from "./signing.ts";
-import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { AccessKey } from "./derived_keys.ts";
 import { randomBytes, randomText } from "../../../platform/work/random.ts";
@@ -17,14 +16,6 @@ export interface SessionOwner {
   readonly name: string;
   readonly stored: { readonly id: string; readonly sessionKey: string };
 }
-
-/** How records keep who has made a key, link, invitation or ticket. */
-export const makerShape = v.object({
-  id: v.string(),
-  name: v.string(),
-  key: v.optional(v.string()),
-  adminAt: v.optional(v.number()),
-});
 
 /** A session lasts this long after its login. */
 export const sessionMs = 7 * 24 * 3_600_000;

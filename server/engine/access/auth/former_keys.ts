@@ -14,6 +14,11 @@ export interface KeysInUse {
   readonly former: FormerKeys | undefined;
 }
 
+/** The fingerprint in a link's or derived key's record, as a list. It is empty if unknown. */
+export function marksOf({ keyMark }: { readonly keyMark: string | null }): string[] {
+  return keyMark === null ? [] : [keyMark];
+}
+
 /** The former keys on which a recorded credential depends, if any. */
 export function formerKeysOf(
   { marks, madeAt }: { readonly marks: readonly string[]; readonly madeAt: number },

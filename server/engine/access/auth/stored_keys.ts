@@ -1,35 +1,19 @@
-// Access keys that lie in a record: those with grants, and those whose id and secret the operator
-// chose, so that programs keep theirs. The secret is encrypted with the pool's key.
+// The records of access keys. Their secrets are encrypted with the pool's key, as are those of
+// users' keys and of single sign-on.
 
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
 import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
 import { managedNonce } from "@noble/ciphers/utils.js";
-import * as v from "valibot";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
-import { makerShape } from "./credentials.ts";
-import { keyGrantShape } from "../../../../shared/access/people/key_grants.ts";
-import { pausedFoldersField } from "../../../../shared/access/people/pause_records.ts";
 import { type AccessKey, rememberedSecret } from "./derived_keys.ts";
-
-const shape = v.object({
-  buckets: v.optional(v.array(v.string())),
-  mayWrite: v.boolean(),
-  grants: v.optional(v.array(keyGrantShape)),
-  pausedFolders: pausedFoldersField,
-  isAdmin: v.boolean(),
-  label: v.optional(v.string()),
-  maker: v.optional(makerShape),
-  expiresAt: v.optional(v.number()),
-  /** One for each of the pool's keys: during a change of the group's secret, nodes differ. */
-  sealed: v.array(v.string()),
-});
+import { accessKeyFormat } from "../../../../shared/formats/records/access_key.ts";
 
 /** The kind of these records. The id of one is that of its key. */
 export const chosenKeys = {
   folder: `${ownFolders.secret}keys/`,
-  shape,
+  shape: accessKeyFormat,
   isUrgent: true,
   endsForGood: true,
 } as const;

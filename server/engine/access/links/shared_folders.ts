@@ -4,7 +4,7 @@
 import {
   activeGrants,
   folderOfGrant,
-  grantsOfUserKey,
+  grantsOfLimits,
 } from "../../../../shared/access/people/key_grants.ts";
 import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { foldersOf, topFolderOf } from "../../../../shared/base/paths.ts";
@@ -64,7 +64,7 @@ function expiriesIn(directory: Directory): ReadonlyMap<string, number> {
   if (known !== undefined) return known;
   const expiries = new Map<string, number>();
   for (const { key } of directory.keys.values()) {
-    for (const folder of activeGrants(grantsOfUserKey(key), key).map(folderOfGrant)) {
+    for (const folder of activeGrants(grantsOfLimits(key), key).map(folderOfGrant)) {
       expiries.set(folder, Math.max(expiries.get(folder) ?? 0, key.expiresAt ?? Infinity));
     }
   }

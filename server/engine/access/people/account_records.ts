@@ -11,20 +11,22 @@ import {
   sharingFolder,
   ssoFolder,
 } from "../../../../shared/names/own_names.ts";
-import { makerShape, randomId } from "../auth/credentials.ts";
-import { keyGrantShape } from "../../../../shared/access/people/key_grants.ts";
+import { randomId } from "../auth/credentials.ts";
 import { accessLevels, roles } from "../../../../shared/access/people/rights.ts";
 import {
   idleMinutesRange,
   loginPolicyShape,
 } from "../../../../shared/access/people/login_policy.ts";
-import { pausedFoldersField, pauseShape } from "../../../../shared/access/people/pause_records.ts";
+import { pauseShape } from "../../../../shared/access/people/pause_records.ts";
 import {
   readablePart,
   storedField,
   type UnreadableRecord,
 } from "../../../../shared/names/unreadable_record.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
+import { makerShape } from "../../../../shared/access/people/maker_shape.ts";
+import { type UserKey, userKeyFormat } from "../../../../shared/formats/records/user_key.ts";
+import type { RecordFormat } from "../../../../shared/names/record_format.ts";
 
 const access = v.picklist(accessLevels);
 const grants = v.array(v.looseObject({
@@ -39,29 +41,6 @@ const grants = v.array(v.looseObject({
   /** Set while the permission grants nothing, because its folder was deleted. */
   pause: v.optional(pauseShape),
 }));
-
-const key = v.looseObject({
-  id: v.string(),
-  label: v.string(),
-  access,
-  folder: v.optional(v.string()),
-  grants: v.optional(v.array(keyGrantShape)),
-  /** Whether `grants` replace `folder` only until an unfinished rename leaves one name again. */
-  hadFolder: v.optional(v.boolean()),
-  pausedFolders: pausedFoldersField,
-  /** None if the admin token made it, or its user in the dashboard. */
-  maker: v.optional(makerShape),
-  expiresAt: v.optional(v.number()),
-  madeAt: v.number(),
-  /** SHA-256 of the secret, for requests that send it. Empty once a paused key is discarded. */
-  hash: v.string(),
-  /** The secret itself, for signatures of S3 (stored_keys.ts). */
-  sealed: v.array(v.string()),
-  /** If true, `sealed` has only a verifier (s3_verifier.ts), so no disk can reveal the secret. */
-  isHashed: v.optional(v.boolean()),
-  /** Set by a revocation, because the revoked machine can decrypt `sealed`. */
-  isPaused: v.optional(v.boolean()),
-});
 
 const user = v.looseObject({
   id: v.string(),
@@ -115,7 +94,7 @@ const user = v.looseObject({
   grants,
   /** Their ids. */
   groups: v.array(v.string()),
-  keys: v.array(key),
+  keys: v.array(userKeyFormat.schema),
   /**
    * The IDs and labels of the user's most recently revoked keys. A ransomware recovery uses the
    * label to show which computer made a change, even after its key was revoked.
@@ -150,14 +129,26 @@ const sso = v.looseObject({
 });
 
 export type StoredSso = v.InferOutput<typeof sso>;
-export type StoredKey = v.InferOutput<typeof key>;
-export type StoredUser = v.InferOutput<typeof user>;
+export type StoredKey = UserKey;
+/** A user as the record has them, before their keys are upgraded. */
+type UserFields = v.InferOutput<v.ObjectSchema<typeof user.entries, undefined>>;
+export type StoredUser = Omit<UserFields, "keys"> & { keys: StoredKey[] };
 export type StoredGroup = v.InferOutput<typeof group>;
+
+const userFormat: RecordFormat<{ user: StoredUser | null }, { user: UserFields | null }> = {
+  schema: v.object({ user: v.nullable(user) }),
+  upgrade: ({ user }) => ({
+    user: user && { ...user, keys: user.keys.map(userKeyFormat.upgrade) },
+  }),
+  toStored: ({ user }) => ({
+    user: user && { ...user, keys: user.keys.map(userKeyFormat.toStored) },
+  }),
+};
 
 /** The id of such a record is the name of its user. */
 export const userRecords = {
   folder: `${accountFolder}users/`,
-  shape: v.object({ user: v.nullable(user) }),
+  shape: userFormat,
   isUrgent: true,
   safeValue: (record: UnreadableRecord) => ({ user: safeUser(record) }),
   mayUseReserve: (before: { user: StoredUser | null }, after: { user: StoredUser | null }) =>
@@ -282,12 +273,12 @@ function filledBytes(
 ): number {
   const { grants = [], keys = [] } = holder ?? {};
   const folders = grants.flatMap(({ folder, isInherited }) => isInherited ? [] : folder);
-  const limits = keys.map((one) => [one.id, one.label, one.folder, one.grants]);
+  const limits = keys.map((one) => [one.id, one.label, one.grants]);
   return utf8Of(JSON.stringify([folders, limits])).length;
 }
 
 /** Drops unreadable keys and permissions. Damage to how the user logs in suspends the account. */
-function safeUser({ id: name, stored, madeAt, modifiedAt }: UnreadableRecord): StoredUser {
+function safeUser({ id: name, stored, madeAt, modifiedAt }: UnreadableRecord): UserFields {
   const { kept, isLost } = readablePart(user, storedField(stored, "user"));
   const isLoginLost = loginFields.some(isLost);
   return {

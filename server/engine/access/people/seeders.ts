@@ -2,7 +2,6 @@
 // every block. So a record names the user, and nodes drop the tab once that user may not seed.
 
 import * as v from "valibot";
-import { makerShape } from "../auth/credentials.ts";
 import { Accounts } from "./accounts.ts";
 import type { PeoplePorts } from "./user_changes.ts";
 import { makerOf } from "../../../../shared/access/people/rights.ts";
@@ -12,6 +11,7 @@ import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { KnownTokens } from "./tab_logins.ts";
 import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
 import type { UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
+import { makerShape } from "../../../../shared/access/people/maker_shape.ts";
 
 const unknownMaker: v.InferOutput<typeof makerShape> = { id: "", name: "" };
 

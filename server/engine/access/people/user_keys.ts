@@ -13,7 +13,7 @@ import { type Directory, hasItsMaker } from "./directory.ts";
 import {
   allowsChanges,
   checkedGrants,
-  grantsOfUserKey,
+  grantsOfLimits,
 } from "../../../../shared/access/people/key_grants.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { folderOfRight } from "../../../../shared/access/people/account_forms.ts";
@@ -31,6 +31,7 @@ import {
   keyUseRecords,
   type StoredKey,
   type StoredUser,
+  userRecords,
   withKeysRevoked,
 } from "./account_records.ts";
 import { Accounts } from "./accounts.ts";
@@ -46,6 +47,7 @@ import {
 } from "./user_changes.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
+import { userKeyFormat } from "../../../../shared/formats/records/user_key.ts";
 
 /** All keys of a user must fit into one record. */
 const keysMax = 50;
@@ -76,21 +78,22 @@ export async function makeUserKey(
   assertSelfOrAdmin(caller, name);
   const { id, secret } = randomKey();
   const isOwnLogin = caller.name === name && caller.keyId === undefined;
-  const key: StoredKey = {
+  const [label, limits] = [checkedLabel(wish.label), limitsOf(wish)];
+  const key = userKeyFormat.upgrade({
     id,
-    label: checkedLabel(wish.label),
-    ...limitsOf(wish),
+    label,
+    ...limits,
     maker: isOwnLogin ? undefined : makerOf(caller, caller.name === name ? undefined : now()),
     expiresAt: expiryWithin(caller, wish.expires ?? undefined),
     madeAt: now(),
     ...storedSecretOf(ports, { id, secret, isHashed: isForDevice }),
-  };
+  });
   if ((key.expiresAt ?? Infinity) <= now()) {
     throw new SkyringError("bad_setting", "Cannot use expires: expected a time in the future");
   }
   const directory = await accounts.directory();
   const owner = directory.users.get(name)?.caller;
-  const grants = grantsOfUserKey(key);
+  const grants = grantsOfLimits(key);
   const foreign = grants.find(({ folder, isPattern }) =>
     owner && !isPattern && !sees(owner, folder)
   );
@@ -98,9 +101,9 @@ export async function makeUserKey(
     const text = `Cannot create this key: ${name} cannot read ${foreign.folder}`;
     throw new SkyringError("forbidden", text);
   }
-  const rights = key.grants
+  const rights = limits.grants
     ? keyRightsText(grants)
-    : `${key.access} on ${key.folder ?? "all own folders"}`;
+    : `${key.access} on ${limits.folder ?? "all own folders"}`;
   const detail = `${id} "${key.label}", ${rights}`;
   const edit = (user: StoredUser): StoredUser => {
     const keys = keptKeys(user, directory, ports).filter((other) => other.id !== id);
@@ -124,7 +127,8 @@ function withKeyAdded(
   const working = user.keys.filter(({ expiresAt = Infinity }) => expiresAt > now);
   for (const others of [user.keys, working]) {
     const next = { ...user, keys: [...others, key] };
-    const fits = utf8Of(JSON.stringify(next)).length <= recordBytesMax;
+    const fits = utf8Of(JSON.stringify(userRecords.shape.toStored({ user: next }).user)).length <=
+      recordBytesMax;
     if (fits && others.length < keysMax) return next;
   }
   if (working.length >= keysMax) {
@@ -138,7 +142,7 @@ function withKeyAdded(
 
 function limitsOf(
   { access = "write", folder, grants }: NewKey,
-): Pick<StoredKey, "access" | "folder" | "grants"> {
+): Pick<ReturnType<typeof userKeyFormat.toStored>, "access" | "folder" | "grants"> {
   if (grants === undefined) return { access, folder: folderOfRight(folder ?? "") || undefined };
   if (!folder && (access === "write" || !allowsChanges(grants))) {
     return { access: allowsChanges(grants) ? "write" : "read", grants: checkedGrants(grants) };
@@ -192,10 +196,11 @@ export function storedSecretOf(
 
 /** A key without its secret. */
 export async function userKeyRow(key: StoredKey, accounts: Accounts): Promise<KeyRow> {
-  const { id, label, access, folder = null, expiresAt: expires = null, madeAt } = key;
+  const { id, label, access, expiresAt: expires = null, madeAt } = key;
+  const { folder = null, grants } = userKeyFormat.toStored(key);
   const usedAt = await accounts.usedAt(id) ?? null;
   const more = {
-    ...key.grants && { grants: key.grants },
+    ...grants && { grants },
     ...pausedInOf(key),
     ...madeByOf(key.maker),
     ...key.isPaused && { state: key.hash === "" ? "disabled" : "paused" } as const,

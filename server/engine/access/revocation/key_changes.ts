@@ -140,7 +140,10 @@ export async function checklistOf(own: OwnRecords): Promise<ChecklistItem[]> {
 }
 
 /** Pauses a user's key that only a retired pool key decrypts. A hashed one only loses S3 access. */
-export function pausedIfExposed(key: StoredKey, poolKeys: readonly Uint8Array[]): StoredKey {
+export function pausedIfExposed<Key extends Pick<StoredKey, "sealed" | "isHashed">>(
+  key: Key,
+  poolKeys: readonly Uint8Array[],
+): Key {
   if (key.sealed.length === 0 || hasMarkOf(marksIn(key.sealed), poolKeys)) return key;
   return key.isHashed ? { ...key, sealed: [] } : { ...key, isPaused: true };
 }

@@ -8,7 +8,7 @@ import type { CredentialKeys } from "../../../platform/net/admission/group_keys.
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import type { OwnRecord } from "../../files/own/record_index.ts";
 import { madeKeys, revokeUnaudited } from "../auth/access_keys.ts";
-import { rightsOf, secretOf } from "../auth/derived_keys.ts";
+import { secretOf } from "../auth/derived_keys.ts";
 import { restoredSecretRecords } from "../auth/restored_secrets.ts";
 import { chosenKeys, markOf, marksIn, openSecret, sealSecret } from "../auth/stored_keys.ts";
 import { expiryOf, type LinkRecord, linkRecords } from "../links/link_records.ts";
@@ -21,6 +21,8 @@ import {
 } from "../people/account_records.ts";
 import { editUser } from "../people/user_changes.ts";
 import { finishLinkRevocation } from "../links/link_list.ts";
+import { upgradeDerivedKey } from "../../../../shared/formats/v0_11/derived_key.ts";
+import { marksOf } from "../auth/former_keys.ts";
 
 export interface CredentialPorts {
   readonly own: OwnRecords;
@@ -75,8 +77,8 @@ export function listKeyedCredentials(ports: CredentialPorts): KeyedCredential[] 
 }
 
 /** Whether a key has an admin's permissions, and so could fetch a new pool secret. */
-export function isAdminKey({ role }: StoredUser, { folder, grants }: StoredKey): boolean {
-  return role === "admin" && folder === undefined && grants === undefined;
+export function isAdminKey({ role }: StoredUser, { grants }: StoredKey): boolean {
+  return role === "admin" && grants === undefined;
 }
 
 /** Seals a secret with the current keys, if one of `former` opens it. */
@@ -124,13 +126,13 @@ function linkOf(ports: CredentialPorts, { id, value }: OwnRecord<LinkRecord>): K
 function* derivedKeys(ports: CredentialPorts): Generator<KeyedCredential> {
   const { own, now } = ports;
   for (const { id, madeAt, value } of own.localIndex(madeKeys).all()) {
-    if ((rightsOf(id)?.expiresAt ?? Infinity) <= now()) continue;
-    const { label = id, maker, keyMark } = value;
+    if ((upgradeDerivedKey(id).expiresAt ?? Infinity) <= now()) continue;
+    const { label = id, maker } = value;
     yield {
       row: { id, kind: "access-key", label, owner: maker?.name ?? null, mayKeep: true },
       ownerId: undefined,
       madeAt,
-      marks: keyMark === undefined ? [] : [keyMark],
+      marks: marksOf(value),
       async setMark(keyMark) {
         await own.changeIfThere(madeKeys, { id, edit: (key) => ({ ...key, keyMark }) });
       },

@@ -31,6 +31,7 @@ import {
 } from "../../../../shared/names/unreadable_record.ts";
 import { UnreadableWatch } from "./unreadable_watch.ts";
 import { allPages } from "../../../../shared/base/paging.ts";
+import { formatOf } from "../../../../shared/names/record_format.ts";
 
 /** Every catalog has every value. */
 const valueBytesMax = 64 * 1024;
@@ -251,7 +252,7 @@ export class OwnRecords {
     const name = allowed(checkOldName(kind.folder + id));
     await this.prepareFor(name);
     for (; isLikelyNew || !await this.changeIfThere(kind, { id, edit }); isLikelyNew = false) {
-      const headers = headersOf(kind, { value: edit(undefined) });
+      const headers = headersOf(kind, { value: storedForm(kind, edit(undefined)) });
       const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
       try {
         await this.files.push(nothing(), {
@@ -285,10 +286,10 @@ export class OwnRecords {
     let refusal: unknown;
     const editHeaders: HeaderEdit = (headers) => {
       try {
-        const { stored, value } = valueIn(kind, { name, headers });
-        const unknown = Object.entries(stored).filter(([field]) => !(field in value));
+        const { stored, known, value } = valueIn(kind, { name, headers });
+        const unknown = Object.entries(stored).filter(([field]) => !(field in known));
         const edited = edit(value);
-        const next = { ...Object.fromEntries(unknown), ...edited };
+        const next = { ...Object.fromEntries(unknown), ...storedForm(kind, edited) };
         const hasReserve = kind.mayUseReserve?.(value, edited) || bytesOf(next) <= bytesOf(stored);
         return headersOf(kind, { value: next, hasReserve });
       } catch (error) {
@@ -351,7 +352,7 @@ export class OwnRecords {
   }
 
   /**
-   * Replaces the value of an unreadable record, or deletes the record if `value` is undefined.
+   * Replaces an unreadable record with `value`, given in the stored form, or deletes the record.
    * @throws {SkyringError} conflict if it has changed since it was found unreadable
    */
   async reset(
@@ -419,10 +420,14 @@ function assertTolerated(record: UnreadableRecord, { tolerate = false }: Toleran
 function valueIn<Value extends Fields>(
   { shape }: OwnKind<Value>,
   { name, headers }: Pick<KnownFile, "name" | "headers">,
-): { readonly stored: Fields; readonly value: Value } {
-  const { stored, value } = parseRecord(shape, headers?.[valueHeader]);
+): { readonly stored: Fields; readonly known: Fields; readonly value: Value } {
+  const { stored, known, value } = parseRecord(shape, headers?.[valueHeader]);
   if (value === undefined) throw unreadableError(name);
-  return { stored: stored as Fields, value };
+  return { stored: stored as Fields, known: known as Fields, value };
+}
+
+function storedForm<Value extends Fields>({ shape }: OwnKind<Value>, value: Value): Fields {
+  return formatOf(shape).toStored(value) as Fields;
 }
 
 /** Checks the serialized value, because JSON changes some values: NaN and Infinity become null. */
@@ -431,7 +436,7 @@ function headersOf(
   { value, hasReserve = false }: { readonly value: Fields; readonly hasReserve?: boolean },
 ): Record<string, string> {
   const json = JSON.stringify(value);
-  assertStorable(shape, JSON.parse(json));
+  assertStorable(formatOf(shape).schema, JSON.parse(json));
   const limit = valueBytesMax + (hasReserve ? reserveBytes : 0);
   if (utf8Of(json).length <= limit) return json === "{}" ? {} : { [valueHeader]: json };
   const advice = adviceIfFull === undefined ? "" : `. ${adviceIfFull}`;

@@ -12,6 +12,7 @@ import { knownOf } from "../file_info.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { parseRecord, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 import { type KnownFile } from "../pool.ts";
+import { formatOf, type RecordShape } from "../../../../shared/names/record_format.ts";
 
 export interface OwnRecord<Value> {
   readonly id: string;
@@ -25,15 +26,15 @@ export interface OwnRecord<Value> {
 /** Where the records of a kind are stored, and how to find them. */
 export interface IndexedKind<Value> {
   readonly folder: string;
-  readonly shape: v.GenericSchema<unknown, Value>;
+  readonly shape: RecordShape<Value>;
   /** The search keys of a record, such as the folders that it applies to. */
   keysOf?(value: Value, id: string): readonly string[];
   /**
-   * The value that lists use for an unreadable record, and that a reset stores. It keeps what is
-   * readable, and must allow and delete no more than the lost fields could have. Without one,
-   * lists omit the record, and a reset deletes it.
+   * What lists use for an unreadable record, and what a reset stores, in the stored form. It keeps
+   * what is readable, and must allow and delete no more than the lost fields could have. Without
+   * one, lists omit the record, and a reset deletes it.
    */
-  safeValue?(record: UnreadableRecord): Value | undefined;
+  safeValue?(record: UnreadableRecord): Readonly<Record<string, unknown>> | undefined;
 }
 
 /** A stored record. If it is unreadable, `record` has its safe value or is undefined. */
@@ -190,9 +191,9 @@ export function sortedById<Value>(records: Iterable<OwnRecord<Value>>): OwnRecor
 export function readRecord<Value>(kind: IndexedKind<Value>, file: KnownFile): ReadRecord<Value> {
   const { name, modifiedAt, headers } = file;
   const [id, madeAt] = [name.slice(kind.folder.length), dateOf(file)];
-  const { value, ...damage } = parseRecord(kind.shape, headers?.[valueHeader]);
+  const { value, fields, stored } = parseRecord(kind.shape, headers?.[valueHeader]);
   if (value !== undefined) return { record: { id, value, madeAt } };
-  return safeRecord(kind, { name, id, madeAt, modifiedAt, ...damage });
+  return safeRecord(kind, { name, id, madeAt, modifiedAt, fields, stored });
 }
 
 function safeRecord<Value>(
@@ -200,9 +201,11 @@ function safeRecord<Value>(
   unreadable: UnreadableRecord,
 ): ReadRecord<Value> {
   const { id, madeAt } = unreadable;
-  const safe = v.safeParse(kind.shape, kind.safeValue?.(unreadable));
+  const format = formatOf(kind.shape);
+  const safe = v.safeParse(format.schema, kind.safeValue?.(unreadable));
   if (!safe.success) return { record: undefined, unreadable };
-  return { record: { id, value: safe.output, madeAt, isUnreadable: true }, unreadable };
+  const value = format.upgrade(safe.output);
+  return { record: { id, value, madeAt, isUnreadable: true }, unreadable };
 }
 
 /** Parses the record in a catalog entry; undefined if the entry has no current file. */

@@ -16,11 +16,7 @@ import {
   settingsOfOldVersions,
   withPrefixMoved,
 } from "../../../../shared/jobs/folders/folder_settings.ts";
-import {
-  asGrant,
-  folderOfGrant,
-  type KeyGrant,
-} from "../../../../shared/access/people/key_grants.ts";
+import { folderOfGrant, isPatternPrefix } from "../../../../shared/access/people/key_grants.ts";
 import { policyIdOf, policyRecords } from "../../../../shared/upkeep/policies/policy.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { chosenKeys } from "../../access/auth/stored_keys.ts";
@@ -32,11 +28,10 @@ import { linkRecords } from "../../access/links/link_records.ts";
 import {
   groupRecords,
   keyUseRecords,
-  type StoredKey,
   type StoredUser,
   userRecords,
 } from "../../access/people/account_records.ts";
-import { actionsOf, type Caller, owns } from "../../../../shared/access/people/rights.ts";
+import { type Caller, type Grant, owns } from "../../../../shared/access/people/rights.ts";
 import { PolicyStore } from "../../upkeep/policies/policy_store.ts";
 import { type FolderPorts, keyPortsFor, pausedAttachments } from "./attachments.ts";
 import { isActive } from "../../../../shared/jobs/folders/access_pause.ts";
@@ -205,18 +200,18 @@ export async function editUserIfThere(
   });
 }
 
-/** Gives the grants in one folder other prefixes, or none. */
-function withPrefixes<One extends KeyGrant>(
-  grants: readonly One[],
+/** Gives a key's grants in one folder other prefixes, or none. */
+function withPrefixes(
+  grants: readonly Grant[],
   { folder, edit }: { readonly folder: string; readonly edit: (prefix: string) => string[] },
-): One[] {
+): Grant[] {
   const next = grants.flatMap((grant) => {
-    if (folderOfGrant(asGrant(grant)) !== folder) return [grant];
-    // In the name of a top folder, a star would turn the grant into a pattern.
-    const prefixes = edit(grant.prefix).filter((prefix) =>
-      !asGrant({ ...grant, prefix }).isPattern
+    if (folderOfGrant(grant) !== folder) return [grant];
+    // In the new name of a top folder, a star would turn the grant into a pattern.
+    const prefixes = edit(grant.folder).filter((one) =>
+      one === grant.folder || !isPatternPrefix(one)
     );
-    return prefixes.map((prefix) => ({ ...grant, prefix }));
+    return prefixes.map((prefix) => ({ ...grant, folder: prefix }));
   });
   return [...new Map(next.map((grant) => [JSON.stringify(grant), grant])).values()];
 }
@@ -229,38 +224,16 @@ async function changeUserKey(
 ): Promise<void> {
   let isKept = true;
   await editUserIfThere(ports, item.users?.[0] ?? "", (user) => {
-    const keys = user.keys.flatMap((key) =>
-      key.id === item.id
-        ? withFolders(withPausesMoved(key, { folder: item.folder, edit }), {
-          folder: item.folder,
-          edit,
-        }) ?? []
-        : key
-    );
+    const keys = user.keys.flatMap((key) => {
+      if (key.id !== item.id || key.grants === undefined) return key;
+      const move = { folder: item.folder, edit };
+      const grants = withPrefixes(key.grants, move);
+      return grants.length === 0 ? [] : { ...withPausesMoved(key, move), grants };
+    });
     isKept = keys.some(({ id }) => id === item.id);
     return { ...user, keys };
   });
   if (!isKept) await ports.own.remove(keyUseRecords, item.id);
-}
-
-/** A key's `folder` has room for one name, so the key has `grants` for as long as it needs two. */
-function withFolders(
-  key: StoredKey,
-  { folder, edit }: { readonly folder: string; readonly edit: (prefix: string) => string[] },
-): StoredKey | undefined {
-  const { folder: only, grants: given, hadFolder, ...rest } = key;
-  if (only === undefined && given === undefined) return key;
-  const actions = [...actionsOf({ folder, access: key.access })];
-  const grants = only === undefined
-    ? withPrefixes(given ?? [], { folder, edit })
-    : edit(only).map((prefix) => ({ prefix, actions }));
-  const [first, second] = grants;
-  if (first === undefined) return undefined;
-  if (only === undefined && !hadFolder) return { ...rest, grants };
-  // As a grant, a top folder with a star in its name would become a pattern.
-  return second === undefined || asGrant(first).isPattern
-    ? { ...rest, folder: first.prefix }
-    : { ...rest, grants, hadFolder: true };
 }
 
 async function revokeLinks(ports: FolderPorts, links: readonly Attachment[]): Promise<void> {
@@ -308,17 +281,14 @@ async function editStoredKey(
   { id, folder }: Attachment,
   edit: (prefix: string) => string[],
 ): Promise<void> {
-  const edited = (bucket: string) => `${bucket}/` === folder ? edit(folder).map(topOf) : [bucket];
   await own.changeIfThere(chosenKeys, {
     id,
     edit: (key) => ({
       ...withPausesMoved(key, { folder, edit }),
-      buckets: key.buckets && [...new Set(key.buckets.flatMap(edited))],
-      grants: key.grants && withPrefixes(key.grants, { folder, edit }),
+      grants: withPrefixes(key.grants, { folder, edit }),
     }),
   });
-  const { buckets, grants = [] } = (await own.get(chosenKeys, id))?.value ?? {};
-  if (buckets?.length === 0 && grants.length === 0) await own.remove(chosenKeys, id);
+  if ((await own.get(chosenKeys, id))?.value.grants.length === 0) await own.remove(chosenKeys, id);
 }
 
 /** The pause of a key's grants in a folder goes wherever `edit` puts those grants. */

@@ -14,21 +14,16 @@ import {
 } from "../../../../shared/jobs/folders/folder_settings.ts";
 import { formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
 import { policyRecords } from "../../../../shared/upkeep/policies/policy.ts";
-import { folderOfGrant, grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
+import { folderOfGrant } from "../../../../shared/access/people/key_grants.ts";
 import { type Caller, type Grant, prefixAt } from "../../../../shared/access/people/rights.ts";
-import { rightsOf } from "../../access/auth/derived_keys.ts";
-import {
-  grantsOfKey,
-  type KeyPorts,
-  keysNear,
-  type MadeKey,
-} from "../../access/auth/access_keys.ts";
+import { type KeyPorts, keysNear, type MadeKey } from "../../access/auth/access_keys.ts";
 import { linkRecords } from "../../access/links/link_records.ts";
 import { callerOfKey, type Directory } from "../../access/people/directory.ts";
 import type { PeoplePorts } from "../../access/people/user_changes.ts";
 import { FolderLinks } from "./folder_links.ts";
 import type { PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
 import type { Pause, PausedFolder } from "../../../../shared/access/people/pause_records.ts";
+import { isDerivedId } from "../../../../shared/formats/v0_11/derived_key.ts";
 
 /** A node's records, and who asks. `pool` applies the caller's rights. */
 export type FolderPorts = PeoplePorts & Pick<KeyPorts, "rootKey">;
@@ -161,7 +156,7 @@ function* ofPeople(
     }
     for (const key of stored.keys) {
       const { id, label } = key;
-      const grants = grantsOfUserKey(key).filter(({ folder }) => folder !== "");
+      const grants = (key.grants ?? []).filter(({ folder }) => folder !== "");
       if (grants.length === 0 || callerOfKey(directory, { id, now }) === undefined) continue;
       for (
         const place of placesOf(grants, { ...key, holder: `key "${label}" of ${name}`, asked })
@@ -212,9 +207,9 @@ function ofAccessKeys(
   { asked, caller }: { readonly asked: string; readonly caller: Caller },
 ): MaybePaused[] {
   return keys.flatMap(({ id, ...rights }) => {
-    const kind = rightsOf(id) === undefined ? "stored-key" : "derived-key";
+    const kind = isDerivedId(id) ? "derived-key" : "stored-key";
     const holder = caller.role === "admin" ? `access key ${id}` : "an access key";
-    const places = placesOf(grantsOfKey(rights), { ...rights, holder, asked });
+    const places = placesOf(rights.grants, { ...rights, holder, asked });
     return places.map((place): MaybePaused => ({ kind, id, ...place }));
   });
 }

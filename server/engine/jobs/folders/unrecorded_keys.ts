@@ -2,13 +2,13 @@
 // releases stored none, and a restored backup may lack one. Such a key is known only by its use.
 
 import { type KeyPorts, madeKeys, revokedKeys } from "../../access/auth/access_keys.ts";
-import { rightsOf } from "../../access/auth/derived_keys.ts";
 import { keyUseRecords } from "../../access/people/account_records.ts";
+import { unrecordedKey, upgradeDerivedKey } from "../../../../shared/formats/v0_11/derived_key.ts";
 
 const usesByBucket = {
   ...keyUseRecords,
   keysOf: (_: unknown, id: string): string[] =>
-    rightsOf(id)?.buckets?.map((one) => `${one}/`) ?? [],
+    upgradeDerivedKey(id).grants.flatMap(({ folder }) => folder || []),
 };
 
 /** Gives a record to each derived key for exactly this folder that was used, but has none. */
@@ -20,6 +20,6 @@ export async function recordUsedKeys(
   for (const { id } of [...index.at(folder)]) {
     if (await own.peek(madeKeys, id, { tolerate: true }) !== undefined) continue;
     if (await own.peek(revokedKeys, id, { tolerate: true }) !== undefined) continue;
-    await own.change(madeKeys, { id, edit: (key) => key ?? {} });
+    await own.change(madeKeys, { id, edit: (key) => key ?? unrecordedKey });
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fc } from "../../../../property.ts";
-import { limitedBy } from "../../../../../shared/access/people/key_grants.ts";
+import { asGrant, limitedBy } from "../../../../../shared/access/people/key_grants.ts";
 import {
   accessLevels,
   actions,
@@ -28,7 +28,9 @@ Deno.test("limitedBy() gives what both the user and the key allow", () => {
     fc.pre(!name.startsWith(".skyring/"));
     const keyAllows = name.startsWith(key.folder ?? "") &&
       (wanted === "read" || key.access === "write");
-    assert.equal(may(limitedBy(user, key), wanted, name), may(user, wanted, name) && keyAllows);
+    const grants = key.folder === undefined ? undefined : [key];
+    const limited = limitedBy(user, { access: key.access, grants });
+    assert.equal(may(limited, wanted, name), may(user, wanted, name) && keyAllows);
   }));
 });
 
@@ -53,7 +55,7 @@ Deno.test("limitedBy() gives what both the user and one of the key's grants allo
       const keyAllows = grants.some(({ prefix, actions }) =>
         actions.includes(wanted) && new RegExp(`^${prefix.replaceAll("*", "[^/]*")}`).test(name)
       );
-      const limited = limitedBy(user, { access: "write", grants });
+      const limited = limitedBy(user, { access: "write", grants: grants.map(asGrant) });
       assert.equal(may(limited, wanted, name), may(user, wanted, name) && keyAllows);
     }),
     runs,
@@ -65,7 +67,7 @@ Deno.test("allowedBelow() covers each allowed name once, and no other", () => {
   fc.assert(
     fc.property(caller, key, action, folder, name, (user, grants, action, prefix, name) => {
       fc.pre(!name.startsWith(".skyring/"));
-      const asker = limitedBy(user, { access: "write", grants });
+      const asker = limitedBy(user, { access: "write", grants: grants?.map(asGrant) });
       const covering = allowedBelow(asker, { action, prefix, topFolders: ["a/", "ab/", "b/"] })
         .filter((one) => name.startsWith(one));
       assert.equal(covering.length, Number(name.startsWith(prefix) && may(asker, action, name)));
