@@ -5,7 +5,7 @@ import { linkRefusalOf } from "../../../shared/api/endpoints/link_endpoints.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Caller, makerOf, may } from "../../../shared/access/people/rights.ts";
 import { isoTime } from "../../../shared/base/times.ts";
-import { formerKeysOf, openingKeys } from "../../engine/access/auth/former_keys.ts";
+import { formerKeysOf, marksOf, openingKeys } from "../../engine/access/auth/former_keys.ts";
 import { restoredSecrets } from "../../engine/access/auth/restored_secrets.ts";
 import type { LinkOwner } from "../../engine/access/links/link_list.ts";
 import {
@@ -92,8 +92,7 @@ async function earlierKeyOf(
   if (restored !== undefined) return Buffer.from(restored, "base64");
   const link = keys.former && (await own.peek(linkRecords, id, { tolerate: true }))?.value;
   if (link === undefined) return undefined;
-  const marks = link.keyMark === undefined ? [] : [link.keyMark];
-  return formerKeysOf({ marks, madeAt: link.createdAt }, keys.former)?.share;
+  return formerKeysOf({ marks: marksOf(link), madeAt: link.createdAt }, keys.former)?.share;
 }
 
 function rightsWith(pool: Services["pool"], caller: Caller): MakerRights {

@@ -1,7 +1,7 @@
 // Decides which of a link's fixed versions it serves: those that the pool keeps, and whose file has
 // not been deleted. Blocks tell nothing about that, since they outlive their files.
 //
-// Mostly the link knows the name. After a rename, and for links of 0.1.0, the file index finds
+// Mostly the link knows the name. After a rename, and for unlisted links, the file index finds
 // it. That first needs the latest changes of all nodes, so the result is remembered.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
@@ -67,7 +67,7 @@ interface Place {
   readonly name: string;
   /** The file's current name. It differs if a rename has left the version behind. */
   readonly fileName: string;
-  /** The IDs that the file may have, or their first characters. Links before 0.7.0 have none. */
+  /** The IDs that the file may have, or their first characters. Empty if the link lacks them. */
   readonly ids: readonly string[];
 }
 

@@ -3,7 +3,7 @@
 // the name too, so nobody can show the content under another name. All nodes share the key, so
 // each can reject a forged URL without reading a record.
 //
-// Links of 0.1.0 have the expiry alone in the place of the id.
+// An unlisted link, which a pool that cannot store a record issues, has only the expiry as its id.
 
 import { createHash } from "node:crypto";
 import { isSame, sign } from "../auth/signing.ts";
@@ -51,7 +51,7 @@ export function expiryOfId(id: string): number {
   return parseInt(id, 36) * 1_000;
 }
 
-/** Whether a link has a record only once it is ended, as those of 0.1.0. */
+/** Whether a link has a record only once it is revoked. */
 export function isUnlisted(id: string): boolean {
   return id.includes(unlistedMark);
 }

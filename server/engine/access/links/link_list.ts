@@ -104,9 +104,7 @@ export async function linksToFiles(
   const records = names.filter((name) => may(caller, "read", name)).flatMap((name) => {
     if (name.endsWith("/")) return [...index.below(linkKeys.pick + name)];
     const fileId = ports.files.idOf(name);
-    const unkeyed = index.at(linkKeys.pick + name).filter(({ value }) =>
-      !value.versions && !value.fileId
-    );
+    const unkeyed = index.at(linkKeys.pick + name).filter(({ value }) => value.lacksFileIds);
     return [...unkeyed, ...fileId ? index.below(linkKeys.version + versionKey(fileId)) : []];
   }).filter(({ id, value }) => expiryOf(id, value) > ports.now() && mayRevoke(value, caller));
   const links = await Promise.all(sortedById(records).map((one) => listedLink(ports, one)));
@@ -255,7 +253,7 @@ function isOf(link: LinkRecord, caller: Caller): boolean {
   return mayRevokeLink(caller, { folder: folderOfLink(link), isOwn });
 }
 
-/** The owner of any of its files may revoke a link. Records of 0.5.0 name only the first few. */
+/** The owner of any of its files may revoke a link. */
 function mayRevoke(link: LinkRecord, caller: Caller): boolean {
   return isOf(link, caller) ||
     placesOf(link).some((folder) => mayRevokeLink(caller, { folder, isOwn: false }));

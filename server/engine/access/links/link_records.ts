@@ -5,7 +5,6 @@
 import type { Cid } from "../../../../shared/base/ids.ts";
 import type { Maker } from "../../../../shared/access/people/rights.ts";
 import * as v from "valibot";
-import { linkKinds } from "../../../../shared/api/link_answers.ts";
 import { versionKey } from "../../../../shared/files/linked_versions.ts";
 import { linkFolder, ownFolders } from "../../../../shared/names/own_names.ts";
 import type { Pool } from "../../files/pool.ts";
@@ -14,67 +13,13 @@ import type { FindContents } from "./kept_contents.ts";
 import { topOf } from "../../../../shared/base/paths.ts";
 import { expiryOfId } from "./link_grant.ts";
 import type { FolderSplit } from "../../../../shared/jobs/folders/folder_split.ts";
-import { pauseShape } from "../../../../shared/access/people/pause_records.ts";
 import { readablePart, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
+import { linkFormat, type LinkRecord } from "../../../../shared/formats/records/link.ts";
 
 /** A record names at most this many of the picked files and folders. */
 export const linkNamesMax = 3;
 
-const shape = v.object({
-  kind: v.picklist(linkKinds),
-  /** As in its grant. */
-  subject: v.string(),
-  name: v.string(),
-  /** The folder that it opens, or to which the names of its files are relative. */
-  folder: v.string(),
-  /** The first few of the files and folders that were picked. */
-  names: v.array(v.string()),
-  /** If its files are in several top folders: those. The owner of each may revoke it. */
-  topFolders: v.optional(v.array(v.string())),
-  /** What it opens, or what was uploaded so far. */
-  files: v.number(),
-  bytes: v.number(),
-  bytesMax: v.optional(v.number()),
-  /**
-   * The unfinished uploads in parts. Their whole sizes count for `bytesMax` already. One that is
-   * being completed since `at` has the size 0, because `bytes` and `files` include it.
-   */
-  unfinished: v.optional(v.array(v.object({
-    id: v.string(),
-    size: v.number(),
-    at: v.number(),
-    isCounted: v.optional(v.boolean()),
-  }))),
-  /** The ID of the file whose current version the link serves. Absent for fixed versions. */
-  fileId: v.optional(v.string()),
-  /** The linked file's last known name, if it has moved. */
-  location: v.optional(v.string()),
-  /** The versionKey() of each file version that the link is pinned to. Absent before 0.7.0. */
-  versions: v.optional(v.array(v.string())),
-  /** The link's expiry time, if it was changed. It overrides the time encoded in the link's ID. */
-  expiresAt: v.optional(v.number()),
-  createdAt: v.number(),
-  /**
-   * The logical time since which a folder link has shown its folder, if later than `createdAt`.
-   * It is set if the link moves to a folder with trash, or if a node with a fast clock dated an
-   * earlier deletion or overwrite after `createdAt`.
-   */
-  movedAt: v.optional(v.number()),
-  /** Set while the link opens nothing, because its folder was deleted. */
-  pause: v.optional(pauseShape),
-  /** None for the admin token. */
-  maker: v.optional(v.object({ id: v.string(), name: v.string() })),
-  /** The key with which it was made. */
-  makerKey: v.optional(v.string()),
-  password: v.optional(v.string()),
-  /** The fingerprint of the pool key that signed its URL and password. Absent before 0.9.0. */
-  keyMark: v.optional(v.string()),
-  /** Whether visitors in the same network pass its files to each other. */
-  crowd: v.optional(v.boolean()),
-  endedAt: v.optional(v.number()),
-});
-
-export type LinkRecord = v.InferOutput<typeof shape>;
+export type { LinkRecord };
 
 /** The maker of a link; undefined for the admin token. */
 export function makerOfLink(
@@ -98,13 +43,12 @@ export function folderOfLink(
 /** The records, by the ids of their links. */
 export const linkRecords = {
   folder: linkFolder,
-  shape,
+  shape: linkFormat,
   keysOf,
   /** Any lost field may have restricted the link. Without a record, an unlisted link would open. */
-  safeValue: ({ stored, madeAt, modifiedAt }: UnreadableRecord): LinkRecord => ({
-    ...blankLink,
-    createdAt: madeAt,
-    ...readablePart(shape, stored).kept,
+  safeValue: ({ stored, madeAt, modifiedAt }: UnreadableRecord) => ({
+    ...linkFormat.toStored({ ...blankLink, createdAt: madeAt }),
+    ...readablePart(linkFormat.schema, stored).kept,
     endedAt: modifiedAt,
   }),
   /** A full record must not prevent revoking, pausing or shortening its link. */
@@ -122,6 +66,8 @@ export const blankLink: Omit<LinkRecord, "createdAt"> = {
   names: [],
   files: 0,
   bytes: 0,
+  keyMark: null,
+  lacksFileIds: true,
 };
 
 /** The prefixes of the keys under which a link is indexed until it is revoked. */

@@ -85,6 +85,6 @@ async function hasLostPassword(
   ports: LinkPorts,
   { id, hasPassword, keyMark }: Link,
 ): Promise<boolean> {
-  return hasPassword && keyMark !== undefined && keyMark !== ports.keyMark() &&
+  return hasPassword && keyMark !== null && keyMark !== ports.keyMark() &&
     !await ports.hasEarlierKey(id);
 }

@@ -37,7 +37,7 @@ export function linkHooksOf(
   return {
     linkedUntil({ name, fileId, cid }) {
       const index = own().localIndex(linkRecords);
-      // Also search by file name, because links created before 0.7.0 have no file ID.
+      // Also search by file name, for the links that have `lacksFileIds`.
       const byName = index.at(linkKeys.pick + name).filter(({ value }) => value.subject === cid);
       return [...index.at(linkKeys.version + versionKey(fileId, cid)), ...byName]
         .reduce((latest, { id, value }) => Math.max(latest, expiryOf(id, value)), 0);
@@ -93,7 +93,7 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
 
 /**
  * Finds a link's file, even in the trash. The search starts at the link's recorded location,
- * because an old backup or a rename by 0.7.0 may have left the same file ID under a second name.
+ * because the same file ID may exist under a second name (shared/files/file_ids.ts).
  */
 async function locateFile(catalog: Names, link: FollowedFile) {
   const start = link.location ?? link.folder + link.name;

@@ -91,6 +91,7 @@ export async function createLink(
     ...showsSince > createdAt && { movedAt: showsSince },
     maker: maker.user && { id: maker.user.id, name: maker.user.name },
     keyMark: ports.keyMark(),
+    lacksFileIds: false,
     makerKey: maker.user?.key,
     password: password && await hashLinkPassword(password, { id, key: await ports.keyOf(id) }),
   };

@@ -26,7 +26,7 @@ import { folderIsSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 
 /** A link that has not ended. Its password is not checked yet. */
 export interface OpenLink extends Grant {
-  /** Links of 0.1.0 have none. */
+  /** An unlisted link has none. */
   readonly record: LinkRecord | undefined;
   readonly maker: MakerRights;
   readonly expiresAt: number;

@@ -69,7 +69,7 @@ export async function adoptFirstSecret(ports: ChangePorts, keys: FormerKeys): Pr
   }
 }
 
-/** Notes the key in records from before 0.9.0, so that listings notice when it is dropped. */
+/** Notes the key in records that lack it, so that listings notice when it is dropped. */
 export function markOldRecords(ports: ChangePorts, poolKey: Uint8Array): Promise<void> {
   return forEachCredential(ports, async ({ marks, setMark }) => {
     if (marks.length === 0) await setMark?.(markOf(poolKey));

@@ -35,7 +35,7 @@ export interface KeyedCredential {
   readonly row: CredentialRow;
   readonly ownerId: string | undefined;
   readonly madeAt: number;
-  /** The fingerprints of the keys that it depends on. Empty in a record from before 0.9.0. */
+  /** The fingerprints of the keys that it depends on. Empty if they are unknown. */
   readonly marks: readonly string[];
   /** True for a link that reveals no later content without a password. */
   readonly isHarmless?: boolean;
@@ -96,7 +96,7 @@ export function sealAgain(
 
 function linkOf(ports: CredentialPorts, { id, value }: OwnRecord<LinkRecord>): KeyedCredential {
   const { own, poolKeys } = ports;
-  const { kind, maker, fileId, password, keyMark } = value;
+  const { kind, maker, fileId, password } = value;
   const label = kind === "files" ? value.location ?? value.names.join(", ") : value.folder;
   const setMark = async (keyMark: string): Promise<void> => {
     await own.changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, keyMark }) });
@@ -105,7 +105,7 @@ function linkOf(ports: CredentialPorts, { id, value }: OwnRecord<LinkRecord>): K
     row: { id, kind: "link", label, owner: maker?.name ?? null, mayKeep: true },
     ownerId: maker?.id,
     madeAt: value.createdAt,
-    marks: keyMark === undefined ? [] : [keyMark],
+    marks: marksOf(value),
     isHarmless: password !== undefined || (kind !== "folder" && fileId === undefined),
     worksWithAnyKey: password === undefined,
     setMark,

@@ -63,8 +63,8 @@ export interface FormerKeys {
   /** Those of the pool's lineage, then those of generated secrets that gave way to another. */
   readonly all: readonly [CredentialKeys, ...CredentialKeys[]];
   /**
-   * Links and access keys from before 0.9.0 do not record which key signed them. Those created
-   * before this time were signed with the key from the pool's ID.
+   * Links and access keys whose `keyMark` is null, and that were created before this time, were
+   * signed with the key from the pool's ID.
    */
   readonly unmarkedBefore: number;
 }

@@ -1,0 +1,14 @@
+// What old records lack is explicit in memory, and is still absent when they are written back.
+
+import { linkFormat } from "../../../../shared/formats/records/link.ts";
+import { assertUpgrade } from "./upgrades.ts";
+
+Deno.test("a link without file IDs or a key mark says so in memory only", () => {
+  const link = { subject: "", name: "", folder: "", names: [], files: 1, bytes: 1, createdAt: 1 };
+  const check = (stored, added) =>
+    assertUpgrade(linkFormat, { ...link, ...stored }, { ...link, ...stored, ...added });
+  check({ kind: "files" }, { keyMark: null, lacksFileIds: true });
+  check({ kind: "files", versions: ["a"], keyMark: "b" }, { lacksFileIds: false });
+  check({ kind: "files", fileId: "a" }, { keyMark: null, lacksFileIds: false });
+  check({ kind: "folder" }, { keyMark: null, lacksFileIds: false });
+});
