@@ -13,19 +13,10 @@ import { assertAdmin, type PeoplePorts } from "./user_changes.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
 import { readablePart, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
+import { auditEntryShape } from "../../../../shared/access/people/audit_entry.ts";
 
 /** What was done. */
 export type Deed = Pick<AuditEntry, "action" | "subject"> & { readonly detail?: string };
-
-/** An entry as it is stored. */
-export const auditEntryShape = v.object({
-  at: v.number(),
-  by: v.nullable(v.string()),
-  node: v.string(),
-  action: v.string(),
-  subject: v.string(),
-  detail: v.string(),
-});
 
 /** The entries. A reset keeps the readable fields of one, so that it cannot erase evidence. */
 export const auditRecords = {

@@ -6,13 +6,11 @@
 //
 // Invariant: access never depends on such a record, so a command also runs if the pool refuses it.
 
-import * as v from "valibot";
 import { type ErrorCode, hasCode, isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import { commandFolder } from "../../../../shared/names/own_names.ts";
 import {
   audit,
-  auditEntryShape,
   type AuditPorts,
   type Deed,
   hasAuditLog,
@@ -20,6 +18,11 @@ import {
   storeAuditEntry,
 } from "./audit.ts";
 import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
+import {
+  type Bequest,
+  type PendingCommand,
+  pendingCommandFormat,
+} from "../../../../shared/formats/records/pending_command.ts";
 
 /** A command counts as interrupted once no node has worked on it for this long. */
 const claimMs = 30_000;
@@ -38,62 +41,28 @@ const finalCodes: readonly ErrorCode[] = [
   "too_large",
 ];
 
-const bequestShape = v.object({
-  heir: v.string(),
-  heirId: v.string(),
-  userId: v.string(),
-  folders: v.array(v.string()),
-});
-
-/** Who inherits which folders when a user is removed. */
-export type Bequest = v.InferOutput<typeof bequestShape>;
-
-const shape = v.object({
-  /** The action and its target, such as `["group.remove", "office"]`. */
-  key: v.array(v.string()),
-  auditId: v.string(),
-  entry: auditEntryShape,
-  /** What finishing needs to know once the target has changed, such as ids or folder names. */
-  cleanup: v.array(v.string()),
-  bequest: v.optional(bequestShape),
-  /** Identifies the permission that a revocation removes, if names are reused. Since 0.7.0. */
-  grant: v.optional(v.object({
-    /** The ID of the user or group that loses access. */
-    holderId: v.string(),
-    /**
-     * A logical time at which the folder had the name in this record. If the revocation is
-     * interrupted, the pool finds the folder by following the renames since that time.
-     */
-    namedAt: v.number(),
-  })),
-  /** The hybrid time at which the command began. Absent up to 0.7.0. */
-  begunAt: v.optional(v.number()),
-  /** When a node last worked on it, in ms since the epoch. */
-  claimedAt: v.number(),
-  /** Set if the pool tried to finish it and was refused. It does not try again. */
-  hasFailed: v.optional(v.boolean()),
-});
+export type { Bequest, PendingCommand };
 
 /** The unfinished commands. The pool never finishes an unreadable one. */
-export const pendingRecords = { folder: commandFolder, shape } as const;
-
-/** A command that has started, with the audit entry to write when it has taken effect. */
-export type PendingCommand = v.InferOutput<typeof shape>;
+export const pendingRecords = { folder: commandFolder, shape: pendingCommandFormat } as const;
 
 /** Records a command, replacing an earlier run with this key. Call it before the first write. */
 export async function beginCommand(
   ports: AuditPorts,
-  { key, deed, cleanup = [], bequest, grant }: Pick<PendingCommand, "bequest" | "grant"> & {
-    readonly key: readonly string[];
-    readonly deed: Deed;
-    readonly cleanup?: readonly string[];
-  },
+  { key, deed, cleanup = [], bequest, grant }:
+    & Partial<Pick<PendingCommand, "bequest" | "grant">>
+    & {
+      readonly key: readonly string[];
+      readonly deed: Deed;
+      readonly cleanup?: readonly string[];
+    },
 ): Promise<PendingCommand> {
   const { own, now } = ports.accounts.options;
   const prepared = newAuditEntry(ports, deed);
   const intent = { key: [...key], cleanup: [...cleanup], ...bequest && { bequest } };
   const times = { begunAt: own.clock.now(), claimedAt: now() };
-  const pending = { ...intent, ...grant && { grant }, ...prepared, ...times };
+  const revoked = grant ?? { holderId: null, namedAt: prepared.entry.at };
+  const pending = { ...intent, grant: revoked, ...prepared, ...times };
   await logRefusal(ports, own.change(pendingRecords, { id: idOf(key), edit: () => pending }));
   return pending;
 }

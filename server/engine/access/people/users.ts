@@ -1,7 +1,6 @@
 // Creates, lists, changes and removes users. A user's own folder is a bucket, and the user's quota
 // is the quota of that bucket. So it holds through every API, also for uploads in parts.
 
-import * as v from "valibot";
 import type {
   NewUser,
   UserChange,
@@ -13,7 +12,6 @@ import { keysPauseAt } from "../../../../shared/access/people/sso.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { tidyDisplayName } from "../../../../shared/access/people/account_forms.ts";
-import { newQuota } from "../../../../shared/files/buckets/quota_values.ts";
 import { hasTopFolder } from "../../files/buckets/buckets.ts";
 import { assertLimitsConfirmed } from "../../files/buckets/limit_consent.ts";
 import { changeSettings, knownSettings } from "../../files/buckets/settings.ts";
@@ -49,6 +47,7 @@ import {
 } from "./user_changes.ts";
 import { requiresSecondFactor } from "../../../../shared/access/people/login_policy.ts";
 import { removeComputersOf } from "./computer_records.ts";
+import { quotaOfNewUser } from "../../../../shared/formats/records/pending_command.ts";
 
 /** Confirms a quota that would purge earlier versions or the trash. */
 export interface Forced {
@@ -143,12 +142,11 @@ export async function finishNewUser(
   ports: PeoplePorts,
   { pending, user }: { readonly pending: PendingCommand; readonly user: StoredUser },
 ): Promise<void> {
-  const { cleanup: [wanted, previous], entry: { subject: name } } = pending;
+  const { cleanup: [, previous], entry: { subject: name } } = pending;
   // A quota that somebody has set since the command started stays.
   const isUnchanged = String((await knownSettings(ports.own, name)).quota ?? "") === previous;
-  const quota = wanted ? Number(wanted) : null;
-  // A command that 0.9.0 began may ask for a quota that can no longer be set.
-  if (isUnchanged && v.is(v.nullable(newQuota), quota)) await setQuota(ports, { name, quota });
+  const quota = quotaOfNewUser(pending);
+  if (isUnchanged && quota !== undefined) await setQuota(ports, { name, quota });
   await makeFolders(ports.pool, user.grants);
   await finishCommand(ports, pending);
 }

@@ -395,11 +395,11 @@ export async function settleRevocation(
 /** Repeats an interrupted revocation. @throws {SkyringError} not_found if nothing is left to do */
 export async function finishRevocation(ports: FolderPorts, pending: PendingCommand): Promise<void> {
   const { key: [, kind, name = ""], grant, entry } = pending;
-  // The revocation does not apply to a new user or group with the same name. A record written by
-  // 0.6.0 has no ID, so only the user's creation time can show that the name was reused.
+  // The revocation does not apply to a new user or group with the same name. Without the holder's
+  // ID, only the user's creation time can show that the name was reused.
   const user = kind === "user" ? await requireUser(ports.own, name) : undefined;
   const { id } = user ?? await requireGroup(ports.own, name);
-  const isReused = grant === undefined ? (user?.madeAt ?? 0) > entry.at : id !== grant.holderId;
+  const isReused = grant.holderId === null ? (user?.madeAt ?? 0) > entry.at : id !== grant.holderId;
   if (isReused) return;
   const holder = kind === "user" ? { user: name } : { group: name };
   const folder = await revokedFolderOf(ports, pending);
@@ -409,9 +409,9 @@ export async function finishRevocation(ports: FolderPorts, pending: PendingComma
 /** The current name of a revocation's folder, which may have been renamed since it started. */
 function revokedFolderOf(
   { own }: FolderPorts,
-  { key: [, , , folder = ""], entry, grant }: PendingCommand,
+  { key: [, , , folder = ""], grant }: PendingCommand,
 ): Promise<string> {
-  return presentName(own, { folder, at: grant?.namedAt ?? entry.at });
+  return presentName(own, { folder, at: grant.namedAt });
 }
 
 function revocationKey({ holder, folder }: Omit<HolderChange, "edit">): string[] {

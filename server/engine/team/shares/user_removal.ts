@@ -31,7 +31,7 @@ export async function removeUser(
   },
 ): Promise<void> {
   assertAdmin(ports.caller);
-  const [names, startedAt] = [[`${removal.name}/`], resumes?.begunAt ?? resumes?.entry.at];
+  const [names, startedAt] = [[`${removal.name}/`], resumes?.begunAt];
   if (removal.heir !== undefined) {
     const holder = { kind: "user", name: removal.heir } as const;
     const { users } = await ports.accounts.directory();

@@ -2,6 +2,7 @@
 
 import { linkFormat } from "../../../../shared/formats/records/link.ts";
 import { assertUpgrade } from "./upgrades.ts";
+import { pendingCommandFormat } from "../../../../shared/formats/records/pending_command.ts";
 
 Deno.test("a link without file IDs or a key mark says so in memory only", () => {
   const link = { subject: "", name: "", folder: "", names: [], files: 1, bytes: 1, createdAt: 1 };
@@ -11,4 +12,14 @@ Deno.test("a link without file IDs or a key mark says so in memory only", () => 
   check({ kind: "files", versions: ["a"], keyMark: "b" }, { lacksFileIds: false });
   check({ kind: "files", fileId: "a" }, { keyMark: null, lacksFileIds: false });
   check({ kind: "folder" }, { keyMark: null, lacksFileIds: false });
+});
+
+Deno.test("a command without its times gets that of its audit entry, but no holder", () => {
+  const entry = { at: 5, by: null, node: "n", action: "folder.unshare", subject: "", detail: "" };
+  const old = { key: [], auditId: "a", entry, cleanup: [], claimedAt: 9 };
+  const written = { ...old, begunAt: 5 };
+  const value = { ...written, grant: { holderId: null, namedAt: 5 } };
+  assertUpgrade(pendingCommandFormat, old, value, written);
+  const current = { ...old, begunAt: 6, grant: { holderId: "b", namedAt: 7 } };
+  assertUpgrade(pendingCommandFormat, current, current);
 });
