@@ -2,7 +2,6 @@
 // author, and lasts until each has been accepted or is seven days old.
 // shared/files/held_versions.ts says which versions it keeps.
 
-import * as v from "valibot";
 import { sha256Text, toHex } from "../../base/hash.ts";
 import { agreeing } from "../../base/plurals.ts";
 import { counted, listed } from "../../base/words.ts";
@@ -13,14 +12,11 @@ import { type MassChange, massWindowMs, noAmount } from "./mass_change.ts";
 import { shellCommand } from "../../base/shell.ts";
 import { isoTime } from "../../base/times.ts";
 import type { TrustedTime } from "../../base/trusted_time.ts";
-
-/** `ordinary`: the sampled files show no sign of encryption. */
-const grades = ["encrypted", "ordinary"] as const;
+import { type ChangeGrade, holdFormat, type HoldRecord } from "../../formats/v0_5/hold_record.ts";
 
 /** A mass change as a scan reports it. */
 export interface FoundChange extends MassChange {
-  /** Absent if a node of 0.5.0 has recorded the change. */
-  readonly grade?: typeof grades[number] | undefined;
+  readonly grade: ChangeGrade;
   /**
    * True if this mass change raised an alarm only because the same key or session had raised an
    * alarm in another folder.
@@ -46,38 +42,7 @@ export interface Hold extends Omit<FoundChange, "earlier"> {
   readonly dismissedBy?: string[] | undefined;
 }
 
-const author = v.nullable(v.string());
-const shape = v.object({
-  folder: v.string(),
-  /** Changes up to this time do not count again. */
-  acceptedAt: v.number(),
-  /** The same for single authors. */
-  accepted: v.optional(v.array(v.object({ by: author, at: v.number() }))),
-  /** The IDs of recent reports of suspicious files from `sync`, so that repeats raise no alarm. */
-  reports: v.optional(v.array(v.string())),
-  /** Ordered by `since`. `until` identifies each. */
-  changes: v.array(v.object({
-    since: v.number(),
-    lastAt: v.number(),
-    until: v.number(),
-    undoneAt: v.nullable(v.number()),
-    files: v.number(),
-    bytes: v.number(),
-    replaced: v.number(),
-    renamed: v.number(),
-    deleted: v.number(),
-    by: author,
-    keyId: v.optional(v.string()),
-    otherKeyIds: v.optional(v.array(v.string())),
-    grade: v.fallback(v.optional(v.picklist(grades)), undefined),
-    isRelated: v.optional(v.boolean()),
-    withheld: v.optional(v.object({ folder: v.string(), files: v.number() })),
-    dismissedBy: v.optional(v.array(v.string())),
-  })),
-});
-
-/** What the pool remembers of the mass changes in one top folder. */
-export type HoldRecord = v.InferOutput<typeof shape>;
+export type { HoldRecord };
 
 type Recorded = HoldRecord["changes"][number];
 
@@ -89,7 +54,7 @@ interface AuthorAt {
 /** The kind of these records. Every change of a file looks at them. */
 export const holdRecords = {
   folder: `${ownFolders.records}holds/`,
-  shape,
+  shape: holdFormat,
   isUrgent: true,
 } as const;
 
@@ -116,7 +81,7 @@ export function holdsOf(record: HoldRecord | undefined, now: TrustedTime): Hold[
 }
 
 /** Whether a change may be an attack. One without a grade is treated as one. */
-export function isAlarm({ grade }: { readonly grade?: string | undefined }): boolean {
+export function isAlarm({ grade }: { readonly grade?: string | null | undefined }): boolean {
   return grade !== "ordinary";
 }
 
@@ -333,7 +298,7 @@ export function holdWords(hold: Hold): string {
 /** The sentence that follows holdWords(), with a space before it; empty without a grade. */
 export function verdictWords({ grade, undoneAt, isRelated, withheld, files }: Hold): string {
   if (undoneAt !== null) return " That was undone.";
-  if (grade === undefined) return "";
+  if (!grade) return "";
   if (withheld && withheld.files > files) {
     return " Sync suspects ransomware, and has held the new files back.";
   }
@@ -353,14 +318,14 @@ export function purgeHoldWords(files: number): string {
  * Returns the `skyring restore` command that undoes one author's changes to a folder since `at`.
  */
 export function undoCommand(
-  hold: { readonly folder: string; readonly grade?: string | undefined },
+  hold: { readonly folder: string; readonly grade?: string | null | undefined },
   { by, at }: { readonly by: string; readonly at: string },
 ): string {
-  return shellCommand("skyring restore", [`${hold.folder}@${at}`], [
-    "--by",
-    by,
-    ...isAlarm(hold) ? ["--trash-newer"] : [],
-  ]);
+  return shellCommand(
+    "skyring restore",
+    [`${hold.folder}@${at}`],
+    ["--by", by, ...isAlarm(hold) ? ["--trash-newer"] : []],
+  );
 }
 
 /** The command that accepts one change. */

@@ -30,13 +30,13 @@ export function holdProblems(holds: readonly Hold[]): Problem[] {
       link: linkTo(hold),
     }),
     ...!isUrgent(hold) && { severity: "info" },
-    // A change that 0.5.0 has recorded was posted without an id, and must not be posted again.
-    ...hold.grade !== undefined && { id: hold.id },
+    // A change without a grade was posted without an id, and must not be posted again.
+    ...hold.grade && { id: hold.id },
   }));
 }
 
 function linkTo(hold: Hold): Link {
-  const change = hold.grade === undefined ? "" : `&change=${urlComponent(hold.id)}`;
+  const change = hold.grade ? `&change=${urlComponent(hold.id)}` : "";
   const query = `folder=${urlComponent(hold.folder)}${change}`;
   return [isUrgent(hold) ? "Recover…" : "Review…", `/ui/undo?${query}`];
 }

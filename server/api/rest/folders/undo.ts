@@ -14,7 +14,8 @@ export function routeUndo(app: App, services: Services): void {
   serve(app, undoApi.listHolds, () => {
     const { role, name } = services.caller;
     const holds = undo.holds().map((held) => {
-      const { keyId: _, otherKeyIds: _others, dismissedBy: _users, ...hold } = held;
+      const { keyId: _, otherKeyIds: _others, dismissedBy: _users, ...shown } = held;
+      const hold = { ...shown, grade: held.grade ?? undefined };
       if (role !== "admin" && hold.by !== name) return { ...hold, keyIds: [] };
       return { ...hold, keyIds: keyIdsOf(held), undoBy: culpritOf(held) };
     });

@@ -3,6 +3,7 @@
 import { linkFormat } from "../../../../shared/formats/records/link.ts";
 import { assertUpgrade } from "./upgrades.ts";
 import { pendingCommandFormat } from "../../../../shared/formats/records/pending_command.ts";
+import { holdFormat } from "../../../../shared/formats/v0_5/hold_record.ts";
 
 Deno.test("a link without file IDs or a key mark says so in memory only", () => {
   const link = { subject: "", name: "", folder: "", names: [], files: 1, bytes: 1, createdAt: 1 };
@@ -22,4 +23,13 @@ Deno.test("a command without its times gets that of its audit entry, but no hold
   assertUpgrade(pendingCommandFormat, old, value, written);
   const current = { ...old, begunAt: 6, grant: { holderId: "b", namedAt: 7 } };
   assertUpgrade(pendingCommandFormat, current, current);
+});
+
+Deno.test("a mass change without a grade has none in its record either", () => {
+  const counts = { files: 1, bytes: 1, replaced: 1, renamed: 0, deleted: 0 };
+  const change = { since: 1, lastAt: 2, until: 3, undoneAt: null, by: null, ...counts };
+  const hold = (first) => (
+    { folder: "a/", acceptedAt: 0, changes: [first, { ...change, grade: "ordinary" }] }
+  );
+  assertUpgrade(holdFormat, hold(change), hold({ ...change, grade: null }));
 });
