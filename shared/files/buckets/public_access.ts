@@ -27,7 +27,7 @@ export const accessFields = {
   blocked: v.optional(v.record(v.string(), v.boolean())),
   /** ObjectOwnership of S3. All objects have one owner, so it only decides about the ACL. */
   ownership: v.optional(v.string()),
-  /** The logical time at which public access was last extended. Absent in records of 0.5.0. */
+  /** The logical time at which public access was last extended. Read it with publicSince(). */
   accessChangedAt: v.optional(v.number()),
 };
 

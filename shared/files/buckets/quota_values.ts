@@ -1,5 +1,4 @@
-// The values of a quota. Release 0.9.0 stored a user's quota of 0, or one above the safe integers,
-// and then could not read the record. Such quotas must stay readable, but nobody may set another.
+// The quotas that may be set. A stored one may be outside this range (bucket_fields.ts).
 //
 // People type 0 both for "no limit" and for "no space". So a stored 0 takes the meaning that loses
 // nothing: the folder accepts no new content, and its earlier versions and trash are not purged.
@@ -16,13 +15,6 @@ export const newQuota: v.GenericSchema<number> = v.pipe(
   v.minValue(1, `${zeroAdvice} (null in JSON)`),
   v.integer(),
   v.maxValue(countMax),
-);
-
-/** A quota in a bucket's record, in bytes. */
-export const storedQuota: v.GenericSchema<number> = v.pipe(
-  v.number(),
-  v.minValue(0),
-  v.transform((bytes) => Math.min(Math.floor(bytes), countMax)),
 );
 
 /** Reads a new quota: a size, or `none` for null. */

@@ -5,8 +5,8 @@ import { SkyringError } from "../../base/errors.ts";
 import { counted } from "../../base/words.ts";
 import { type Retention } from "../file_record.ts";
 import { dayMs } from "./lifecycle.ts";
-import { storedQuota } from "./quota_values.ts";
 import { retentionModes } from "../version_values.ts";
+import { storedQuota } from "../../formats/fields/bucket_fields.ts";
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
 

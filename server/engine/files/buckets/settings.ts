@@ -7,6 +7,7 @@ import {
 } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { addsGrant, checkOpening } from "../../../../shared/files/buckets/public_access.ts";
 import type { OwnRecords } from "../own/own_records.ts";
+import { publicSince } from "../../../../shared/formats/fields/bucket_fields.ts";
 
 /**
  * The settings as this node's catalog has them; `{}` without any. Requests use these: a quorum
@@ -30,7 +31,7 @@ export async function changeSettings(
   { bucket, edit }: { readonly bucket: string; readonly edit: SettingsEdit },
 ): Promise<void> {
   const first = { createdAt: now() };
-  const lastAt = (await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
+  const file = await own.files.peek(bucketRecords.folder + bucket);
   const store = ({ isFresh }: { readonly isFresh: boolean }): Promise<void> =>
     own.change(bucketRecords, {
       id: bucket,
@@ -43,7 +44,7 @@ export async function changeSettings(
         const next = { ...settings, ...isDecided && { pausedPublic: undefined }, ...changed };
         if (next.policy === undefined && next.acl === undefined) return next;
         if (!addsGrant(next, { bucket, settings })) {
-          return { ...next, accessChangedAt: settings.accessChangedAt ?? lastAt };
+          return { ...next, accessChangedAt: publicSince(settings, file) };
         }
         if (!isFresh) throw new NeedsRefresh();
         return { ...next, accessChangedAt: own.clock.tick() };

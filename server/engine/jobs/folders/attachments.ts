@@ -24,6 +24,7 @@ import { FolderLinks } from "./folder_links.ts";
 import type { PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
 import type { Pause, PausedFolder } from "../../../../shared/access/people/pause_records.ts";
 import { isDerivedId } from "../../../../shared/formats/v0_11/derived_key.ts";
+import { publicSince } from "../../../../shared/formats/fields/bucket_fields.ts";
 
 /** A node's records, and who asks. `pool` applies the caller's rights. */
 export type FolderPorts = PeoplePorts & Pick<KeyPorts, "rootKey">;
@@ -65,9 +66,8 @@ export async function attachmentsOf(
   const settings = bucket === ""
     ? undefined
     : await own.peek(bucketRecords, bucket, { tolerate: !isSure });
-  // A record of 0.5.0 does not say when the bucket became public, but it was by its last change.
-  const publicAt = settings?.value.accessChangedAt ??
-    (settings && await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
+  const publicAt = settings &&
+    publicSince(settings.value, await own.files.peek(bucketRecords.folder + bucket));
   const policies = await Array.fromAsync(own.all(policyRecords, { tolerate: true }));
   const links = new FolderLinks(index, { directory, now: now() });
   const selected = new Map(
