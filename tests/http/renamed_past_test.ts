@@ -166,7 +166,7 @@ Deno.test("the trash of a rename by release 0.5.0 moves when somebody looks at i
     office.ports.pool.moveTrash = () => Promise.resolve(null);
     const at = await renamedTwice(office);
     for (const { id } of (await office.ports.own.list(renameRecords, { limit: 2 })).items) {
-      const edit = (record) => ({ ...record, scopedAt: 0, trashMovedUntil: 0 });
+      const edit = (record) => ({ ...record, isScoped: false, trashMovedUntil: 0 });
       await office.ports.own.change(renameRecords, { id, edit });
     }
     [ports.renames.pending, office.ports.pool.moveTrash] = [pending, moveTrash];
@@ -199,10 +199,10 @@ Deno.test("a restore of the parent renames folders back, with their shares, link
       await names(bob, "files?prefix=bob/"),
       await names(bob, `files?prefix=bob/&at=${at}`),
     );
-    assert.deepEqual([await textOf(carl, "bob/draft/a"), await textOf(bob, "bob/old/a")], [
-      "good",
-      "old",
-    ]);
+    assert.deepEqual(
+      [await textOf(carl, "bob/draft/a"), await textOf(bob, "bob/old/a")],
+      ["good", "old"],
+    );
     assert.deepEqual(await attached("bob/final/"), []);
     assert.equal((await stranger(`GET ${url.replace(/\/$/, "")}/a`)).text, "good");
     assert.deepEqual(await names(carl, "trash"), ["bob/draft/new"]);

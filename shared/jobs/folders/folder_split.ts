@@ -10,7 +10,7 @@ export interface FolderSplit extends Pick<RenameFacts, "from" | "to" | "targetHe
   /** Whether the rename has committed. Links still point to the old name for a moment. */
   readonly hasAllMoved: boolean;
   /** The ID of the job that ran the rename last. */
-  readonly job: string | undefined;
+  readonly job: string | null;
 }
 
 /**

@@ -18,8 +18,8 @@ export interface UnfinishedRename {
   readonly from: string;
   readonly to: string;
   readonly begunAt: number;
-  /** The job that ran it last. Absent in a record of 0.5.0. */
-  readonly job?: string | undefined;
+  /** The job that ran it last; null if that is unknown. */
+  readonly job: string | null;
 }
 
 const fileJobKinds: readonly string[] = [

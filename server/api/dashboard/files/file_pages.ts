@@ -144,7 +144,7 @@ async function splitOf({ services }: Ui, prefix: string): Promise<SplitView | un
   const split = await findSplit(own, prefix);
   if (split === undefined || split.hasAllMoved || !may(caller, "list", prefix)) return undefined;
   const { other, job } = split;
-  const mayUndo = job !== undefined && await operations.undoOf(caller, job) !== undefined;
+  const mayUndo = job !== null && await operations.undoOf(caller, job) !== undefined;
   return { other: may(caller, "read", other) ? other : undefined, job: mayUndo ? job : undefined };
 }
 

@@ -152,10 +152,9 @@ export class FolderRename {
     }
     await ports.pool.followRenames(this.#pair.from);
     await markForeignFiles(ports, this.#pair);
-    const name = authorOf(ports.caller);
-    const author = name === undefined ? undefined : { name, begunAt };
-    const onlyTracesAt = found.hasOnlyTraces ? begunAt : undefined;
-    await noteRename(ports.own, { ...this.#pair, targetHeld, onlyTracesAt, begunAt, job, author });
+    const details = { by: authorOf(ports.caller), hasOnlyTraces: found.hasOnlyTraces === true };
+    const begun = { ...this.#pair, ...details, targetHeld, begunAt, job, isScoped: false };
+    await noteRename(ports.own, begun);
   }
 
   /** Opens the new name to the same people as the old one. */
@@ -176,7 +175,7 @@ export class FolderRename {
   async commit(): Promise<void> {
     const record = { ...await this.#updateCopies(), copied: undefined };
     const { own } = this.#work.ports;
-    await noteRename(own, { ...record, movedAt: own.clock.cutoff() });
+    await noteRename(own, { ...record, movedAt: own.clock.cutoff(), isScoped: false });
   }
 
   /** Whether this or any other request has committed the rename. */
@@ -236,8 +235,9 @@ export class FolderRename {
     const { own } = this.#work.ports;
     const record = await this.#record();
     const movedAt = own.clock.cutoff();
-    const trash = await this.#hasTrashLeft() ? {} : { scopedAt: movedAt, trashMovedUntil: movedAt };
-    await noteRename(own, { ...record, movedAt, ...trash }, { isFinal: true });
+    const isScoped = !await this.#hasTrashLeft();
+    const trash = isScoped && { trashMovedUntil: movedAt };
+    await noteRename(own, { ...record, movedAt, isScoped, ...trash }, { isFinal: true });
   }
 
   /** Whether the old name still has trash, or an interrupted rename has yet to bring some there. */
@@ -290,7 +290,8 @@ export class FolderRename {
   async #record(): Promise<RenameRecord> {
     const { ports: { own }, id: job } = this.#work;
     const assumed = { ...this.#pair, targetHeld: "files", begunAt: this.#check.begunAt } as const;
-    return { ...await recordOf(own, this.#pair) ?? assumed, job };
+    const unknown = { hasOnlyTraces: false, by: undefined, isScoped: false };
+    return { ...await recordOf(own, this.#pair) ?? { ...assumed, ...unknown }, job };
   }
 }
 
@@ -328,7 +329,7 @@ async function factsOf(
   const common = { ...pair, caller, source, target, settings, hasAllFiles };
   if (hasBegun) {
     const targetHeld = begun?.targetHeld ?? "files";
-    const hasOnlyTraces = begun !== undefined && begun.onlyTracesAt === begun.begunAt;
+    const hasOnlyTraces = begun?.hasOnlyTraces ?? false;
     return { ...common, targetHeld, hasOnlyTraces, start: undefined };
   }
   const { exists, hasFiles } = await own.facts.usageOf(to);

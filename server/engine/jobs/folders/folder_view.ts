@@ -223,7 +223,7 @@ async function findUnfinishedRename(
   const other = names?.find((name) => may(ports.caller, "read", name.folder));
   if (other === undefined) return undefined;
   const [from, to] = other.isNew ? [folder, other.folder] : [other.folder, folder];
-  const job = other.job === undefined
+  const job = other.job === null
     ? undefined
     : await undefinedIf("no_quorum", new JobRecords(ports.own).get(other.job));
   return { from, to, ...job !== undefined && job.ended === undefined && { hasJob: true } };

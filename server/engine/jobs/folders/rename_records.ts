@@ -9,7 +9,6 @@ import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
 import { folderOf, foldersOf, movedName } from "../../../../shared/base/paths.ts";
 import { type FolderMove, inTimeOrder, Lineage } from "../../../../shared/files/lineage.ts";
 import { folderKey } from "../../../../shared/names/folder_key.ts";
-import { targetContents } from "../../../../shared/jobs/folders/rename_plan.ts";
 import { renameFolder } from "../../../../shared/names/own_names.ts";
 import { type Caller, may } from "../../../../shared/access/people/rights.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
@@ -35,49 +34,12 @@ import {
   type UnreadableRecord,
 } from "../../../../shared/names/unreadable_record.ts";
 import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
+import {
+  folderRenameFormat,
+  type RenameRecord,
+} from "../../../../shared/formats/records/folder_rename.ts";
 
-const shape = v.object({
-  from: v.string(),
-  to: v.string(),
-  targetHeld: v.picklist(targetContents),
-  /**
-   * Equals `begunAt` if the new name's trash had only traces. It is a time, because in an old
-   * record the field can be left over from an earlier rename.
-   */
-  onlyTracesAt: v.optional(v.number()),
-  begunAt: v.number(),
-  /**
-   * Who renamed the folder. It is valid only if `author.begunAt` equals the record's `begunAt`,
-   * because in a record of 0.6.0 the field can be left over from an earlier rename.
-   */
-  author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
-  /** The id of the job that runs it, or that ran it last. */
-  job: v.optional(v.string()),
-  /** Since when the new name counts, in ms since the epoch. Absent while files still get it. */
-  movedAt: v.optional(v.number()),
-  /** Equals `movedAt` once all traces have scopes. A rename by 0.7.0 changed only `movedAt`. */
-  scopedAt: v.optional(v.number()),
-  /** Short hashes of the attachments that it has copied, until all files have their new names. */
-  copied: v.optional(v.array(v.string())),
-  /** Where earlier folders of this name went, the oldest first. */
-  earlier: v.optional(
-    v.array(
-      v.object({
-        to: v.string(),
-        movedAt: v.number(),
-        by: v.optional(v.string()),
-        scoped: v.optional(v.boolean()),
-      }),
-    ),
-  ),
-  /** The time of the last rename that no longer fits into `earlier`. */
-  forgottenUntil: v.optional(v.number()),
-  /** The trash has followed the renames of this name up to this time. */
-  trashMovedUntil: v.optional(v.number()),
-});
-
-/** A rename that has begun or ended. */
-export type RenameRecord = v.InferOutput<typeof shape>;
+export type { RenameRecord };
 
 /** A rename as the change feed reports it. `movedAt` is null until it is committed. */
 export interface RenameEvent {
@@ -99,14 +61,15 @@ const latestKey = "/latest/";
 /** Where the records are, and their shape. */
 export const renameRecords = {
   folder: renameFolder,
-  shape,
+  shape: folderRenameFormat,
   isUrgent: true,
   keysOf,
-  safeValue({ stored }: UnreadableRecord): RenameRecord | undefined {
-    const { kept, isLost } = readablePart(shape, stored);
+  safeValue({ stored }: UnreadableRecord) {
+    const { schema } = folderRenameFormat;
+    const { kept, isLost } = readablePart(schema, stored);
     const isPastLost = isLost("earlier") || isLost("forgottenUntil");
     const past = isPastLost && { earlier: [], forgottenUntil: kept.begunAt };
-    const read = v.safeParse(shape, { ...kept, ...past });
+    const read = v.safeParse(schema, { ...kept, ...past });
     return read.success && !isLost("movedAt") ? read.output : undefined;
   },
 } as const;
@@ -336,8 +299,8 @@ export async function noteRename(
     );
     return {
       ...rename,
-      movedAt: rename.movedAt ?? (isSame ? last.movedAt : undefined),
-      scopedAt: rename.scopedAt ?? last?.scopedAt,
+      ...isSame && (rename.movedAt ?? last.movedAt) === last.movedAt &&
+        { movedAt: last.movedAt, isScoped: rename.isScoped || last.isScoped },
       copied: rename.copied?.slice(0, copiedMax),
       earlier: all.map((move, index) => ({
         ...move,
@@ -380,7 +343,7 @@ export interface OtherName {
   /** Whether all files have their new names, so that the old name is losing its permissions. */
   readonly hasAllFiles: boolean;
   /** The id of the job that ran the rename last. */
-  readonly job?: string | undefined;
+  readonly job: string | null;
 }
 
 /**
@@ -472,11 +435,10 @@ function eventsIn(record: RenameRecord): RenameEvent[] {
 }
 
 function movesIn(record: RenameRecord | undefined): Omit<FolderMove, "from">[] {
-  const { to = "", movedAt, scopedAt, begunAt, author, earlier = [] } = record ?? {};
-  const by = author?.begunAt === begunAt ? author?.name : undefined;
+  const { to = "", movedAt, isScoped, by, earlier = [] } = record ?? {};
   return movedAt === undefined
     ? earlier
-    : [...earlier, { to, movedAt, by, scoped: scopedAt === movedAt || undefined }];
+    : [...earlier, { to, movedAt, by, scoped: isScoped || undefined }];
 }
 
 /** A folder may be as long as a name. */

@@ -4,6 +4,7 @@ import { linkFormat } from "../../../../shared/formats/records/link.ts";
 import { assertUpgrade } from "./upgrades.ts";
 import { pendingCommandFormat } from "../../../../shared/formats/records/pending_command.ts";
 import { holdFormat } from "../../../../shared/formats/v0_5/hold_record.ts";
+import { folderRenameFormat } from "../../../../shared/formats/records/folder_rename.ts";
 
 Deno.test("a link without file IDs or a key mark says so in memory only", () => {
   const link = { subject: "", name: "", folder: "", names: [], files: 1, bytes: 1, createdAt: 1 };
@@ -32,4 +33,16 @@ Deno.test("a mass change without a grade has none in its record either", () => {
     { folder: "a/", acceptedAt: 0, changes: [first, { ...change, grade: "ordinary" }] }
   );
   assertUpgrade(holdFormat, hold(change), hold({ ...change, grade: null }));
+});
+
+Deno.test("a rename has only the flags that it has set itself", () => {
+  const rename = { from: "a/", to: "b/", targetHeld: "nothing", begunAt: 5, movedAt: 6 };
+  const flags = (begunAt: number, scopedAt: number) => (
+    { ...rename, onlyTracesAt: begunAt, author: { name: "anna", begunAt }, scopedAt }
+  );
+  const unset = { ...rename, hasOnlyTraces: false, job: null, isScoped: false };
+  assertUpgrade(folderRenameFormat, rename, unset);
+  assertUpgrade(folderRenameFormat, flags(1, 2), unset, rename);
+  const set = { ...rename, hasOnlyTraces: true, by: "anna", job: "j", isScoped: true };
+  assertUpgrade(folderRenameFormat, { ...flags(5, 6), job: "j" }, set);
 });
