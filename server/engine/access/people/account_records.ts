@@ -27,6 +27,7 @@ import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { makerShape } from "../../../../shared/access/people/maker_shape.ts";
 import { type UserKey, userKeyFormat } from "../../../../shared/formats/records/user_key.ts";
 import type { RecordFormat } from "../../../../shared/names/record_format.ts";
+import { withoutStaleRefusal } from "../../../../shared/formats/v0_10/user_refusal.ts";
 
 const access = v.picklist(accessLevels);
 const grants = v.array(v.looseObject({
@@ -138,7 +139,7 @@ export type StoredGroup = v.InferOutput<typeof group>;
 const userFormat: RecordFormat<{ user: StoredUser | null }, { user: UserFields | null }> = {
   schema: v.object({ user: v.nullable(user) }),
   upgrade: ({ user }) => ({
-    user: user && { ...user, keys: user.keys.map(userKeyFormat.upgrade) },
+    user: user && { ...withoutStaleRefusal(user), keys: user.keys.map(userKeyFormat.upgrade) },
   }),
   toStored: ({ user }) => ({
     user: user && { ...user, keys: user.keys.map(userKeyFormat.toStored) },

@@ -159,8 +159,7 @@ export function hasItsMaker(
  */
 export function isRefused({ refusedAt, sso: link }: StoredUser, directory: Directory): boolean {
   const hasProvider = directory.sso !== undefined || directory.isSsoUnreadable;
-  // Release 0.10.0 admitted users without clearing `refusedAt`.
-  return hasProvider && link !== undefined && refusedAt !== undefined && refusedAt >= link.seenAt;
+  return hasProvider && link !== undefined && refusedAt !== undefined;
 }
 
 /** Whether an admin has suspended a user, or the provider refuses them. */

@@ -1,10 +1,12 @@
 // What old records lack is explicit in memory, and is still absent when they are written back.
 
+import assert from "node:assert/strict";
 import { linkFormat } from "../../../../shared/formats/records/link.ts";
 import { assertUpgrade } from "./upgrades.ts";
 import { pendingCommandFormat } from "../../../../shared/formats/records/pending_command.ts";
 import { holdFormat } from "../../../../shared/formats/v0_5/hold_record.ts";
 import { folderRenameFormat } from "../../../../shared/formats/records/folder_rename.ts";
+import { withoutStaleRefusal } from "../../../../shared/formats/v0_10/user_refusal.ts";
 
 Deno.test("a link without file IDs or a key mark says so in memory only", () => {
   const link = { subject: "", name: "", folder: "", names: [], files: 1, bytes: 1, createdAt: 1 };
@@ -45,4 +47,11 @@ Deno.test("a rename has only the flags that it has set itself", () => {
   assertUpgrade(folderRenameFormat, flags(1, 2), unset, rename);
   const set = { ...rename, hasOnlyTraces: true, by: "anna", job: "j", isScoped: true };
   assertUpgrade(folderRenameFormat, { ...flags(5, 6), job: "j" }, set);
+});
+
+Deno.test("only a later login drops a user's refusal", () => {
+  const refusals = [4, 5, 6].map((seenAt) =>
+    withoutStaleRefusal({ refusedAt: 5, sso: { seenAt } })
+  );
+  assert.deepEqual(refusals.map(({ refusedAt }) => refusedAt), [5, 5, undefined]);
 });
