@@ -3,7 +3,7 @@
 
 import type { FileEntry } from "../../files/file_entry.ts";
 import { isArrival } from "../../files/move_leftovers.ts";
-import { noFile } from "../../files/timeline.ts";
+import { hasFile, type NameState, noFile } from "../../files/timeline.ts";
 import { timelineOf } from "../../files/timeline_changes.ts";
 
 /**
@@ -23,4 +23,12 @@ export function latestTwin(
   if (own.some((state) => state.content === noFile && state.from >= arrival.from)) return;
   if (own[0]?.content === arrival.content) return "target";
   return arrival === states[0] ? "source" : undefined;
+}
+
+/** Whether a move gave a file the name `to` at a time, but has not deleted its old name since. */
+export function hasKeptOldName(
+  origin: readonly NameState[],
+  { to, at }: { readonly to: string; readonly at: number },
+): boolean {
+  return !origin.some((state) => !hasFile(state) && state.other === to && state.from >= at);
 }

@@ -48,7 +48,7 @@ export class BulkRun {
   params: BulkParams = {};
   /** The last checkpoint, "" at first. */
   mark = "";
-  /** False if the pool was full, or if release 0.5.0 started the job. It then stays on its node. */
+  /** False if the pool has no record of the job, as when it was full. It then stays on its node. */
   isRecorded = true;
   /** Whether an earlier run may have done some of the work. */
   isResumed = true;

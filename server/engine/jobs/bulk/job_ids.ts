@@ -26,8 +26,8 @@ export function isStartedWithKey({ id }: JobSnapshot, caller: Caller): boolean {
 
 /**
  * Removes all file names from a job's status, unless the caller is an admin or the job ID shows
- * that the caller started it. Progress stays visible: the ID of a job that 0.6.0 stored identifies
- * no user, and whoever started it must still be able to poll it.
+ * that the caller started it. Progress stays visible: not every ID identifies a user
+ * (shared/formats/README.md), and whoever started it must still be able to poll it.
  */
 export function redactJob(job: JobSnapshot, caller: Caller): JobSnapshot {
   const expected = jobIdFor(caller, job.id.slice(0, randomDigits));

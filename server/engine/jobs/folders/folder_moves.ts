@@ -10,7 +10,7 @@
 //   8. move the trash                              the new name has the folder's deleted files
 //   9. remove the old settings and marker          the old name is free, and nothing is on it
 //
-// Each pass can be repeated. So if the job is cancelled, or was started by release 0.5.0, the same
+// Each pass can be repeated. So if the job is cancelled, or has no record, the same
 // request finishes the move from any point.
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";

@@ -11,7 +11,7 @@
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { shortCid } from "../../../../shared/files/renames.ts";
-import { hasFile, noFile } from "../../../../shared/files/timeline.ts";
+import { noFile } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { isFolder, movedName } from "../../../../shared/base/paths.ts";
 import { attachedWithin } from "../../../../shared/jobs/folders/attachment.ts";
@@ -47,6 +47,7 @@ import type { UndoOffer } from "./undo_offer.ts";
 import { mergedVersions } from "../../../../shared/files/past/moved_trash.ts";
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { entryOf } from "../../files/file_records.ts";
+import { hasKeptOldName } from "../../../../shared/formats/v0_7/unfinished_moves.ts";
 
 /** The move to undo. */
 export interface MoveReversal extends Required<Omit<UndoOffer, "deleted" | "isExact">> {
@@ -258,11 +259,8 @@ async function returnFile(
   const to = arrival?.other ?? (takesAll(item) ? movedName(file.name, reversed(item)) : undefined);
   if (to === undefined) return;
   const origin = timelineOf(entryOf(names, to));
-  // A move by 0.7.0 may not have deleted the old name yet.
   const isDuplicate = arrival === states[0] &&
-    !origin.some((state) =>
-      !hasFile(state) && state.other === file.name && state.from >= (arrival?.from ?? 0)
-    );
+    hasKeptOldName(origin, { to: file.name, at: arrival?.from ?? 0 });
   if (isFolder(to)) await keepFolder(to.slice(0, -1), pool);
   if (isDuplicate || isFolder(to)) await removeOldName(pool, { file, movedTo: to, signal });
   else {

@@ -27,6 +27,7 @@ import type { FolderWork, OperationKind, Plan, Remarks } from "./operation_kind.
 import { trashKind, type TrashRequest } from "./trash_changes.ts";
 import { offerUndo, type UndoOffer } from "./undo_offer.ts";
 import { type RestoreScope, withResumedAccess } from "./resumed_access.ts";
+import { upgradePlan } from "../../../../shared/formats/v0_7/job_plan.ts";
 
 /** An operation as an API requests it. */
 export type Operation =
@@ -275,7 +276,9 @@ async function runKind(
   run: BulkRun,
   { kind, ...node }: OperationPorts & { readonly kind: AnyKind },
 ): Promise<void> {
-  const plan = JSON.parse(run.params["plan"] ?? "") as Plan & Pick<Operation, "lockTokens">;
+  const plan = upgradePlan<Plan & Pick<Operation, "lockTokens">>(
+    JSON.parse(run.params["plan"] ?? ""),
+  );
   const saved = run.mark === "" ? undefined : JSON.parse(run.mark) as Progress;
   const tally = saved?.tally ?? newTally(plan.begunAt);
   const access = jobAccess(run, node);

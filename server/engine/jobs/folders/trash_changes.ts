@@ -52,10 +52,7 @@ const countedMax = 20_000;
 const skippedText =
   "Some files stay in the trash: their names are in use, or they need a confirmation";
 
-interface TrashPlan extends Plan, TrashRequest {
-  /** Only in plans of 0.7.0, whose stamps could be ahead of `begunAt`. */
-  readonly lastStamp?: number;
-}
+type TrashPlan = Plan & TrashRequest;
 
 /** Restores deleted files whose names are free, or purges deleted files, as a request says. */
 export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> {
@@ -183,6 +180,6 @@ function isAfterStart(
   time: number,
   { ports, plan }: { readonly ports: FolderPorts; readonly plan: Partial<TrashPlan> },
 ): boolean {
-  const cutoff = Math.max(plan.begunAt ?? Infinity, plan.lastStamp ?? 0);
+  const cutoff = plan.begunAt ?? Infinity;
   return isAfter(time, { cutoff, now: ports.own.clock.now() });
 }
