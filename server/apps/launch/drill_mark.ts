@@ -14,8 +14,8 @@ export interface Drill {
   readonly id: string;
   /** The port at which the other nodes last reached it. */
   readonly p2pPort: number;
-  /** The address on which it listened, which the dashboard may have set. Absent in 0.9.0. */
-  readonly host?: string;
+  /** The address on which it listened, which the dashboard may have set. */
+  readonly host: string;
   /** Absent if the node does not start by itself. */
   readonly downtimeMs?: number;
 }
@@ -30,7 +30,7 @@ export function readDrill(folder: string): Drill | undefined {
   try {
     return JSON.parse(readTextFile(killMarkOf(folder)) ?? "");
   } catch {
-    return undefined; // The file is missing or incomplete, or 0.8.0 has left an empty one.
+    return undefined; // The file is missing, empty or incomplete.
   }
 }
 

@@ -12,7 +12,6 @@
 // Only known names are deleted, because a data folder may contain unrelated files.
 
 import { dirname, join } from "node:path";
-import * as v from "valibot";
 import {
   namesIn,
   readIfThere,
@@ -31,10 +30,14 @@ import { isBlockId } from "../../../../shared/blocks/shard_id.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { previewSides } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
+import {
+  type ErasureMark,
+  erasureMarkFormat,
+} from "../../../../shared/formats/v0_9/erasure_mark.ts";
 
 const markFile = "left";
 const outdatedFile = "outdated";
-const erasureMark = v.looseObject({ erase: v.literal(true), hasBlocks: v.optional(v.boolean()) });
+
 const dataNames = [
   "thumbnails",
   "skyring.db",
@@ -200,10 +203,9 @@ async function refuseBrokenLink(folder: string): Promise<void> {
   throw new SkyringError("disk_failed", text);
 }
 
-async function readErasureMark(
-  folder: string,
-): Promise<v.InferOutput<typeof erasureMark> | undefined> {
-  return parseJsonAs(erasureMark, await readIfThere(join(folder, markFile)));
+async function readErasureMark(folder: string): Promise<ErasureMark | undefined> {
+  const stored = parseJsonAs(erasureMarkFormat.schema, await readIfThere(join(folder, markFile)));
+  return stored && erasureMarkFormat.upgrade(stored);
 }
 
 function writeMark(folder: string, mark: object): Promise<void> {
@@ -243,8 +245,7 @@ async function removeEach(folder: string, ownNames: readonly string[]): Promise<
 /** The emptied folders stay until the mark is updated, as proof that their disk is mounted. */
 async function eraseBlocks(folder: string): Promise<void> {
   const [root, mark] = [join(folder, "blocks"), await readErasureMark(folder)];
-  // A mark of 0.9.0 lacks the field.
-  if (mark?.hasBlocks === undefined) await refuseBrokenLink(folder);
+  if (mark === undefined || mark.hasBlocks === null) await refuseBrokenLink(folder);
   if (mark?.hasBlocks) {
     try {
       const inner = blockFoldersIn(root);
