@@ -1,7 +1,7 @@
 // A file's ID survives overwrites, renames, deletion and restore. A copy, or a new file under a
 // reused name, gets a new ID.
 //
-// Two names must not share an ID, unless an old backup or a rename by 0.7.0 has left both. So
+// Two names must not share an ID, unless old data has left both (shared/formats/README.md). So
 // when `a` is renamed to `b`, the tombstone at `a` keeps no ID, and restoring `a` gives a new ID.
 //
 // Links follow the ID, so an editor's save must keep it, and no other file may inherit it. These
@@ -12,7 +12,6 @@
 //   delete     write `doc.tmp`, delete `doc`, and rename `doc.tmp` to `doc`
 //   rewrite    delete `doc` through a drive or `sync`, and write it again within seconds
 
-import { sha256Text, toHex } from "../base/hash.ts";
 import type { Cid } from "../base/ids.ts";
 import { type FileAttributes, kindOf } from "./file_attributes.ts";
 import type { FileEntry } from "./file_entry.ts";
@@ -23,6 +22,7 @@ import { saveMsMax, staysInFolder } from "./renames.ts";
 import type { Cause } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 import { folderOf } from "../base/paths.ts";
+import { derivedFileId } from "../formats/fields/file_fields.ts";
 
 /** Where the content of a write comes from. This decides which ID the file gets. */
 export type Provenance =
@@ -73,29 +73,14 @@ const deletedMsMax = 60_000;
 /** A drive creates the new file at once, and `sync` uploads it within a few seconds. */
 const rewrittenMsMax = 30_000;
 
-/**
- * Returns the ID of the file at the path `name`. Releases before 0.7.0 store no ID, so their files
- * get one derived from the CID, date and path. The next write stores that derived ID.
- */
+/** The ID of the file at the path `name`: its stored one, or else a derived one. */
 export function fileIdOf(name: string, file: FileRecord, changedAt: number): string {
-  if (file.fileId !== undefined) return file.fileId;
-  const date = file.mtime ?? file.writtenAt ?? changedAt;
-  return toHex(sha256Text(`${file.cid} ${date} ${name}`).subarray(0, fileIdBytes));
+  return file.fileId ?? derivedFileId(name, file, changedAt);
 }
 
 /** The ID of the file at a path or, if there is none, of the file last deleted there. */
 export function lastFileIdOf(name: string, entry: FileEntry): string | undefined {
   return entry.current ? fileIdOf(name, entry.current, entry.changedAt) : entry.gone?.fileId;
-}
-
-/**
- * Gives a file from an earlier release the ID that fileIdOf() derives. Call this before a write
- * changes the CID, date or name from which the ID is derived.
- */
-export function withDerivedId(name: string, entry: FileEntry): FileEntry {
-  const { current, changedAt } = entry;
-  if (current === undefined || current.fileId !== undefined) return entry;
-  return { ...entry, current: { ...current, fileId: fileIdOf(name, current, changedAt) } };
 }
 
 /**

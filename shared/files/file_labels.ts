@@ -2,6 +2,7 @@
 // and stay behind when its content is copied, moved or becomes an earlier version.
 
 import { currentUntilHeader, type FileLabels } from "./file_record.ts";
+import { arrivalHeader } from "../formats/fields/file_fields.ts";
 
 /** The locks of WebDAV. */
 export const locksHeader = "skyring-locks";
@@ -13,11 +14,6 @@ export const movedHeader = "skyring-moved-to";
 export const movedVersionsHeader = "skyring-moved-versions";
 /** The header that records when a version's file was deleted or moved away. */
 export const endHeader = "skyring-trace";
-/**
- * The header that records when a rename moved a version to its current file name. Only release
- * 0.6.0 wrote this header.
- */
-export const arrivalHeader = "skyring-arrived";
 /** On the empty file that a drive creates before it sends the content. */
 const placeholderHeader = "skyring-placeholder";
 /** On a folder marker that the pool wrote by itself, and that no user asked for. */

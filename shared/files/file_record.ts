@@ -53,7 +53,7 @@ export interface ExpiringVersion extends FileContent, FileLabels {
   readonly endedAt?: number | undefined;
   /** The user who deleted it. */
   readonly deletedBy?: string | undefined;
-  /** Whether this version's file was overwritten, deleted or moved. Not stored before 0.7.0. */
+  /** Whether this version's file was overwritten, deleted or moved. See upgradeEntry(). */
   readonly fate?: Fate | undefined;
   /** For a trace, the depth of the enclosing folder that a viewer must read (scopes.ts). */
   readonly scope?: number | undefined;
@@ -120,7 +120,7 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
 const scopeHeader = "skyring-move";
 const audienceHeader = "skyring-audience";
 const displacedHeader = "skyring-displaced";
-/** Stores `endedAt`. A current file has it only if 0.10.0 has restored the version. */
+/** Stores `endedAt`. It means nothing on a current file. */
 export const currentUntilHeader = "skyring-current-until";
 
 const mtime = v.pipe(v.number(), v.integer(), v.minValue(-timeMax), v.maxValue(timeMax));

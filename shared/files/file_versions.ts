@@ -28,7 +28,7 @@ export function expiringAfter(
   },
 ): readonly ExpiringVersion[] {
   // Times never go back within a name. The stamp `changedAt` is only an upper limit for the last
-  // one, because nodes up to 0.7.0 dated stamps and history by different clocks.
+  // one, because the two may come from different clocks (shared/formats/README.md).
   const lastAt = Math.max(timeline?.[0]?.from ?? changedAt, expiring[0]?.replacedAt ?? 0);
   const times = {
     writtenAt: current?.writtenAt ?? changedAt,

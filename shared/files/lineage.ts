@@ -15,9 +15,9 @@ export interface FolderMove {
   readonly to: string;
   /** The hybrid time by which all files had moved to the new folder name. */
   readonly movedAt: number;
-  /** Who renamed the folder. Not recorded for the admin token, or by releases before 0.7.0. */
+  /** Who renamed the folder. Absent for the admin token, or if that is unknown. */
   readonly by?: string | undefined;
-  /** Whether the rename has given scopes to its traces. Renames up to 0.7.0 did not. */
+  /** Whether the rename has given scopes to its traces. */
   readonly scoped?: boolean | undefined;
   /** Whether the trash may still be under the old name. */
   readonly isPending?: boolean;

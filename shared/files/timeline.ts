@@ -3,7 +3,7 @@
 // lists the states of its name, and the rest of the history says where it has a hole.
 //
 // A state keeps no blocks. It names a content, which this record or that of a new name may keep.
-// A record that 0.4.3 changed last has no list, so its history is inferred from its versions.
+// If a record has no list, its history is inferred from its versions.
 
 import { isText, isWhole } from "../base/cbor.ts";
 import { asCid, type Cid } from "../base/ids.ts";
@@ -15,9 +15,9 @@ import { timeMax } from "../base/times.ts";
 /** Who began a state, and how. */
 export interface Cause {
   readonly by?: string | undefined;
-  /** The ID of the key or browser session that made the change. Absent in records of 0.5.0. */
+  /** The ID of the key or browser session that made the change, if that is known. */
   readonly keyId?: string | undefined;
-  /** The ID of the command or job that made the change. Absent in records of 0.6.0. */
+  /** The ID of the command or job that made the change, if that is known. */
   readonly operation?: string | undefined;
   /** The other name of a rename or copy: where the file came from, or where it went. */
   readonly other?: string | undefined;
@@ -35,7 +35,7 @@ export interface NameState extends Cause {
   readonly from: number;
   /** The end of the file's CID; `noFile`, or `unknownFile` for a hole in the history. */
   readonly content: string;
-  /** The ID of the file. Absent in history entries written by releases before 0.7.0. */
+  /** The ID of the file, if there is one and it is known. */
   readonly fileId?: string | undefined;
   readonly mtime?: number | undefined;
   readonly mode?: number | undefined;

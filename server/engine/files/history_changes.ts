@@ -18,7 +18,7 @@ import {
   pinDates,
 } from "../../../shared/files/file_entry.ts";
 import { folded, foldsOf } from "../../../shared/files/file_history.ts";
-import { fileIdBytes, withDerivedId, withFileId } from "../../../shared/files/file_ids.ts";
+import { fileIdBytes, withFileId } from "../../../shared/files/file_ids.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import {
   type CodedPart,
@@ -45,7 +45,7 @@ import { randomBytes } from "../../platform/work/random.ts";
 import type { EntryEdit, HistoryChange } from "./entry_edits.ts";
 import { RenameSettlement, underName } from "./rename_settlement.ts";
 import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
-import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
+import { upgradeForChange } from "../../../shared/formats/v0_7/timed_traces.ts";
 import type { PoolPorts } from "./pool_ports.ts";
 import { withDisplacedFiles } from "../../../shared/files/displaced_files.ts";
 
@@ -157,7 +157,7 @@ export class Histories {
             if (endsMark === undefined && (mark || isOpen)) throw new Unsettled();
             if (mark || receipt) seen = { ...seen, mark: undefined, receipt: undefined };
             if (lineage !== undefined) {
-              seen = upgradeEntry(withDerivedId(name, seen), { name, lineage, isForWrite: true });
+              seen = upgradeForChange(seen, { name, lineage });
             }
             const next = edit(seen, open);
             const result = next && finish(seen, next, stampMs);

@@ -45,7 +45,7 @@ export const versionsFlag: readonly number[] = [0x61, 0x21, 0xf5];
 
 /** Whether a body has versions that stay until somebody deletes them (files/kept_list.ts). */
 export function hasVersions(body: Uint8Array): boolean {
-  // 0.7.0 could write over 23 fields, for which a CBOR map has a longer header.
+  // A CBOR map with over 23 fields has a longer header.
   const start = body[0] === 0xb8 ? 2 : 1;
   return versionsFlag.every((byte, at) => body[at + start] === byte);
 }

@@ -3,13 +3,14 @@
 // upgrade changes nobody's access. The next write of the record stores the result.
 
 import type { FileEntry } from "../../files/file_entry.ts";
-import { arrivalHeader, endHeader } from "../../files/file_labels.ts";
+import { endHeader } from "../../files/file_labels.ts";
 import type { ExpiringVersion } from "../../files/file_record.ts";
 import type { Lineage } from "../../files/lineage.ts";
 import { shortCid } from "../../files/renames.ts";
 import { hasFile, isDeletion, type NameState, noFile } from "../../files/timeline.ts";
 import { timelineOf } from "../../files/timeline_changes.ts";
 import { type FileEnd, withEnd } from "../../files/version_fates.ts";
+import { arrivalHeader } from "../fields/file_fields.ts";
 
 /** A file's path, together with the pool's history of folder renames. */
 export interface Place {

@@ -9,10 +9,23 @@ import type { FolderMove } from "../../files/lineage.ts";
 import { ancestorAt, scopeAbove, withScope } from "../../files/scopes.ts";
 import { endTimeOf } from "../../files/version_fates.ts";
 import { type Place, withLegacyFates } from "../v0_6/version_fates.ts";
+import { derivedFileId } from "../fields/file_fields.ts";
 
 interface Upgrade extends Place {
   /** Whether the result is for a change. Trash that has yet to move then gets no scope. */
   readonly isForWrite?: boolean;
+}
+
+/**
+ * Upgrades a record that is about to be changed. It also stores the file's derived ID, because the
+ * change may replace the CID, date or name from which that ID follows.
+ */
+export function upgradeForChange(stored: FileEntry, place: Place): FileEntry {
+  const { current, changedAt } = stored;
+  const entry = current === undefined || current.fileId !== undefined
+    ? stored
+    : { ...stored, current: { ...current, fileId: derivedFileId(place.name, current, changedAt) } };
+  return upgradeEntry(entry, { ...place, isForWrite: true });
 }
 
 /** Adds the fates and scopes that a record lacks. The next write stores them. */
