@@ -4,17 +4,11 @@
 import { withoutSecrets } from "../../shared/base/visible.ts";
 import { type Flags, hint, readArguments } from "../platform/program/flags.ts";
 import { misuse } from "./cli_failure.ts";
-import {
-  flagKinds,
-  type FlagsOf,
-  type FlagTable,
-  type GivenFlags,
-  readFlags,
-} from "./verb_flags.ts";
+import { chooseMode, type CommandSyntax, type ModeSyntax } from "./modes.ts";
+import { flagKinds, type FlagsOf, type GivenFlags, readFlags } from "./verb_flags.ts";
 
-/** A verb's usage, for help and checks. */
-export interface VerbUsage<Table extends FlagTable = FlagTable> {
-  readonly usage: string;
+/** A verb's usage, for help and checks. Its flags include the common ones. */
+export interface VerbUsage<Mode extends ModeSyntax = ModeSyntax> extends CommandSyntax<Mode> {
   /** What it does. Up to 66 characters fit one line of `--help`. */
   readonly help: string;
   /** More sentences, for the help of this verb alone. */
@@ -23,23 +17,21 @@ export interface VerbUsage<Table extends FlagTable = FlagTable> {
   readonly aliases?: readonly string[];
   /** Command lines without the name of the program. */
   readonly examples: readonly string[];
-  /** Least and most operands; none by default. */
-  readonly operands?: readonly [number, number];
   /** Its operands are no paths or names, so on Windows a backslash in them stays. */
   readonly takesTexts?: true;
   /** Whether an operand stands for local files, so that on Windows its pattern is expanded. */
   readonly isPattern?: (operands: readonly string[], index: number) => boolean;
-  readonly flags?: Table;
 }
 
-/** The flags of every verb. */
+/** The flags that the help explains once for all verbs. A mode must list --hide-names. */
 export const commonFlags = {
   "--node URL|FOLDER":
     "node URLs or a data folder (default: SKYRING_NODE, saved login, local node)",
   "--token TOKEN": "admin token or user key (default: SKYRING_TOKEN, saved login, local node)",
   "--json": "prints JSON, for scripts",
   "--quiet": "suppresses progress and notes, but not new secrets",
-  "--hide-names": "encrypts file names with a passphrase (SKYRING_PASSPHRASE or a prompt)",
+  "--hide-names": "encrypts file names with a passphrase (SKYRING_PASSPHRASE or a prompt), in " +
+    "commands whose usage lists it",
 };
 
 /** A command line whose flags are still texts. */
@@ -50,52 +42,55 @@ export interface CommandLine {
   readonly texts: ReadonlyMap<string, string>;
 }
 
-/** A parsed command line. `Values` has the flags that its reader uses, besides the common ones. */
+/** A parsed command line. `Values` has the flags that its reader uses, besides the global ones. */
 export interface CliArguments<Values = unknown> extends CommandLine {
-  readonly flags: GivenFlags<Values & FlagsOf<typeof commonFlags>>;
+  readonly flags: GivenFlags<Values & Omit<FlagsOf<typeof commonFlags>, "hide-names">>;
 }
 
-/** What each flag that a verb accepts takes, including the common flags. */
+/** What each flag of a verb takes, for the parser. */
 export function flagsOf({ flags }: Pick<VerbUsage, "flags">): Flags {
-  return { ...flagKinds({ ...flags, ...commonFlags }), help: "switch" };
+  return { ...flagKinds(flags), help: "switch" };
 }
 
-/** Parses a command line against the verbs. @throws {SkyringError} bad_setting */
-export function parseCliArguments<Table extends FlagTable>(
+/** Splits a command line into its verb, operands and flags. @throws {SkyringError} bad_setting */
+export function readCommandLine<Usage extends VerbUsage>(
   args: readonly string[],
-  verbs: Readonly<Record<string, VerbUsage<Table>>>,
-): CliArguments<FlagsOf<Table>> {
-  const known: Flags = Object.assign({}, ...[...Object.values(verbs), {}].map(flagsOf));
-  const { flags: texts, operands: [verb, ...operands] } = readArguments(args, known);
-  if (verb === undefined) throw misuse("Cannot run: the command is missing; see --help");
-  const of = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
-  if (of === undefined) {
-    const near = hint(verb, Object.keys(verbs));
-    throw misuse(`Cannot run ${withoutSecrets(verb)}: unknown command${near}`);
+  verbs: Readonly<Record<string, Usage>>,
+): { readonly line: CommandLine; readonly verb: Usage } {
+  const known: Flags = Object.assign(
+    {},
+    ...[...Object.values(verbs), { flags: commonFlags }].map(flagsOf),
+  );
+  // Verbs may disagree on what a flag takes, so the final reading uses the verb's own flags.
+  const [first = ""] = args;
+  const [name] = Object.hasOwn(verbs, first) ? args : readArguments(args, known).operands;
+  if (name === undefined) throw misuse("Cannot run: the command is missing; see --help");
+  const verb = Object.hasOwn(verbs, name) ? verbs[name] : undefined;
+  if (verb === undefined) {
+    const near = hint(name, Object.keys(verbs));
+    throw misuse(`Cannot run ${withoutSecrets(name)}: unknown command${near}`);
   }
-  const own = flagsOf(of);
-  const foreign = [...texts.keys()].find((flag) => !(flag in own));
-  if (foreign !== undefined) {
-    throw misuse(`Cannot use flag --${foreign} with ${verb}: usage is ${of.usage}`);
-  }
-  if (texts.has("help")) return { verb, operands, texts, flags: readFlags({}, texts) };
-  const [least, most] = of.operands ?? [0, 0];
-  if (operands.length < least || operands.length > most) {
-    throw misuse(`Cannot run ${verb}: usage is ${of.usage}${extraWordHint(operands[most])}`);
-  }
-  return argumentsOf(of, { verb, operands, texts });
+  const own = flagsOf(verb);
+  const { flags: texts, operands: [, ...operands] } = readArguments(args, { ...known, ...own });
+  const foreign = [...texts.keys()].find((flag) => !Object.hasOwn(own, flag));
+  if (foreign !== undefined) throw misuse(`Cannot use --${foreign} with ${name}: see --help`);
+  return { line: { verb: name, operands, texts }, verb };
 }
 
-/** Converts the flags of a verb's command line. @throws {SkyringError} bad_setting */
-export function argumentsOf<Table extends FlagTable>(
-  { flags }: Pick<VerbUsage<Table>, "flags">,
+/** Checks a line against the verb's modes, and converts its flags. @throws {SkyringError} */
+export function argumentsOf<Values = unknown>(
+  verb: CommandSyntax,
   line: CommandLine,
-): CliArguments<FlagsOf<Table>> {
-  return { ...line, flags: readFlags({ ...flags, ...commonFlags }, line.texts) };
+): CliArguments<Values> {
+  chooseMode(verb, line);
+  return { ...line, flags: readFlags(verb.flags, line.texts) };
 }
 
-/** The end of a usage error that names the first operand too many; empty without one. */
-export function extraWordHint(word: string | undefined): string {
-  if (word === undefined) return "";
-  return `. Unexpected argument "${withoutSecrets(word)}"; quote a value that contains spaces`;
+/** Reads and checks a command line. @throws {SkyringError} bad_setting */
+export function parseCliArguments<Values = unknown>(
+  args: readonly string[],
+  verbs: Readonly<Record<string, VerbUsage>>,
+): CliArguments<Values> {
+  const { line, verb } = readCommandLine(args, verbs);
+  return argumentsOf(verb, line);
 }

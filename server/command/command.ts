@@ -7,11 +7,10 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { isLoopback } from "../platform/net/addresses/loopback.ts";
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
-import type { CliArguments, VerbUsage } from "./cli_arguments.ts";
-import { CliFailure, type ExitCode, failureOf } from "./cli_failure.ts";
+import type { CliArguments } from "./cli_arguments.ts";
+import { CliFailure, failureOf } from "./cli_failure.ts";
 import type { Login } from "./login_file.ts";
 import type { Terminal } from "./terminal.ts";
-import type { FlagsOf, FlagTable } from "./verb_flags.ts";
 
 /** One run of one verb. `Values` has the flags that its reader uses, besides the common ones. */
 export interface Command<Values = unknown> {
@@ -69,34 +68,6 @@ export function sharedLinkIn(
   if (reach !== "anyone") terminal.remark(`this link works on this ${reach} only; ${remedy}`);
   return link;
 }
-
-/** The headings of `--help`, in its order. */
-export const verbGroups = [
-  "Files",
-  "Sharing and access",
-  "Pool",
-  "Nodes",
-  "Backup",
-  "Data for programs",
-  "This computer",
-] as const;
-
-/** A verb of the command line. Its name is the first word of its usage. */
-export interface Verb<Table extends FlagTable = FlagTable, Values = FlagsOf<Table>>
-  extends VerbUsage<Table> {
-  readonly group: typeof verbGroups[number];
-  /** It does not use `client`, so a damaged login or a wrong SKYRING_NODE does not stop it. */
-  readonly choosesNodes?: true;
-  /** Whether it waits if `--node` names a folder whose node is not running yet. */
-  waitsForNode?(args: CliArguments<Values>): boolean;
-  /** How long it may take to end after Ctrl-C, if it needs more than the default. */
-  readonly endMsMax?: number;
-  /** @returns the exit code, if it is not that of success @throws {CliFailure} */
-  run(command: Command<Values>): Promise<ExitCode | void>;
-}
-
-/** The most operands of a verb that takes many. */
-export const operandsMax = 100_000;
 
 /** Names that are changed at the same time. */
 export const changesAtOnce = 8;

@@ -15,13 +15,14 @@ import type { FlagsOf } from "./verb_flags.ts";
 export const staleFlags = { "--stale": "uses the last known version if too few nodes respond" };
 export type StaleFlags = FlagsOf<typeof staleFlags>;
 
-/** Runs a verb with a client that accepts stale reads if the command has --stale. */
-export function withStaleFlag<Values extends StaleFlags, Result>(
-  run: (command: Command<Values>) => Result,
-): (command: Command<Values>) => Result {
-  return (command) => {
-    if (!command.args.flags.has("stale")) return run(command);
-    return run({ ...command, client: command.client.withSignal(command.signal, { stale: true }) });
+/** Runs a mode with a client that accepts stale reads if the command has --stale. */
+export function withStaleFlag<Values extends StaleFlags, Operands, Result>(
+  run: (command: Command<Values>, operands: Operands) => Result,
+): (command: Command<Values>, operands: Operands) => Result {
+  return (command, operands) => {
+    if (!command.args.flags.has("stale")) return run(command, operands);
+    const client = command.client.withSignal(command.signal, { stale: true });
+    return run({ ...command, client }, operands);
   };
 }
 

@@ -33,11 +33,7 @@ export function encryptionOf(
 ): EncryptFor | undefined {
   const to = flags.get("to");
   const keyPair = flags.has("key-pair");
-  if (keyPair && to !== undefined) throw misuse("Cannot use --key-pair: --to names other keys");
-  if (!flags.has("encrypt")) {
-    if (to === undefined && !keyPair) return undefined;
-    throw misuse(`Cannot use ${keyPair ? "--key-pair" : "--to"}: it requires --encrypt`);
-  }
+  if (!flags.has("encrypt")) return undefined;
   if (to === undefined) return { passphrase: readPassphrase(), keyPair };
   const recipients = to.startsWith("age1")
     ? to.split(",").map((key) => key.trim())

@@ -1,6 +1,7 @@
 // A verb declares its flags in one table, which gives the help text, the parser and the types. A
-// function names the flags that it reads, so the type check fails if its verb lacks one.
+// function names the flags that it reads, so the type check fails if its mode lacks one.
 
+import { assert } from "../../shared/base/assert.ts";
 import type { Flags } from "../platform/program/flags.ts";
 import { misuse } from "./cli_failure.ts";
 
@@ -34,7 +35,9 @@ type ValueOf<Term, Row> = Row extends ReadFlag<infer Value> ? Value
     ? Takes extends Lowercase<Takes> ? WordsIn<Takes> : string
   : true;
 
-type WordsIn<Text> = Text extends `${infer Word}|${infer Rest}` ? Word | WordsIn<Rest> : Text;
+/** The words of a text such as `on|off`. */
+export type WordsIn<Text> = Text extends `${infer Word}|${infer Rest}` ? Word | WordsIn<Rest>
+  : Text;
 
 /** The flags of a command line, with checked values. */
 export interface GivenFlags<out Values> {
@@ -42,6 +45,8 @@ export interface GivenFlags<out Values> {
   /** Those of `names` that were given, in that order. */
   readonly among: <Name extends keyof Values>(names: readonly Name[]) => Name[];
   readonly get: <Name extends keyof Values>(name: Name) => Values[Name] | undefined;
+  /** The value of a flag that the mode's selector requires. */
+  readonly required: <Name extends keyof Values>(name: Name) => Values[Name];
 }
 
 /** What each flag of a table takes, for the parser. */
@@ -57,6 +62,13 @@ export function flagKinds(table: FlagTable = {}): Flags {
 /** The names of a table's flags. */
 export function flagNames<Table extends FlagTable>(table: Table): NameIn<keyof Table>[] {
   return Object.keys(flagKinds(table)) as NameIn<keyof Table>[];
+}
+
+/** How a usage shows each flag, by its name: `-r`, or `--exclude PATTERN`. */
+export function shortTerms(table: FlagTable): Record<string, string> {
+  return Object.fromEntries(
+    Object.keys(table).map((term) => [partsOf(term).name, term.replace(/, --.*|\.\.\.$/, "")]),
+  );
 }
 
 /** The explanation of each flag, by its term. */
@@ -86,6 +98,10 @@ export function readFlags<Values>(
     has,
     among: (names) => names.filter(has),
     get: <Name extends keyof Values>(name: Name) => values.get(name) as Values[Name] | undefined,
+    required<Name extends keyof Values>(name: Name) {
+      assert(has(name), "a mode runs only with the flags of its selector");
+      return values.get(name) as Values[Name];
+    },
   };
 }
 

@@ -26,9 +26,10 @@ export const pushFlags = {
   "--chunk-size SIZE": "block size, 256KiB or 1MiB; this changes the files' CIDs",
   ...partSizeFlags,
   "--encrypt": "encrypts with a passphrase before the upload",
-  "--key-pair": "with --encrypt: uses a key pair that the passphrase protects; fast for many files",
-  "--to KEYS": "with --encrypt: uses age public keys, separated by commas or listed in a file",
+  "--key-pair": "uses a key pair that the passphrase protects; fast for many files",
+  "--to KEYS": "uses age public keys, separated by commas or listed in a file",
   ...excludeFlags,
   "--include-trash": "also uploads recycle bins and snapshots, such as #recycle/",
 };
-export type PushFlags = FlagsOf<typeof pushFlags>;
+/** The flags that both modes of `upload` have. */
+export type PushFlags = Omit<FlagsOf<typeof pushFlags>, "as">;

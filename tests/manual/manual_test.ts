@@ -4,8 +4,11 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { flagsOf } from "../../server/command/cli_arguments.ts";
-import { withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
+import { commonFlags, flagsOf, parseCliArguments } from "../../server/command/cli_arguments.ts";
+import { serviceSyntax } from "../../server/apps/service/service_command.ts";
+import { chooseMode } from "../../server/command/modes.ts";
+import { readArguments } from "../../server/platform/program/flags.ts";
+import { ownFlagHelp, withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { settingFlags } from "../../server/apps/launch/config.ts";
 import { isProgramName } from "../../server/platform/program/program.ts";
@@ -29,12 +32,12 @@ Deno.test("the reference names every flag, in the section of its command", () =>
   const places = [
     ...withoutAliases(verbs).map(([name, verb]) => ({
       name,
-      flags: flagKinds(verb.flags),
+      flags: flagKinds(ownFlagHelp(verb)),
       text: sectionOf(name),
     })),
     {
       name: "COMMAND",
-      flags: flagsOf({}),
+      flags: flagsOf({ flags: commonFlags }),
       text: sectionOf("Commands") + sectionOf("Global flags"),
     },
     { name: "node", flags: settingFlags, text: textOf("docs/settings.md") },
@@ -106,7 +109,7 @@ Deno.test("commands that no test runs have verbs and flags that exist", async ()
         ? verbs[/^ install (\w+)/.exec(rest)?.[1] ?? ""]
         : undefined;
       const known = [
-        ...Object.keys(flagsOf(served ?? {})),
+        ...Object.keys(flagsOf(served ?? { flags: commonFlags })),
         ...verb === undefined ? [] : Object.keys(flagsOf(verb)),
         ...isProgramName(name) ? programFlags : [],
       ];
@@ -115,6 +118,73 @@ Deno.test("commands that no test runs have verbs and flags that exist", async ()
   );
   assert.deepEqual(wrong, []);
 });
+
+Deno.test("every command in a code block or an example fits a mode", () => {
+  const lines = pages.flatMap(({ path, text }) =>
+    ["sh", "text"].flatMap((language) => commandsOf(text, language)).map((line) => ({ path, line }))
+  );
+  const commands = lines.filter(({ line }) => !/^Usage:|\[(--|[A-Z])/.test(line)).flatMap((
+    { path, line },
+  ) =>
+    [...line.matchAll(/(?:^|[(|;&] ?|sudo |=\S* )skyring ((?:"[^"]*"|'[^']*'|[^|;&<>)])+)/g)]
+      .map(([, text]) => ({ path, line, words: wordsIn(text) }))
+  );
+  assert.ok(commands.length > 200, `${commands.length} commands`);
+  const refused = commands.flatMap(({ path, line, words }) => {
+    const refusal = refusalOf(words);
+    return refusal === undefined ? [] : `${path}: ${line}: ${refusal}`;
+  });
+  assert.deepEqual(refused, []);
+});
+
+Deno.test("the flags of each command in a sentence belong to one mode", () => {
+  const inProse = pages.filter(({ path }) => !/commands|CHANGELOG/.test(path))
+    .map(({ path, text }) => ({ path, lines: codeSpansOf(text) }));
+  const refused = [...inProse, ...dashboardCommands()].flatMap(({ path, lines }) =>
+    lines.filter((line) => /^skyring [a-z][^[|$]*$/.test(line)).flatMap((line) => {
+      // A sentence may omit the operands, and the value of the last flag.
+      const refusals = ["", " 3", " a/@1h", " a 3"].map((rest) =>
+        refusalOf(wordsIn(line + rest).slice(1))
+      );
+      const isWrong = refusals.every((text) => /^Cannot use --\S+ with /.test(text ?? ""));
+      return isWrong ? `${path}: ${line}: ${refusals[0]}` : [];
+    })
+  );
+  assert.deepEqual(refused, []);
+});
+
+/** The words of a shell command, without their quotes. */
+function wordsIn(text: string): string[] {
+  return (text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) => word.replace(/["']/g, ""));
+}
+
+/** Why `skyring` would refuse these words. The programs that have no modes are not checked. */
+function refusalOf(words: readonly string[]): string | undefined {
+  const [name, next = "-"] = words;
+  if (words.includes("--help") || ["help", "--version"].includes(name)) return undefined;
+  try {
+    if (name === "service") checkService(words.slice(1));
+    else if (!isProgramName(name) || name === "cluster" && !next.startsWith("-")) {
+      parseCliArguments(words, verbs);
+    }
+  } catch (error) {
+    return error.message;
+  }
+}
+
+function checkService(words: readonly string[]): void {
+  const own = flagKinds(serviceSyntax.flags);
+  const served = words[0] === "install" ? verbs[words[1]] : undefined;
+  const { flags, operands } = readArguments(words, {
+    ...served ? flagsOf(served) : settingFlags,
+    ...own,
+  });
+  const [texts, others] = [true, false].map((isOwn) =>
+    [...flags].filter(([flag]) => flag in own === isOwn)
+  );
+  chooseMode(serviceSyntax, { operands, texts: new Map(texts) });
+  if (served) chooseMode(served, { operands: operands.slice(2), texts: new Map(others) });
+}
 
 /** The commands that are written out in the source of the dashboard's pages. */
 function dashboardCommands(): { path: string; lines: string[] }[] {

@@ -6,15 +6,15 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { commonFlags, type VerbUsage } from "../../server/command/cli_arguments.ts";
 import { exitCodes } from "../../server/command/cli_failure.ts";
-import { programHelp, withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
-import { verbGroups } from "../../server/command/command.ts";
+import { ownFlagHelp, programHelp, withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
+import { verbGroups } from "../../server/command/verb.ts";
+import { usageOf } from "../../server/command/modes.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { type Setting, settingTable } from "../../server/apps/launch/setting_table.ts";
 import { capital } from "../../shared/base/words.ts";
 import { type Page, root } from "./pages.ts";
 import { problemRows, workerRows } from "./problem_tables.ts";
 import { conditionRows, needRows } from "./worker_tables.ts";
-import { flagHelp } from "../../server/command/verb_flags.ts";
 
 const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   done: "success",
@@ -56,6 +56,7 @@ async function commandsPage(): Promise<string> {
   return `# Commands
 
 This page lists every command with its flags. \`skyring COMMAND --help\` prints the same text.
+Each usage line is one mode of the command, which refuses the flags and operands of the others.
 
 ${index.join("\n")}
 - **[Programs](#programs):** ${Object.keys(programHelp).join(", ")}
@@ -63,6 +64,8 @@ ${index.join("\n")}
 ## Global flags
 
 ${helpList(commonFlags)}
+
+A mode that contacts no pool, such as \`rescue\`, refuses \`--node\` and \`--token\`.
 
 ## In scripts
 
@@ -76,14 +79,14 @@ ${helpList(commonFlags)}
 ## Exit codes
 
 ${
-    table(
-      ["code", "meaning"],
-      Object.entries(exitMeanings).map(([key, meaning]) => [
-        String(exitCodes[key as keyof typeof exitCodes]),
-        meaning,
-      ]),
-    )
-  }
+  table(
+    ["code", "meaning"],
+    Object.entries(exitMeanings).map(([key, meaning]) => [
+      String(exitCodes[key as keyof typeof exitCodes]),
+      meaning,
+    ]),
+  )
+}
 
 ${sections.join("\n\n")}
 
@@ -98,9 +101,8 @@ ${programs.join("\n\n")}
 }
 
 function verbSection(name: string, verb: VerbUsage): string {
-  const { usage, help, details = "", aliases = [], examples, flags } = verb;
-  const forms = usage.slice(name.length).split(` | ${name} `)
-    .map((form) => `${name} ${form.trim()}`.trim());
+  const { help, details = "", aliases = [], examples, modes } = verb;
+  const forms = modes.map((mode) => `${name} ${usageOf(verb, mode)}`.trim());
   const exampleLines = examples.filter((example) => !forms.includes(example))
     .map((example) => `skyring ${example}`);
   const aliasNotes = aliases.map((alias) => `Alias: \`${alias}\`.`);
@@ -108,7 +110,7 @@ function verbSection(name: string, verb: VerbUsage): string {
     `### ${name}`,
     forms.map((form) => `\`skyring ${form}\``).join("\\\n"),
     [marked(`${capital(help)}. ${details}`), ...aliasNotes].join(" "),
-    helpList(flagHelp(flags)),
+    helpList(ownFlagHelp(verb)),
     exampleLines.length === 0 ? "" : textBlock(exampleLines.join("\n")),
   ].join("\n\n");
 }

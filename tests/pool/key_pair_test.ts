@@ -91,7 +91,7 @@ simulatedTest(
       }
       assert.equal(await cost("upload --encrypt --as slow/new more/new"), 2);
       assert.equal(await cost("upload -r --encrypt --force --as other more"), 2);
-      assert.match((await run("upload -r --key-pair in")).text, /requires --encrypt/);
+      assert.match((await run("upload -r --key-pair in")).text, /without --encrypt/);
     } finally {
       Deno.env.delete("SKYRING_PASSPHRASE");
     }

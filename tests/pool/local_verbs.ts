@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { parseCliArguments } from "../../server/command/cli_arguments.ts";
 import { failureOf } from "../../server/command/cli_failure.ts";
-import type { Verb } from "../../server/command/command.ts";
+import type { Verb } from "../../server/command/verb.ts";
 import { tableLines, type Terminal } from "../../server/command/terminal.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import type { Primitives } from "../../web/client/primitives.ts";

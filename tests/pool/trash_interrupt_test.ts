@@ -53,7 +53,8 @@ simulatedTest("Ctrl-C cancels a member's trash job, even before its ID is known"
     }
     setTimeout(() => stop.abort(), afterMs);
     const options = { url: node.url, token, folder: pool.folder, stop };
-    const { text } = await runVerb(["trash", flag, "--force", "anna"], options);
+    const consent = flag === "--empty" ? ["--force"] : [];
+    const { text } = await runVerb(["trash", flag, ...consent, "anna"], options);
     await waitFor(takeOverAfterMs);
     assert.equal(await countTrash(), before, `${flag} after ${afterMs} ms`);
     assert.match(text, message);

@@ -3,8 +3,8 @@
 
 import { misuse } from "../../command/cli_failure.ts";
 import { isProgramName, type ProgramName } from "../../platform/program/program.ts";
-import { type CliArguments, parseCliArguments } from "../../command/cli_arguments.ts";
-import type { Verb } from "../../command/command.ts";
+import { type CommandLine, readCommandLine } from "../../command/cli_arguments.ts";
+import type { Verb } from "../../command/verb.ts";
 
 /** The commands that load alone, by name. verb_table.ts lists them too. */
 export const quickVerbs: ReadonlyMap<string, () => Promise<Verb>> = new Map(Object.entries({
@@ -20,23 +20,22 @@ export const quickVerbs: ReadonlyMap<string, () => Promise<Verb>> = new Map(Obje
   backup: async () => (await import("./verbs/backup_verb.ts")).backupVerb,
 }));
 
-/** Parses a command line, and loads its command. @throws as parseCliArguments() */
+/** Reads a command line, and loads its command. @throws as readCommandLine() */
 export async function loadCommand(
   args: readonly string[],
-): Promise<{ readonly typed: CliArguments; readonly verb: Verb | undefined }> {
+): Promise<{ readonly line: CommandLine; readonly verb: Verb }> {
   const [name = ""] = args;
   const verb = await quickVerbs.get(name)?.();
   try {
-    const typed = parseCliArguments(args, verb === undefined ? {} : { [name]: verb });
+    const read = readCommandLine(args, verb === undefined ? {} : { [name]: verb });
     // A value that starts with "--" may be another subcommand's flag, which is a usage error.
-    if (!typed.texts.values().some((value) => /^--/m.test(value))) return { typed, verb };
+    if (!read.line.texts.values().some((value) => /^--/m.test(value))) return read;
   } catch {
     // Parsing is repeated below with all subcommands, which reports any error with suggestions.
   }
   const { verbs } = await import("./verb_table.ts");
   if (isProgramName(name) && !Object.hasOwn(verbs, name)) throw programMisuse(name);
-  const typed = parseCliArguments(args, verbs);
-  return { typed, verb: verbs[typed.verb] };
+  return readCommandLine(args, verbs);
 }
 
 /** Only a checkout's client gets such a name, because `skyring` starts these programs itself. */

@@ -6,10 +6,11 @@ import { join } from "node:path";
 import { version } from "../../../shared/base/version.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { type FollowOptions, SkyringClient } from "../../../web/client/skyring_client.ts";
-import type { CliArguments } from "../../command/cli_arguments.ts";
-import type { Verb } from "../../command/command.ts";
-import { commonHelpText, helpText, verbHelp } from "./base/cli_help.ts";
-import { type ExitCode, exitCodes, failureOf } from "../../command/cli_failure.ts";
+import { argumentsOf, type CliArguments, type CommandLine } from "../../command/cli_arguments.ts";
+import { chooseMode } from "../../command/modes.ts";
+import type { Mode, Verb } from "../../command/verb.ts";
+import { helpOn, verbHelp } from "./base/cli_help.ts";
+import { type ExitCode, exitCodes, failureOf, misuse } from "../../command/cli_failure.ts";
 import { homeFolder, pathPlaces, userFolder } from "../../platform/program/program.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
@@ -33,34 +34,29 @@ const patienceMs = 5_000;
 let endMsMax = 1_000;
 
 async function run(signal: AbortSignal): Promise<ExitCode> {
-  const [first, second = ""] = Deno.args;
+  const [first, ...rest] = Deno.args;
   if (["--help", "-h", "help", undefined].includes(first)) {
     const { verbs } = await import("./verb_table.ts");
-    const asked = Object.hasOwn(verbs, second) ? verbs[second] : undefined;
-    const listCommands = second === "all" ? helpText : commonHelpText;
-    console.log(asked === undefined ? listCommands(verbs) : verbHelp(asked));
+    console.log(helpOn(rest, verbs));
     return Deno.args.length === 0 ? exitCodes.usage : exitCodes.done;
   }
   if (first === "--version") {
+    if (rest.length > 0) throw misuse("Cannot use --version with other arguments");
     console.log(`skyring ${version}`);
     return exitCodes.done;
   }
-  const { typed, verb } = await loadCommand(Deno.args);
-  if (verb === undefined || typed.texts.has("help")) {
-    console.log(verb === undefined ? "" : verbHelp(verb));
+  const { line, verb } = await loadCommand(Deno.args);
+  if (line.texts.has("help")) {
+    console.log(verbHelp(verb));
     return exitCodes.done;
   }
   endMsMax = verb.endMsMax ?? endMsMax;
-  let args = typed;
-  // With `--`, a name that has a backslash can still be reached.
-  if (Deno.build.os === "windows" && !Deno.args.includes("--")) {
-    const { asOnWindows } = await import("../../transfer/local/windows_words.ts");
-    args = asOnWindows(typed, { verb, userFolder: userFolder() });
-  }
+  const args = await checkedArguments(line, verb);
+  const { mode } = chooseMode(verb, args);
   const terminal = createTerminal({ json: args.flags.has("json"), quiet: args.flags.has("quiet") });
-  const choose = () => connect(args, { verb, signal });
+  const choose = () => connect(args, { mode, signal });
   const usualWaitMs = isInNodeContainer() ? containerStartMs : 0;
-  const waitMsMax = verb.waitsForNode?.(args) ? Infinity : usualWaitMs;
+  const waitMsMax = mode.keepsRunning?.(args.flags) ? Infinity : usualWaitMs;
   const waiting = { warn: terminal.warn, signal, waitMsMax };
   const chosen = await waitForNode(choose, waiting);
   const { urls, tokens, client } = chosen;
@@ -79,8 +75,15 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     });
     return code ?? exitCodes.done;
   } catch (error) {
-    throw verb.choosesNodes ? error : withAdvice(error, chosen);
+    throw mode.isLocal ? error : withAdvice(error, chosen);
   }
+}
+
+async function checkedArguments(line: CommandLine, verb: Verb): Promise<CliArguments> {
+  // With `--`, a name that has a backslash can still be reached.
+  if (Deno.build.os !== "windows" || Deno.args.includes("--")) return argumentsOf(verb, line);
+  const { asOnWindows } = await import("../../transfer/local/windows_words.ts");
+  return asOnWindows(line, { verb, userFolder: userFolder() });
 }
 
 /** The image also runs gateways and single commands, beside which no node will start. */
@@ -94,14 +97,14 @@ function isInNodeContainer(): boolean {
 }
 
 async function connect(
-  { flags, verb: name }: CliArguments,
-  { verb, signal }: { readonly verb: Verb; readonly signal: AbortSignal },
+  { flags, texts, verb: name }: CliArguments,
+  { mode, signal }: { readonly mode: Mode; readonly signal: AbortSignal },
 ): Promise<Awaited<ReturnType<typeof chooseNode>> & { readonly client: SkyringClient }> {
-  const saved = verb.choosesNodes ? undefined : readLogin(homeFolder());
+  const saved = mode.isLocal ? undefined : readLogin(homeFolder());
   const chosen = await chooseNode({
     node: flags.get("node"),
     token: flags.get("token"),
-    environment: (name) => verb.choosesNodes ? undefined : Deno.env.get(name),
+    environment: (name) => mode.isLocal ? undefined : Deno.env.get(name),
     login: saved,
     poolCa: readTextFile(savedCaPath(homeFolder())),
     dataRoot: join(homeFolder(), "data"),
@@ -125,7 +128,7 @@ async function connect(
     tokens,
     signal,
     patienceMs,
-    nameSecret: flags.has("hide-names") ? readPassphrase() : undefined,
+    nameSecret: texts.has("hide-names") ? readPassphrase() : undefined,
     primitives: nativePrimitives,
   });
   return { ...chosen, client };

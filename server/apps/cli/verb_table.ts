@@ -1,6 +1,6 @@
-// The list of verbs. Each has its usage, help, examples and flags beside its function.
+// The list of verbs. Each has its help, examples, flags and modes beside its functions.
 
-import type { Verb } from "../../command/command.ts";
+import type { Verb } from "../../command/verb.ts";
 import { accessVerb } from "./verbs/access_verb.ts";
 import { bucketVerb } from "./verbs/bucket_verb.ts";
 import { backupVerb } from "./verbs/backup_verb.ts";
@@ -114,8 +114,6 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
 
 function byName(list: readonly Verb[]): Record<string, Verb> {
   return Object.fromEntries(
-    list.flatMap((verb) =>
-      [verb.usage.split(" ")[0], ...verb.aliases ?? []].map((name) => [name, verb])
-    ),
+    list.flatMap((verb) => [verb.name, ...verb.aliases ?? []].map((name) => [name, verb])),
   );
 }

@@ -9,7 +9,10 @@ import { readTextFile } from "../../platform/disk/text_file.ts";
 import { placeOf } from "../../backup/backup_target.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../command/cli_failure.ts";
 import { createTerminal, type Terminal } from "../../command/terminal.ts";
-import { type Flags, hint, readArguments } from "../../platform/program/flags.ts";
+import { readArguments } from "../../platform/program/flags.ts";
+import { chooseMode, type CommandSyntax, type ModeSyntax, usageOf } from "../../command/modes.ts";
+import { flagKinds } from "../../command/verb_flags.ts";
+import { helpRows, wrapped } from "../launch/help_layout.ts";
 import {
   homeFolder,
   isPackage,
@@ -43,24 +46,50 @@ import { readHomeFolders } from "../node/seat/home_folders.ts";
 import { describeStart } from "../node/seat/neighbours.ts";
 import { severalPoolsRefusal, stoppedPoolRefusal } from "../node/seat/pool_refusals.ts";
 
-const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
-       skyring service install sync DIR [FOLDER] [FLAGS OF SYNC]
-       skyring service install backup TARGET [FLAGS OF BACKUP]
-       skyring service status
-       skyring service restart NAME
-       skyring service remove [NAME | sync DIR | backup TARGET]
+const serviceFlags = {
+  "--user": "user service, started at login (default)",
+  "--system": "system service, started at boot (default for root)",
+  "--run-as USER": "account for a system service (default: the sudo caller)",
+  "--service NAME": "custom name starting with skyring, such as skyring-disk2",
+  "--keep-secrets": "keeps the secrets of the installed service",
+  "--print": "only prints the service files, without secrets",
+  "--json": "prints JSON, for scripts",
+};
+const scopeFlags = ["--user | [--system] [--run-as]"];
+const installFlags = ["--service", "--keep-secrets", "--print", ...scopeFlags];
 
-Runs a node, a sync or a backup at boot or login, using systemd, launchd or
+/** The modes of `service`. Flags of a node, a sync or a backup count as operands here. */
+export const serviceSyntax: CommandSyntax<ServiceMode> = {
+  name: "service",
+  flags: serviceFlags,
+  modes: [
+    { selector: "install [node]", operands: "[NODE_FLAG...]", flags: installFlags, run: install },
+    {
+      selector: "install sync",
+      operands: "DIR [FOLDER] [SYNC_FLAG...]",
+      flags: installFlags,
+      run: install,
+    },
+    {
+      selector: "install backup",
+      operands: "TARGET [BACKUP_FLAG...]",
+      flags: installFlags,
+      run: install,
+    },
+    { selector: "status", flags: ["--user | --system"], run: status },
+    { selector: "restart", operands: "NAME", flags: scopeFlags, run: restart },
+    { selector: "remove", operands: "[NAME]", flags: scopeFlags, run: removeNamed },
+    { selector: "remove --service", flags: scopeFlags, run: removeNamed },
+    { selector: "remove sync", operands: "DIR", flags: scopeFlags, run: removeAt("sync") },
+    { selector: "remove backup", operands: "TARGET", flags: scopeFlags, run: removeAt("backup") },
+  ].map((mode) => ({ ...mode, globalFlags: ["json"] })),
+};
+
+const details = `Runs a node, a sync or a backup at boot or login, using systemd, launchd or
 Windows Task Scheduler. A backup runs daily unless --every is given.
 If a secret's value is -, as in --join -, it is read from standard input.
 
-  --user          user service, started at login (default)
-  --system        system service, started at boot (default for root)
-  --run-as USER   account for a system service (default: the sudo caller)
-  --service NAME  custom name starting with skyring, such as skyring-disk2
-  --keep-secrets  keeps the secrets of the installed service
-  --print         only prints the service files, without secrets
-  --json          prints JSON, for scripts
+${helpRows(serviceFlags)}
 
 Examples:
   skyring service install --host 0.0.0.0 --data /mnt/disk/skyring
@@ -68,15 +97,7 @@ Examples:
   skyring service install sync Documents
   skyring service install backup --keep 7d,4w,12mo --key-file key /mnt/usb/pool`;
 
-const ownFlags: Flags = {
-  user: "switch",
-  system: "switch",
-  "run-as": "value",
-  service: "value",
-  "keep-secrets": "switch",
-  print: "switch",
-  json: "switch",
-};
+const ownFlags = flagKinds(serviceFlags);
 const placeWords = { node: "data", sync: "folder", backup: "target" } as const;
 
 interface Order {
@@ -91,30 +112,21 @@ interface Order {
   readonly terminal: Terminal;
 }
 
-const actions: Readonly<Record<string, (order: Order) => Promise<ExitCode | void>>> = {
-  install,
-  status,
-  restart,
-  remove,
-};
+interface ServiceMode extends ModeSyntax {
+  readonly run: (order: Order, operands: readonly string[]) => Promise<ExitCode | void>;
+}
 
 /** Runs the command. @throws {CliFailure} or an error that failureOf() reads */
 export async function runService(args: readonly string[]): Promise<ExitCode> {
   if (args.length === 0 || args.some((arg) => arg === "--help" || arg === "-h")) {
-    console.log(help);
+    const usages = serviceSyntax.modes.map((mode, index) =>
+      wrapped(`${index === 0 ? "Usage:" : "      "} skyring service `, usageOf(serviceSyntax, mode))
+    );
+    console.log([...usages, "", details].join("\n"));
     return args.length === 0 ? exitCodes.usage : exitCodes.done;
   }
-  const { flags, others: [name = "", ...words] } = takeOwnFlags(args);
-  const action = Object.hasOwn(actions, name) ? actions[name] : undefined;
-  if (action === undefined) {
-    throw misuse(
-      "Cannot run service: expected install, status, restart or remove" +
-        hint(name, Object.keys(actions)),
-    );
-  }
-  if (flags.has("user") && (flags.has("system") || flags.has("run-as"))) {
-    throw misuse("Cannot use --user with --system or --run-as");
-  }
+  const { flags, others } = takeOwnFlags(args);
+  const { mode, operands } = chooseMode(serviceSyntax, { operands: others, texts: flags });
   const isRoot = Deno.uid() === 0;
   const isSystem = flags.has("system") || flags.has("run-as") || (isRoot && !flags.has("user"));
   const caller = isSystem && isRoot ? Deno.env.get("SUDO_USER") || undefined : undefined;
@@ -124,14 +136,14 @@ export async function runService(args: readonly string[]): Promise<ExitCode> {
   const terminal = createTerminal({ json: flags.has("json"), quiet: false });
   const order = {
     flags,
-    words,
+    words: others.slice(1),
     account,
     home,
     isSystem,
     terminal,
     ...managerOf({ isSystem, home }),
   };
-  return await action(order) ?? exitCodes.done;
+  return await mode.run(order, operands) ?? exitCodes.done;
 }
 
 function takeOwnFlags(args: readonly string[]): { flags: Order["flags"]; others: string[] } {
@@ -314,8 +326,7 @@ async function prepareAccount(
 }
 
 /** The exit code is 0 only if there are services, and all of them run. */
-async function status({ flags, words, isSystem, home, terminal }: Order): Promise<ExitCode> {
-  if (words.length > 0) throw misuse("Cannot run service status: it takes no operands");
+async function status({ flags, isSystem, home, terminal }: Order): Promise<ExitCode> {
   // A service may have been installed with sudo, or by root with --user.
   const scopes = flags.has("system") || flags.has("user") ? [isSystem] : [false, true];
   const items = [];
@@ -338,9 +349,9 @@ async function status({ flags, words, isSystem, home, terminal }: Order): Promis
   return items.every(({ state }) => state === "running") ? exitCodes.done : exitCodes.failed;
 }
 
-async function restart(order: Order): Promise<void> {
-  const { words: [name = "", ...more], manager, terminal } = order;
-  if (more.length > 0 || !installedIn(manager).includes(name) || order.flags.has("print")) {
+async function restart(order: Order, [name = ""]: readonly string[]): Promise<void> {
+  const { manager, terminal } = order;
+  if (!installedIn(manager).includes(name)) {
     throw misuse("Cannot run service restart: expected one name from skyring service status");
   }
   requireRights(order);
@@ -348,16 +359,18 @@ async function restart(order: Order): Promise<void> {
   terminal.report(`restarted ${name}`, { name });
 }
 
-async function remove(order: Order): Promise<ExitCode> {
-  const { flags, words: [first = "node", dir, ...more], manager, terminal } = order;
-  const kind = first === "sync" || first === "backup" ? first : undefined;
-  if (more.length > 0 || (kind === undefined) !== (dir === undefined) || flags.has("print")) {
-    const usage = "service remove [NAME | sync DIR | backup TARGET]";
-    throw misuse(`Cannot run service remove: usage is ${usage}`);
-  }
-  const named = first === "node" ? nodeServiceName : first;
-  const name = flags.get("service") ??
-    (kind === undefined ? named : serviceNameOf(kind, placeOf(dir ?? "", userFolder()).name));
+function removeNamed(order: Order, [name = "node"]: readonly string[]): Promise<ExitCode> {
+  return remove(order, order.flags.get("service") ?? (name === "node" ? nodeServiceName : name));
+}
+
+/** Removes the service of a synced folder, or of a backup's target. */
+function removeAt(kind: "sync" | "backup"): ServiceMode["run"] {
+  return (order, [path = ""]) =>
+    remove(order, serviceNameOf(kind, placeOf(path, userFolder()).name));
+}
+
+async function remove(order: Order, name: string): Promise<ExitCode> {
+  const { manager, terminal } = order;
   const names = installedIn(manager);
   if (!names.includes(name)) {
     const scope = order.isSystem ? "the system" : "this user";

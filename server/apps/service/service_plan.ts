@@ -7,14 +7,23 @@ import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { controlCharacter } from "../../../shared/base/visible.ts";
 import { trimmed } from "../../../shared/base/pasted.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
-import { readBackupWish, targetOf } from "../cli/verbs/backup_flags.ts";
+import { readRunOptions, type RunFlags, targetOf } from "../cli/verbs/backup_flags.ts";
 import { loadKey } from "../../backup/backup_target.ts";
 import { backupVerb } from "../cli/verbs/backup_verb.ts";
-import { flagsOf, parseCliArguments } from "../../command/cli_arguments.ts";
+import {
+  argumentsOf,
+  type CliArguments,
+  flagsOf,
+  parseCliArguments,
+} from "../../command/cli_arguments.ts";
+import { chooseMode, selectingFlags } from "../../command/modes.ts";
+import type { Verb } from "../../command/verb.ts";
+import { folderActions } from "../../../shared/team/computers/sync_settings.ts";
+import { type SyncFlags, syncOptionsOf } from "../cli/verbs/sync_terminal.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import { keyPathOf } from "../../transfer/s3/store_login.ts";
 import { hasState } from "../../sync/state_file.ts";
-import { checkSyncArguments, syncControlFlags, syncVerb } from "../cli/verbs/sync_verb.ts";
+import { syncVerb } from "../cli/verbs/sync_verb.ts";
 import {
   type Config,
   type ConfigSources,
@@ -60,7 +69,8 @@ type Part = Pick<
 const settings: readonly Setting<unknown>[] = Object.values(settingTable);
 /** Flags that agree to a loss. Somebody must look each time. */
 const onceOnlyFlags = [
-  ...syncControlFlags,
+  ...folderActions,
+  "new-key",
   "renew",
   "new-pool",
   "force",
@@ -121,11 +131,11 @@ export function planService(words: readonly string[], sources: PlanSources): Ser
 /** The name that planService() gives a service. It needs no secrets. @throws as that does */
 export function plannedName(words: readonly string[], userFolder: string): string {
   if (words[0] === "sync") {
-    const { operands: [dir = ""] } = parseCliArguments(words, { sync: syncVerb });
+    const { operands: [dir = ""] } = serviceArguments(syncVerb, words);
     return serviceNameOf("sync", resolve(userFolder, dir));
   }
   if (words[0] !== "backup") return nodeServiceName;
-  const args = parseCliArguments(words, { backup: backupVerb });
+  const args = serviceArguments<RunFlags>(backupVerb, words);
   return serviceNameOf("backup", targetOf({ args, userFolder, signal: AbortSignal.abort() }).name);
 }
 
@@ -198,11 +208,18 @@ function listenersOf(config: Config): Listener[] {
   return all.flatMap(([flag, host, port]) => port === undefined ? [] : [{ flag, host, port }]);
 }
 
+/** Checks the words of `sync` or `backup`, whose mode must be able to keep running. */
+function serviceArguments<Values>(verb: Verb, words: readonly string[]): CliArguments<Values> {
+  const args = parseCliArguments<Values>(words, { [verb.name]: verb });
+  const { mode } = chooseMode(verb, args);
+  refuseOnceOnly(args.texts, mode.keepsRunning ? [] : selectingFlags(mode));
+  return args;
+}
+
 function planSync(words: readonly string[], sources: PlanSources): Part {
-  const args = parseCliArguments(words, { sync: syncVerb });
+  const args = serviceArguments<SyncFlags>(syncVerb, words);
   const { texts: flags, operands: [dir = "", name] } = args;
-  refuseOnceOnly(flags);
-  checkSyncArguments({ args, userFolder: sources.userFolder });
+  syncOptionsOf({ args, userFolder: sources.userFolder });
   const secrets = loginOf(flags, sources);
   if (flags.has("hide-names")) {
     const passphrase = sources.environment["SKYRING_PASSPHRASE"];
@@ -232,13 +249,9 @@ function planSync(words: readonly string[], sources: PlanSources): Part {
 
 function planBackup(words: readonly string[], sources: PlanSources): Part {
   const { userFolder } = sources;
-  const args = parseCliArguments(words, { backup: backupVerb });
-  const { action } = readBackupWish(args);
+  const args = serviceArguments<RunFlags>(backupVerb, words);
   const flags = new Map([["every", "1d"], ...args.texts]);
-  const once = ["new-key", "force", action].find((flag) => flags.has(flag));
-  if (once !== undefined) {
-    throw misuse(`Cannot use --${once} in a service: run skyring backup --${once} once, by hand`);
-  }
+  readRunOptions(argumentsOf<RunFlags>(backupVerb, { ...args, texts: flags }));
   if (flags.has("id") && !flags.has("secret-file")) {
     throw misuse("Cannot use --id: a service must read the key's secret from --secret-file");
   }
@@ -304,8 +317,8 @@ function loginOf(flags: ReadonlyMap<string, string>, sources: PlanSources): Reco
   };
 }
 
-function refuseOnceOnly(flags: ReadonlyMap<string, string>): void {
-  const flag = onceOnlyFlags.find((name) => flags.has(name));
+function refuseOnceOnly(flags: ReadonlyMap<string, string>, more: readonly string[] = []): void {
+  const flag = [...more, ...onceOnlyFlags].find((name) => flags.has(name));
   if (flag === undefined) return;
   throw misuse(`Cannot use --${flag} in a service: run the command with --${flag} once, by hand`);
 }

@@ -22,11 +22,11 @@ import type { ImportFlags } from "./import_flags.ts";
 const keyMs = 30 * 86_400_000;
 
 /** Runs `import URL`. @throws {CliFailure} when something was not taken over */
-export async function importStore(command: Command<ImportFlags>): Promise<void> {
-  const { args: { operands: [address = "", more], flags }, client, terminal, signal } = command;
-  if (more !== undefined) {
-    throw misuse("Cannot rename a bucket during an import: specify only its URL");
-  }
+export async function importStore(
+  command: Command<ImportFlags>,
+  [address]: [string],
+): Promise<void> {
+  const { args: { flags }, client, terminal, signal } = command;
   const { login, bucket } = sourceOf(command, address);
   const source = new S3Store(login, signal);
   const buckets = bucket === "" ? await allBuckets(source) : [bucket];

@@ -2,7 +2,12 @@
 // of the pool, and their shells leave patterns such as `*.txt` to the program.
 
 import { resolve } from "node:path";
-import { argumentsOf, type CliArguments, type VerbUsage } from "../../command/cli_arguments.ts";
+import {
+  argumentsOf,
+  type CliArguments,
+  type CommandLine,
+  type VerbUsage,
+} from "../../command/cli_arguments.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { infoAt, isAbsence } from "./local_entry.ts";
 import { isOwnName } from "./local_name.ts";
@@ -12,7 +17,7 @@ const nameFlags = ["as", "allow", "exclude", "folder"];
 
 /** The arguments with `/` between folders, and with patterns expanded. @throws {CliFailure} */
 export function asOnWindows(
-  args: CliArguments,
+  args: CommandLine,
   { verb, userFolder }: { readonly verb: VerbUsage; readonly userFolder: string },
 ): CliArguments {
   const typed = verb.takesTexts ? args.operands : args.operands.map(withSlashes);

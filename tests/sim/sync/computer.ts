@@ -1,7 +1,7 @@
 // A simulated computer on a slow connection, which runs the real `sync` command.
 
 import { join, relative } from "node:path";
-import type { Verb } from "../../../server/command/command.ts";
+import type { Verb } from "../../../server/command/verb.ts";
 import { bare } from "../../../shared/base/paths.ts";
 import { runVerb } from "../../pool/local_verbs.ts";
 import { currentProcess, type Machine, type Process } from "../world/world.ts";

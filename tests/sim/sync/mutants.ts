@@ -1,6 +1,6 @@
 // Bugs that are injected into a copy of the sync engine. The simulator must catch each of them.
 
-import type { Verb } from "../../../server/command/command.ts";
+import type { Verb } from "../../../server/command/verb.ts";
 import { assertPatchesFit, loadBroken, type Patch } from "../broken_copy.ts";
 import type { Invariant } from "./ledger.ts";
 

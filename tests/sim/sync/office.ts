@@ -18,7 +18,7 @@
 //   identity      a file's ID and links follow it, and never reach another file (file_ids.ts)
 
 import { join } from "node:path";
-import type { Verb } from "../../../server/command/command.ts";
+import type { Verb } from "../../../server/command/verb.ts";
 import { bare, isFolder } from "../../../shared/base/paths.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { LocalPool } from "../../pool/local_pool.ts";

@@ -2,7 +2,7 @@
 // disk writes and requests of sync. office.ts lists the invariants.
 
 import { syncVerb } from "../../../server/apps/cli/verbs/sync_verb.ts";
-import type { Verb } from "../../../server/command/command.ts";
+import type { Verb } from "../../../server/command/verb.ts";
 import { saveMsMax } from "../../../shared/files/renames.ts";
 import { simulate } from "../world/simulate.ts";
 import type { Computer } from "./computer.ts";

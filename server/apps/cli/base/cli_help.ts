@@ -4,7 +4,11 @@
 import { capital } from "../../../../shared/base/words.ts";
 import { helpRows, wrapped } from "../../launch/help_layout.ts";
 import { commonFlags, type VerbUsage } from "../../../command/cli_arguments.ts";
-import { type Verb, verbGroups } from "../../../command/command.ts";
+import { type Verb, verbGroups } from "../../../command/verb.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import { usageOf } from "../../../command/modes.ts";
+import { hint } from "../../../platform/program/flags.ts";
+import { withoutSecrets } from "../../../../shared/base/visible.ts";
 import { flagHelp } from "../../../command/verb_flags.ts";
 
 /** The programs that run until they are stopped. Each has a `--help` of its own. */
@@ -20,6 +24,7 @@ export const programHelp = {
 const commonCommands = [
   "node",
   "dashboard",
+  "connect",
   "upload",
   "download",
   "ls",
@@ -27,6 +32,7 @@ const commonCommands = [
   "sync",
   "share",
   "status",
+  "health",
   "invite",
   "backup",
   "login",
@@ -40,19 +46,36 @@ export function withoutAliases<T extends VerbUsage>(
   return Object.entries(verbs).filter(([name, { aliases }]) => !aliases?.includes(name));
 }
 
+/** The text for the words after `help`. @throws {SkyringError} bad_setting */
+export function helpOn([topic]: readonly string[], verbs: Readonly<Record<string, Verb>>): string {
+  if (topic === undefined) return commonHelpText(verbs);
+  if (topic === "all") return helpText(verbs);
+  const verb = Object.hasOwn(verbs, topic) ? verbs[topic] : undefined;
+  if (verb !== undefined) return verbHelp(verb);
+  const advice = Object.hasOwn(programHelp, topic)
+    ? `run \`skyring ${topic} --help\``
+    : `unknown command${hint(topic, Object.keys(verbs))}`;
+  throw misuse(`Cannot show help for ${withoutSecrets(topic)}: ${advice}`);
+}
+
+/** The explanations of a verb's flags, without the common ones. */
+export function ownFlagHelp({ flags }: VerbUsage): Record<string, string> {
+  const own = Object.entries(flagHelp(flags)).filter(([term]) => !Object.hasOwn(commonFlags, term));
+  return Object.fromEntries(own);
+}
+
 /** The help text of one verb. */
 export function verbHelp(verb: VerbUsage): string {
-  const { usage, help, details = "", examples, flags, aliases } = verb;
-  const [name = ""] = usage.split(" ");
-  const forms = usage.slice(name.length).split(` | ${name} `);
+  const { name, help, details = "", examples, modes, aliases } = verb;
+  const flags = helpRows(ownFlagHelp(verb));
   return [
-    ...forms.map((form, index) =>
+    ...modes.map((mode) => usageOf(verb, mode)).map((form, index) =>
       wrapped(`${index === 0 ? "Usage:" : "      "} deno task cli ${name} `, form).trimEnd()
     ),
     "",
     wrapped("", `${capital(help)}. ${details}`),
     ...aliases === undefined ? [] : [`Also: ${aliases.join(", ")}`],
-    ...flags === undefined ? [] : ["", helpRows(flagHelp(flags))],
+    ...flags === "" ? [] : ["", flags],
     "",
     "Examples:",
     ...examples.map((example) => `  deno task cli ${example}`),

@@ -7,11 +7,10 @@ import { misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { askHidden } from "../../../command/secrets.ts";
 
-/** The password; undefined if no flag asks for one, unless it `isNeeded`. @throws {CliFailure} */
+/** The password; undefined if no flag asks for one. @throws {CliFailure} */
 export function newPassword(
   { args: { flags }, userFolder }: Command<{ password: true; "password-file": string }>,
   question: string,
-  isNeeded = flags.has("password"),
 ): string | undefined {
   const file = flags.get("password-file");
   if (file !== undefined) {
@@ -26,10 +25,15 @@ export function newPassword(
       : `it has ${lines.length} lines instead of one`;
     throw misuse(`Cannot use --password-file ${file}: ${fault}`);
   }
-  if (!isNeeded) return undefined;
+  if (!flags.has("password")) return undefined;
   if (!Deno.stdin.isTerminal()) {
     throw misuse("Cannot ask for a password without a terminal: use --password-file");
   }
+  return askNewPassword(question);
+}
+
+/** Asks twice at the terminal. @throws {CliFailure} */
+export function askNewPassword(question: string): string {
   const typed = askHidden(`${question}: `);
   if (askHidden("Repeat the password: ") !== typed) throw misuse("The two passwords differ");
   return typed;

@@ -14,8 +14,9 @@ import { callApi, listApi } from "../../../../web/client/api_call.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
 import { isNever, timeAfter } from "../../../../shared/base/times.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
-import { misuse } from "../../../command/cli_failure.ts";
-import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
+import { CliFailure, failureOf, misuse } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { importKeys } from "../../../transfer/import/import_keys.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
@@ -29,20 +30,18 @@ const accessFlags = {
   "--label TEXT": "description of the key, shown by --list",
   "--expires TIME": "the key expires after this time (default: never)",
   "--list": "lists the access keys",
-  "--revoke ID": "revokes an access key",
+  "--revoke ID...": "revokes access keys",
   "--id ID": "custom access key ID",
   "--secret-file FILE": "file containing that key's secret",
   "--import FILE.zip": "imports keys from the output of `mc admin cluster iam export`",
   "--root NAME": "also imports the service accounts of this MinIO root user",
 };
-type AccessFlags = FlagsOf<typeof accessFlags>;
+type CreateFlags = Omit<FlagsOf<typeof accessFlags>, "list" | "revoke" | "import" | "root">;
 
 /** The verb `access`. */
-export const accessVerb: Verb<typeof accessFlags> = {
+export const accessVerb: Verb = defineVerb({
+  name: "access",
   group: "Sharing and access",
-  usage: "access [--read | --append-only | --write | --admin] [--allow ACTIONS:PREFIX] " +
-    "[--label TEXT] [--expires TIME] [--id ID --secret-file FILE] " +
-    "[BUCKET...] | access --list | access --revoke ID | access --import FILE.zip [--root NAME]",
   help: "creates an access key for S3 clients (restic, rclone, aws)",
   details: "BUCKET may also be a prefix such as media/uploads/, or a pattern such as 'logs-*'. " +
     "Without BUCKET, the key covers all buckets, unless --allow is its only permission.",
@@ -52,26 +51,33 @@ export const accessVerb: Verb<typeof accessFlags> = {
     "access --read --expires 30d photos",
     "access --id app --secret-file app.secret media uploads",
   ],
-  operands: [0, operandsMax],
   flags: accessFlags,
-  run: access,
-};
+  modes: (mode) => [
+    mode({
+      operands: "[BUCKET...]",
+      flags: [
+        "--read | --append-only | --write | --admin",
+        "--allow",
+        "--label",
+        "--expires",
+        "--id --secret-file",
+      ],
+      run: create,
+    }),
+    mode({ selector: "--list", run: list }),
+    mode({ selector: "--revoke", operands: "[ID...]", run: revoke }),
+    mode({
+      selector: "--import",
+      flags: ["--root"],
+      run: (command) => importKeys(command, command.args.flags.required("import")),
+    }),
+  ],
+});
 
-/** Runs `access [BUCKET]`, `access --list` and `access --revoke ID`. @throws {CliFailure} */
-async function access(command: Command<AccessFlags>): Promise<void> {
-  const { client, terminal, args: { flags, operands } } = command;
-  const revoked = flags.get("revoke");
-  if (revoked !== undefined) {
-    await callApi(client, accessKeyApi.revokeAccessKey, { params: { id: revoked } });
-    return terminal.report(`revoked ${revoked}`, { revoked });
-  }
-  const exported = flags.get("import");
-  if (exported !== undefined) return await importKeys(command, exported);
-  if (flags.has("list")) return await list(command);
+async function create(command: Command<CreateFlags>, operands: string[]): Promise<void> {
+  const { client, terminal, args: { flags } } = command;
   const [bucket = null, ...others] = operands;
-  const levels = ["read", "append-only", "write", "admin"] as const;
-  const [asked, second] = flags.among(levels);
-  if (second !== undefined) throw misuse(`Cannot use --${asked} together with --${second}`);
+  const [asked] = flags.among(["read", "append-only", "write", "admin"]);
   const allowed = flags.get("allow")?.join("\n") ?? "";
   const grants = grantsOfAccessChoice({ level: asked, places: operands, allowed });
   // Append-only access is always expressed by grants.
@@ -102,16 +108,40 @@ async function access(command: Command<AccessFlags>): Promise<void> {
 }
 
 function chosenKey(
-  { args: { flags }, userFolder }: Command<AccessFlags>,
+  { args: { flags }, userFolder }: Command<CreateFlags>,
 ): { id?: string; secret?: string } {
-  const [id, file] = [flags.get("id"), flags.get("secret-file")];
-  if (id === undefined && file === undefined) return {};
-  if (id === undefined || file === undefined) {
-    throw misuse("Cannot store a key without both --id and --secret-file");
-  }
+  if (!flags.has("id")) return {};
+  const [id, file] = [flags.required("id"), flags.required("secret-file")];
   const secret = readTextFile(resolve(userFolder, file));
   if (secret === undefined) throw misuse(`Cannot use --secret-file ${file}: no such file`);
   return { id, secret: secret.trim() };
+}
+
+/** Tries every key, so that one mistyped ID does not leave the others active. */
+async function revoke(
+  { client, terminal, signal, args: { flags } }: Command<{ revoke: readonly string[] }>,
+  more: string[],
+): Promise<void> {
+  const ids = new Set([...flags.required("revoke"), ...more]);
+  const items: { revoked: string }[] = [];
+  const failures: CliFailure[] = [];
+  for (const id of ids) {
+    try {
+      await callApi(client, accessKeyApi.revokeAccessKey, { params: { id } });
+    } catch (error) {
+      if (ids.size === 1 || signal.aborted) throw error;
+      const failure = failureOf(error);
+      terminal.warn(`${id} was not revoked: ${failure.message}`);
+      failures.push(failure);
+      continue;
+    }
+    items.push({ revoked: id });
+    if (!terminal.quiet) terminal.say(`revoked ${id}`);
+  }
+  const [first] = failures;
+  if (first === undefined) return terminal.give(ids.size === 1 ? items[0] : { items });
+  const text = `Cannot revoke ${failures.length} of ${ids.size} keys: see above`;
+  throw new CliFailure(first.exitCode, text);
 }
 
 async function list({ client, terminal }: Command): Promise<void> {

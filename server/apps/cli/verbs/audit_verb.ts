@@ -2,7 +2,8 @@
 
 import { userApi } from "../../../../shared/api/endpoints/user_endpoints.ts";
 import { callApi, listApi } from "../../../../web/client/api_call.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -12,14 +13,14 @@ const auditFlags = { "--all": `shows all entries, not only the newest ${shownMax
 type AuditFlags = FlagsOf<typeof auditFlags>;
 
 /** The verb `audit`. */
-export const auditVerb: Verb<typeof auditFlags> = {
+export const auditVerb: Verb = defineVerb({
+  name: "audit",
   group: "Sharing and access",
-  usage: "audit [--all]",
   help: "shows who changed users, permissions, keys and nodes",
   examples: ["audit", "audit --all --json"],
   flags: auditFlags,
-  run: audit,
-};
+  modes: (mode) => [mode({ flags: ["--all"], run: audit })],
+});
 
 async function audit({ client, terminal, args }: Command<AuditFlags>): Promise<void> {
   const page = args.flags.has("all")

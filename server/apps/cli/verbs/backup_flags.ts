@@ -18,10 +18,7 @@ import { paceOf } from "../../../platform/work/pace.ts";
 import { cacheFolderOf } from "../../../backup/local_state.ts";
 import type { FlagsOf, GivenFlags } from "../../../command/verb_flags.ts";
 
-/** What a command line asks for. */
-export interface BackupWish extends Omit<JobOrder, "target"> {
-  readonly action: keyof typeof flagsOf;
-}
+const everyMsMin = 1_000;
 
 /** The flags that say how a target is reached, for `backup` and `rescue`. */
 export const targetFlags = {
@@ -36,15 +33,7 @@ export const targetFlags = {
   },
 };
 
-/** The flags that belong to some actions only. Each action but `run` is a flag itself. */
-const flagsOf = {
-  run: ["new-key", "check", "sample", "keep", "every", "force"],
-  restore: ["at", "replace"],
-  list: [],
-  prune: ["keep", "force"],
-  forget: [],
-} as const;
-const everyMsMin = 1_000;
+export type TargetFlags = FlagsOf<typeof targetFlags>;
 
 /** The flags of `backup`. */
 export const backupFlags = {
@@ -70,50 +59,25 @@ export const backupFlags = {
   "--list": "lists the runs",
   "--prune": "prunes according to --keep, without a new run",
   "--force":
-    "backs up even if the target has another pool's runs; with --prune, prunes even if runs " +
-    "are damaged or the pool has shrunk",
+    "backs up once even if the target has another pool's runs; with --prune, prunes even if " +
+    "runs are damaged or the pool has shrunk",
   "--forget": "stops the pool from warning about this backup",
   "--restore": "restores the pool, or the file or folder NAME; keeps changes made since the backup",
-  "--replace": "with --restore: also restores changed and deleted files, as new versions",
+  "--replace": "also restores changed and deleted files, as new versions",
   "--at TIME":
     "restores the last run at or before this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
 };
 export type BackupFlags = FlagsOf<typeof backupFlags>;
+/** The flags of the mode that makes a new run. */
+export type RunFlags = Omit<
+  BackupFlags,
+  "list" | "prune" | "forget" | "restore" | "replace" | "at"
+>;
 
-/** @throws {SkyringError} bad_setting */
-export function readBackupWish({ flags, texts, operands }: CliArguments<BackupFlags>): BackupWish {
-  const actions = Object.keys(flagsOf) as (keyof typeof flagsOf)[];
-  const [action = "run", other] = flags.among(["restore", "list", "prune", "forget"]);
-  if (other !== undefined) throw misuse(`Cannot use --${action} with --${other}`);
-  for (const flag of texts.keys()) {
-    const owners = actions.filter((name) => flagsOf[name].some((one) => one === flag));
-    if (owners.length === 0 || owners.includes(action)) continue;
-    const why = action === "run" ? `without --${owners[0]}` : `with --${action}`;
-    throw misuse(`Cannot use --${flag} ${why}`);
-  }
-  if (operands.length > 1 && action !== "restore") {
-    throw misuse("Cannot back up part of the pool: FOLDER can be used only with --restore");
-  }
-  if (flags.has("force") && flags.has("keep") && !flags.has("prune")) {
-    throw misuse("Cannot use --force with --keep: the backup could prune another pool's runs");
-  }
-  if (flags.has("force") && flags.has("every")) {
-    throw misuse(
-      "Cannot use --force with --every: run the backup once with --force, then schedule it",
-    );
-  }
-  if (flags.has("stale") && (action !== "run" || flags.has("keep") || flags.has("every"))) {
-    throw misuse("Cannot use --stale here: it applies only to a single backup run, without --keep");
-  }
-  if (action === "prune" && !flags.has("keep")) throw misuse("Cannot prune: give --keep RULE");
-  if (flags.has("keep") && !flags.has("key-file")) {
-    throw misuse(
-      "Cannot use --keep: only encrypted backups can be pruned. Start one with --new-key",
-    );
-  }
+/** What a command line asks of a run. @throws {SkyringError} bad_setting */
+export function readRunOptions({ flags }: CliArguments<RunFlags>): Omit<JobOrder, "target"> {
   return {
-    action,
-    keep: flags.get("keep"),
+    keep: keepRuleOf(flags),
     createsKey: flags.has("new-key"),
     isForced: flags.has("force"),
     everyMs: flags.get("every"),
@@ -121,13 +85,21 @@ export function readBackupWish({ flags, texts, operands }: CliArguments<BackupFl
   };
 }
 
+/** The text of --keep. @throws {SkyringError} bad_setting, for a target without a key */
+export function keepRuleOf(
+  flags: GivenFlags<Pick<BackupFlags, "keep" | "key-file">>,
+): string | undefined {
+  if (!flags.has("keep") || flags.has("key-file")) return flags.get("keep");
+  throw misuse("Cannot use --keep: only encrypted backups can be pruned. Start one with --new-key");
+}
+
 /** The target of a command. Nothing is sent yet. @throws {SkyringError} bad_setting */
 export function targetOf(
   command: Pick<
-    Command<FlagsOf<typeof targetFlags>>,
+    Command<TargetFlags>,
     "args" | "userFolder" | "signal" | "cacheRoot"
   >,
-  { createsKey, everyMs }: Partial<BackupWish> = {},
+  { createsKey, everyMs }: Partial<JobOrder> = {},
 ): Target {
   const { args: { flags, operands: [operand = ""] }, userFolder, signal } = command;
   const place = placeOf(operand, userFolder);

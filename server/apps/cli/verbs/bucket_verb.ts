@@ -7,7 +7,7 @@ import { settingOptions } from "../../../../shared/files/buckets/bucket_settings
 import { publicWords } from "../../../../shared/files/buckets/public_access.ts";
 import { quotaNotice } from "../../../../shared/words/bucket_losses.ts";
 import { settingRows, settingsLine } from "../../../../shared/words/bucket_words.ts";
-import { callApi, listApi } from "../../../../web/client/api_call.ts";
+import { callApi, listApi, type ResultOf } from "../../../../web/client/api_call.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import {
   formerAccessOf,
@@ -16,7 +16,8 @@ import {
 } from "../../../command/folder_reports.ts";
 import { type Consent, withConsent } from "../../../command/loss_consent.ts";
 import { misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const settingFlags = settingOptions.map(({ flag }) => flag);
@@ -35,11 +36,12 @@ const bucketFlags = {
 };
 type BucketFlags = FlagsOf<typeof bucketFlags>;
 
+const settingRules = settingFlags.map(({ usage }) => usage.replace(/ .*/, "") as `--${string}`);
+
 /** The verb `bucket`. */
-export const bucketVerb: Verb<typeof bucketFlags> = {
+export const bucketVerb: Verb = defineVerb({
+  name: "bucket",
   group: "Sharing and access",
-  usage: "bucket [NAME] [--create | --delete] [--force] " +
-    settingFlags.map(({ usage }) => `[${usage}]`).join(" "),
   help: "lists buckets, or shows and changes a bucket's settings",
   details: "To remove a setting, set it to `none`.",
   examples: [
@@ -47,46 +49,75 @@ export const bucketVerb: Verb<typeof bucketFlags> = {
     "bucket logs --create --expire 30d --trash 1d",
     "bucket backups --lock governance:30d --quota 50GiB",
   ],
-  operands: [0, 1],
   flags: bucketFlags,
-  run: bucket,
-};
+  modes: (mode) => [
+    mode({ run: list }),
+    mode({ operands: "NAME", run: show }),
+    mode({
+      selector: settingRules.map((flag) => `[${flag}]`).join(" "),
+      operands: "NAME",
+      flags: ["--force"],
+      run: change,
+    }),
+    mode({
+      selector: "--create",
+      operands: "NAME",
+      flags: ["--force", "--former-access", ...settingRules],
+      run: create,
+    }),
+    mode({ selector: "--delete", operands: "NAME", run: deleteBucket }),
+  ],
+});
 
-async function bucket(command: Command<BucketFlags>): Promise<void> {
-  const { client, terminal, args: { flags, operands: [name] } } = command;
-  const change = changeIn(command);
-  const isChange = Object.keys(change).length > 0 || flags.has("create");
-  if (name === undefined) {
-    if (isChange || flags.has("delete")) throw misuse("Cannot change a bucket: specify its name");
-    return await list(command);
+async function show(command: Command, [name]: [string]): Promise<void> {
+  print(command, await callApi(command.client, bucketApi.getBucket, { params: paramsOf(name) }));
+}
+
+async function change(command: Command<{ force: true }>, [name]: [string]): Promise<void> {
+  const [params, json] = [paramsOf(name), changeIn(command)];
+  const send = ({ force }: Consent) =>
+    callApi(command.client, bucketApi.changeBucket, { params, query: { force }, json });
+  const view = await withConsent(command, send);
+  print(command, view);
+  if ("quota" in json && typeof view.quota === "number") {
+    command.terminal.remark(quotaNotice(view.quota));
   }
-  const params = { bucket: name.replace(/\/$/, "") };
-  if (flags.has("delete")) {
-    if (isChange) throw misuse("Cannot use --delete together with flags that change settings");
-    const before = await lastingAttachments(command, `${name.replace(/\/$/, "")}/`);
-    await callApi(client, bucketApi.deleteBucket, { params });
-    const after = await lastingAttachments(command, `${name.replace(/\/$/, "")}/`);
-    for (const one of before) {
-      terminal.remark(`${after.includes(one) ? "still attached" : "removed"}: ${one}`);
-    }
-    return terminal.report(`deleted bucket ${name}`, { deleted: name });
-  }
-  const endpoint = flags.has("create") ? bucketApi.putBucket : bucketApi.changeBucket;
+}
+
+async function create(
+  command: Command<Pick<BucketFlags, "force" | "former-access">>,
+  [name]: [string],
+): Promise<void> {
+  const [params, json] = [paramsOf(name), changeIn(command)];
   const send = ({ force }: Consent) => {
     const query = { ...formerAccessOf(command), force };
-    return callApi(client, endpoint, { params, query, json: change })
+    return callApi(command.client, bucketApi.putBucket, { params, query, json })
       .catch((error) => Promise.reject(withFormerAccessFlag(error)));
   };
-  const view = isChange
-    ? await withConsent(command, send)
-    : await callApi(client, bucketApi.getBucket, { params });
+  print(command, await withConsent(command, send));
+}
+
+async function deleteBucket(command: Command, [name]: [string]): Promise<void> {
+  const { client, terminal } = command;
+  const params = paramsOf(name);
+  const before = await lastingAttachments(command, `${params.bucket}/`);
+  await callApi(client, bucketApi.deleteBucket, { params });
+  const after = await lastingAttachments(command, `${params.bucket}/`);
+  for (const one of before) {
+    terminal.remark(`${after.includes(one) ? "still attached" : "removed"}: ${one}`);
+  }
+  terminal.report(`deleted bucket ${name}`, { deleted: name });
+}
+
+function paramsOf(name: string): { readonly bucket: string } {
+  return { bucket: name.replace(/\/$/, "") };
+}
+
+function print({ terminal }: Command, view: ResultOf<typeof bucketApi.getBucket>): void {
   terminal.table(
     [["bucket", view.name], ["size", formatSize(view.used)], ...settingRows(view)],
     view,
   );
-  if ("quota" in change && !flags.has("create") && typeof view.quota === "number") {
-    terminal.remark(quotaNotice(view.quota));
-  }
 }
 
 async function list({ client, terminal }: Command): Promise<void> {

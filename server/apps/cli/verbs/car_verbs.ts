@@ -9,8 +9,9 @@ import type { InnerBlock } from "../../../../shared/blocks/dag_builder.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { requestFor } from "../../../../web/client/api_call.ts";
 import { bodyOf } from "../../../../web/client/sent_body.ts";
-import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import { changesAtOnce, type Command, type Verb } from "../../../command/command.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import { changesAtOnce, type Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import {
   checkedName,
   checkedNewName,
@@ -31,23 +32,30 @@ import type { KnownFile } from "../../../../web/client/file_info.ts";
 import { importStore } from "../../../transfer/import/import_s3.ts";
 import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import { createFile } from "../../../transfer/local/new_file.ts";
-import { type ImportFlags, importFlags } from "../../../transfer/import/import_flags.ts";
+import { importFlags } from "../../../transfer/import/import_flags.ts";
 
 /** The verb `export`. */
-export const exportVerb: Verb<typeof staleFlags> = {
+export const exportVerb: Verb = defineVerb({
+  name: "export",
   group: "Data for programs",
-  usage: "export NAME [FILE]",
   help: "exports a file or folder as a CAR file for IPFS",
   examples: ["export photo.jpg", "export photos/ - | ipfs dag import"],
-  operands: [1, 2],
   flags: staleFlags,
-  run: withStaleFlag(exportCar),
-};
+  modes: (mode) => [
+    mode({
+      operands: "NAME [FILE]",
+      flags: ["--stale", "--hide-names"],
+      run: withStaleFlag(exportCar),
+    }),
+  ],
+});
 
 /** Runs `export NAME [FILE]` for a file or a folder. @throws {CliFailure} */
-async function exportCar(command: Command<StaleFlags>): Promise<void> {
-  const { args, terminal, signal } = command;
-  const [asked = "", target] = args.operands;
+async function exportCar(
+  command: Command<StaleFlags>,
+  [asked, target]: [string, string?],
+): Promise<void> {
+  const { terminal, signal } = command;
   const { name, cid, bytes } = await carOf(command, asked);
   if (target === "-") {
     for await (const piece of bytes) await terminal.writeBytes(piece);
@@ -84,27 +92,30 @@ async function fileOrFolder(client: Command["client"], name: string) {
 }
 
 /** The verb `import`. */
-export const importVerb: Verb<typeof importFlags> = {
+export const importVerb: Verb = defineVerb({
+  name: "import",
   group: "Data for programs",
-  usage: "import [--force] FILE.car [NAME] | import [--dry-run] --id ID http://HOST:PORT[/BUCKET]",
   help: "imports a CAR file, or the buckets of another S3 store",
   details: "Files from a CAR keep their CIDs.",
   examples: ["import site.car", "import site.car www", "import --id admin http://minio:9000"],
-  operands: [1, 2],
   flags: importFlags,
-  run: (command) =>
-    isStoreUrl(command.args.operands[0] ?? "") ? importStore(command) : importCar(command),
-};
+  modes: (mode) => [
+    mode({ operands: "FILE.car [NAME]", flags: ["--force", "--hide-names"], run: importCar }),
+    mode({
+      operands: "http://HOST:PORT[/BUCKET]",
+      when: ([source = ""]) => isStoreUrl(source),
+      flags: ["--id", "--secret-file", "--region", "--dry-run", "--latest", "--force"],
+      run: importStore,
+    }),
+  ],
+});
 
 /** Runs `import FILE [NAME]`: the files of a folder get names below NAME. @throws {CliFailure} */
-async function importCar(command: Command<ImportFlags>): Promise<void> {
+async function importCar(
+  command: Command<{ force: true }>,
+  [source, name = basename(source).replace(/\.car$/, "")]: [string, string?],
+): Promise<void> {
   const { args, client, terminal, signal } = command;
-  const [source = "", name = basename(source).replace(/\.car$/, "")] = args.operands;
-  if (args.flags.has("dry-run") || (args.flags.has("id") && !source.endsWith(".car"))) {
-    throw misuse(
-      `Cannot use ${source} as an S3 store: the URL must begin with http:// or https://`,
-    );
-  }
   const body = bodyOf(await fileAt(resolve(command.userFolder, source)));
   const stored = await client.request(
     ...requestFor(blockApi.storeCar, { body, signal, isRepeatable: true }),

@@ -1,48 +1,55 @@
 // `certificate`: shows and replaces the certificates of --https, and the pool CA.
 
 import { orderMsMax } from "../../../../shared/access/https/renewal.ts";
-import { certificateActionShape } from "../../../../shared/api/certificate_answers.ts";
+import type { certificateActionShape } from "../../../../shared/api/certificate_answers.ts";
 import { securityApi } from "../../../../shared/api/endpoints/security_endpoints.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { isoTime } from "../../../../shared/base/times.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const pollMs = 1_000;
 /** Long enough for another node to take over an interrupted order. */
 const pollsMax = 3 * orderMsMax / pollMs;
 
+type Action = Shaped<typeof certificateActionShape>["action"];
+
 const certificateFlags = { "--yes": "confirms that every device must install the new CA" };
 type CertificateFlags = FlagsOf<typeof certificateFlags>;
 
 /** The command `certificate`. */
-export const certificateVerb: Verb<typeof certificateFlags> = {
+export const certificateVerb: Verb = defineVerb({
+  name: "certificate",
   group: "Pool",
-  usage: "certificate [renew | upgrade-ca | replace-ca --yes]",
   help: "shows or replaces HTTPS certificates and the pool CA",
   details: "`renew` replaces the certificates of --https and the ACME account key. " +
     "`replace-ca` creates a new pool CA for --https-lan, as after a leak. `upgrade-ca` updates " +
     "a CA that this command reports as outdated.",
   examples: ["certificate", "certificate renew"],
-  operands: [0, 1],
   flags: certificateFlags,
-  run: certificate,
-};
+  modes: (mode) => [
+    mode({ run: (command) => certificate(command) }),
+    mode({
+      operands: "renew|upgrade-ca",
+      run: (command, [action]) => certificate(command, action),
+    }),
+    mode({ selector: "replace-ca", flags: ["--yes"], run: replaceCa }),
+  ],
+});
 
-async function certificate(command: Command<CertificateFlags>): Promise<void> {
-  const { terminal, signal, args: { operands: [word], flags } } = command;
-  const action = certificateActionShape.entries.action.options.find((one) => one === word);
-  if (action !== word) {
-    throw misuse(`Cannot run certificate ${word}: choose renew, upgrade-ca or replace-ca`);
-  }
-  if (action === "replace-ca" && !flags.has("yes")) {
-    throw misuse(
-      "Cannot replace the pool CA without --yes: devices lose HTTPS until they install the new one",
-    );
-  }
+function replaceCa(command: Command<CertificateFlags>): Promise<void> {
+  if (command.args.flags.has("yes")) return certificate(command, "replace-ca");
+  throw misuse(
+    "Cannot replace the pool CA without --yes: devices lose HTTPS until they install the new one",
+  );
+}
+
+async function certificate(command: Command, action?: Action): Promise<void> {
+  const { terminal, signal } = command;
   const isUpToDate = action === "upgrade-ca" && (await send(command)).ca?.isOutdated === false;
   let state = await send(command, action);
   const isPending = (): boolean => action === "renew" && state.items.some((one) => one.isPending);
@@ -79,7 +86,7 @@ async function certificate(command: Command<CertificateFlags>): Promise<void> {
   throw new CliFailure(exitCodes.failed, `Cannot renew every name: ${failure}`);
 }
 
-async function send({ client }: Command, action?: Shaped<typeof certificateActionShape>["action"]) {
+async function send({ client }: Command, action?: Action) {
   return action === undefined
     ? await callApi(client, securityApi.listCertificates)
     : await callApi(client, securityApi.changeCertificates, { json: { action } });

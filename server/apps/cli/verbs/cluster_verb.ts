@@ -9,47 +9,48 @@ import { endedBackupsWarning } from "../../../../shared/words/removal_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { processShape } from "../../../../shared/api/cluster_answers.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
-import { exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import { exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { requireConsent } from "../../../command/question.ts";
 import { shellWord } from "../../../../shared/base/shell.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const root = "/api/cluster/nodes";
-const changes = ["start", "stop", "kill", "pause", "resume", "remove"];
 
 const clusterFlags = { "--force": "removes a node even if it runs a backup, or has a last copy" };
 type ClusterFlags = FlagsOf<typeof clusterFlags>;
 
 /** The verb `cluster`. */
-export const clusterVerb: Verb<typeof clusterFlags> = {
+export const clusterVerb: Verb = defineVerb({
+  name: "cluster",
   group: "Nodes",
-  usage: "cluster [list | add | start|stop|kill|pause|resume|remove NAME]",
   help: "lists or controls the nodes of a test pool",
   examples: ["cluster list", "cluster pause node-2"],
-  operands: [0, 2],
   flags: clusterFlags,
-  run: cluster,
-};
+  modes: (mode) => [
+    mode({ selector: "[list]", run: list }),
+    mode({
+      selector: "add",
+      run: async (command) => tell(command, await command.client.json("POST", root)),
+    }),
+    mode({
+      operands: "start|stop|kill|pause|resume NAME",
+      run: async (command, [action, name]) =>
+        tell(command, await command.client.json("POST", `${pathOf(name)}/${action}`)),
+    }),
+    mode({ selector: "remove", operands: "NAME", flags: ["--force"], run: remove }),
+  ],
+});
 
-/** Runs `cluster`: without operands lists the nodes. @throws {CliFailure} */
-async function cluster(command: Command<ClusterFlags>): Promise<void> {
-  const { client, terminal, args: { operands } } = command;
-  const [action = "list", name] = operands;
-  if (action === "list" && name === undefined) return await list(command);
-  if (action === "add" && name === undefined) {
-    return tell(command, await client.json("POST", root));
-  }
-  if (!changes.includes(action) || name === undefined) {
-    const usage = `cluster [list | add | ${changes.join(" NAME | ")} NAME]`;
-    throw misuse(`Cannot run cluster: usage is ${usage}`);
-  }
-  const path = `${root}/${encodeURIComponent(name)}`;
-  if (action !== "remove") {
-    return tell(command, await client.json("POST", `${path}/${action}`));
-  }
+function pathOf(name: string): string {
+  return `${root}/${encodeURIComponent(name)}`;
+}
+
+async function remove(command: Command<ClusterFlags>, [name]: [string]): Promise<void> {
+  const { client, terminal } = command;
   await requireCopiesElsewhere(command, name);
-  await (await client.request("DELETE", path)).body?.cancel();
+  await (await client.request("DELETE", pathOf(name))).body?.cancel();
   terminal.say(`${name} removed`);
   terminal.give({ name, state: "removed" });
 }

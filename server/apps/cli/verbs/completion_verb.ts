@@ -1,53 +1,45 @@
-// `completion`: a script by which a shell completes verbs, flags and local files. It is made from
-// the table of verbs, so it knows them all.
+// `completion`: a script by which a shell completes commands, flags and local files. It is made
+// from the modes of all verbs.
 
 import { settingFlags } from "../../launch/config.ts";
-import { flagsOf, type VerbUsage } from "../../../command/cli_arguments.ts";
-import { misuse } from "../../../command/cli_failure.ts";
+import type { VerbUsage } from "../../../command/cli_arguments.ts";
 import { programHelp } from "../base/cli_help.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import { firstWordsOf, flagsOfMode, type ModeSyntax } from "../../../command/modes.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { shellWord } from "../../../../shared/base/shell.ts";
 
 interface Word {
   readonly name: string;
   readonly help: string;
   readonly flags: readonly string[];
+  /** The flags after each of its subcommands, such as `add`. */
+  readonly subcommands: ReadonlyMap<string, readonly string[]>;
 }
 
 type Verbs = Readonly<Record<string, VerbUsage>>;
 
 /** The verb `completion`, which completes the verbs that `all` gives. */
 export function completionVerb(all: () => Verbs): Verb {
-  return {
+  return defineVerb({
+    name: "completion",
     group: "This computer",
-    usage: "completion bash|zsh|fish",
     help: "prints a shell completion script",
     examples: ["completion bash > skyring.bash"],
-    operands: [1, 1],
-    run: (command) => completion(command, all()),
-  };
+    modes: (mode) => [mode({
+      operands: "bash|zsh|fish",
+      isLocal: true,
+      async run({ terminal }, [shell]) {
+        const script = completionScript(shell, all());
+        if (!terminal.json) await terminal.writeBytes(new TextEncoder().encode(`${script}\n`));
+        terminal.give({ shell, script });
+      },
+    })],
+  });
 }
 
-/** Runs `completion SHELL`. @throws {CliFailure} usage, for another shell */
-async function completion(
-  { args, terminal }: Command,
-  verbs: Verbs,
-): Promise<void> {
-  const [shell = ""] = args.operands;
-  const script = completionScript(shell, verbs);
-  if (script === undefined) {
-    throw misuse(`Cannot generate completions for ${shell}: expected bash, zsh or fish`);
-  }
-  if (!terminal.json) await terminal.writeBytes(new TextEncoder().encode(`${script}\n`));
-  terminal.give({ shell, script });
-}
-
-/** The script for a shell; undefined for one that is not known. @throws never */
-export function completionScript(shell: string, verbs: Verbs): string | undefined {
-  const words = wordsOf(verbs);
-  if (shell === "bash") return bashScript(words);
-  if (shell === "zsh") return zshScript(words);
-  return shell === "fish" ? fishScript(words) : undefined;
+/** The completion script for a shell. */
+export function completionScript(shell: "bash" | "zsh" | "fish", verbs: Verbs): string {
+  return { bash: bashScript, zsh: zshScript, fish: fishScript }[shell](wordsOf(verbs));
 }
 
 function wordsOf(verbs: Verbs): readonly Word[] {
@@ -61,32 +53,51 @@ function wordsOf(verbs: Verbs): readonly Word[] {
     name,
     help,
     flags: [...Object.keys(settingFlags), ...programFlags[name] ?? []],
+    subcommands: new Map(),
   }));
-  const commands = Object.entries(verbs).map(([name, verb]) => ({
+  const commands = Object.entries(verbs).map(([name, { help, modes }]) => ({
     name,
-    help: verb.help,
-    flags: Object.keys(flagsOf(verb)),
+    help,
+    flags: flagsIn(modes),
+    subcommands: new Map(
+      modes.flatMap(firstWordsOf).map((
+        word,
+      ) => [word, flagsIn(modes.filter((mode) => firstWordsOf(mode).includes(word)))]),
+    ),
   }));
   return [...programs, ...commands.filter(({ name }) => !Object.hasOwn(programHelp, name))];
 }
 
+function flagsIn(modes: readonly ModeSyntax[]): string[] {
+  return [...new Set(modes.flatMap(flagsOfMode)), "help"];
+}
+
+/** The branches of a `case` on the first two words. They set `flags` and `next`. */
+function caseLines(words: readonly Word[], list: (items: string) => string): string[] {
+  const assign = (flags: readonly string[]): string =>
+    `flags=${list(flags.map((flag) => `--${flag}`).join(" "))}`;
+  return words.flatMap(({ name, flags, subcommands }) => [
+    ...[...subcommands].map(([word, own]) => `    "${name} ${word}") ${assign(own)} ;;`),
+    `    "${name} "*) ${assign(flags)}; next=${list([...subcommands.keys()].join(" "))} ;;`,
+  ]);
+}
+
 function bashScript(words: readonly Word[]): string {
-  const cases = words.map(({ name, flags }) =>
-    `    ${name}) flags="${flags.map((flag) => `--${flag}`).join(" ")}" ;;`
-  );
   return [
     "_skyring() {",
-    "  local word=${COMP_WORDS[COMP_CWORD]} flags=",
+    "  local word=${COMP_WORDS[COMP_CWORD]} flags= next=",
     "  if [ $COMP_CWORD -eq 1 ]; then",
     `    COMPREPLY=($(compgen -W "${words.map(({ name }) => name).join(" ")}" -- "$word"))`,
     "    return",
     "  fi",
-    "  case ${COMP_WORDS[1]} in",
-    ...cases,
+    '  case "${COMP_WORDS[1]} ${COMP_WORDS[2]}" in',
+    ...caseLines(words, (items) => `"${items}"`),
     "  esac",
     "  case $word in",
     '    -*) COMPREPLY=($(compgen -W "$flags" -- "$word")) ;;',
-    '    *) COMPREPLY=($(compgen -f -- "$word")) ;;',
+    '    *) if [ $COMP_CWORD -eq 2 ] && [ -n "$next" ]; then',
+    '         COMPREPLY=($(compgen -W "$next" -- "$word"))',
+    '       else COMPREPLY=($(compgen -f -- "$word")); fi ;;',
     "  esac",
     "}",
     "complete -o filenames -F _skyring skyring",
@@ -98,28 +109,35 @@ function zshScript(words: readonly Word[]): string {
   return [
     "#compdef skyring",
     "_skyring() {",
-    "  local -a verbs flags",
+    "  local -a verbs flags next",
     "  if (( CURRENT == 2 )); then",
     `    verbs=(${words.map(({ name, help }) => shellWord(`${name}:${help}`)).join("\n      ")})`,
     "    _describe verb verbs",
     "    return",
     "  fi",
-    "  case $words[2] in",
-    ...words.map(({ name, flags }) =>
-      `    ${name}) flags=(${flags.map((flag) => `--${flag}`).join(" ")}) ;;`
-    ),
+    '  case "$words[2] $words[3]" in',
+    ...caseLines(words, (items) => `(${items})`),
     "  esac",
-    "  if [[ $PREFIX == -* ]]; then compadd -- $flags; else _files; fi",
+    "  if [[ $PREFIX == -* ]]; then compadd -- $flags",
+    "  elif (( CURRENT == 3 && $#next )); then compadd -- $next",
+    "  else _files; fi",
     "}",
     'if [[ $funcstack[1] == _skyring ]]; then _skyring "$@"; else compdef _skyring skyring; fi',
   ].join("\n");
 }
 
 function fishScript(words: readonly Word[]): string {
-  return words.flatMap(({ name, help, flags }) => [
-    `complete -c skyring -n __fish_use_subcommand -f -a ${name} -d ${shellWord(help)}`,
-    ...flags.map((flag) =>
-      `complete -c skyring -n '__fish_seen_subcommand_from ${name}' -l ${flag}`
-    ),
-  ]).join("\n");
+  return words.flatMap(({ name, help, flags, subcommands }) => {
+    const seen = (...some: string[]): string => `__fish_seen_subcommand_from ${some.join(" ")}`;
+    const offer = (condition: string, names: readonly string[]): string =>
+      `complete -c skyring -n '${condition}' ${names.map((flag) => `-l ${flag}`).join(" ")}`;
+    const next = [...subcommands.keys()];
+    const atStart = next.length === 0 ? seen(name) : `${seen(name)}; and not ${seen(...next)}`;
+    return [
+      `complete -c skyring -n __fish_use_subcommand -f -a ${name} -d ${shellWord(help)}`,
+      offer(atStart, flags),
+      ...next.length === 0 ? [] : [`complete -c skyring -n '${atStart}' -f -a '${next.join(" ")}'`],
+      ...[...subcommands].map(([word, own]) => offer(`${seen(name)}; and ${seen(word)}`, own)),
+    ];
+  }).join("\n");
 }

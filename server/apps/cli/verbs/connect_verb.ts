@@ -9,7 +9,8 @@ import { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { connect as connectTo } from "../../../../web/client/connection.ts";
 import { poolCaPath } from "../../../api/http/managed_https.ts";
 import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { packageKeyPath, readLogin, savedCaPath } from "../../../command/login_file.ts";
 import { verifyLogin } from "../../../command/login_proofs.ts";
 import { requireConsent } from "../../../command/question.ts";
@@ -45,21 +46,24 @@ const connectFlags = {
 type ConnectFlags = FlagsOf<typeof connectFlags>;
 
 /** The `connect` command. */
-export const connectVerb: Verb<typeof connectFlags> = {
+export const connectVerb: Verb = defineVerb({
+  name: "connect",
   group: "This computer",
-  usage: "connect URL...",
   help: "logs in through the browser, and syncs your files as a service",
   examples: ["connect https://pool.example", "connect attic:8080 desk:8080 --folder Work"],
-  operands: [1, 32],
   flags: connectFlags,
-  choosesNodes: true,
-  run: connect,
-};
+  modes: (mode) => [
+    mode({
+      operands: "URL...",
+      flags: ["--ca", "--folder | --no-sync", "--no-browser", "--force"],
+      isLocal: true,
+      run: connect,
+    }),
+  ],
+});
 
 async function connect(command: Command<ConnectFlags>): Promise<ExitCode | void> {
   const { args: { flags }, terminal, signal } = command;
-  const [unused] = flags.among(["node", "token", "hide-names"]);
-  if (unused) throw misuse(`Cannot use --${unused} with connect: use skyring login and sync`);
   const root = readPath(flags.get("folder") ?? "~/Skyring", pathPlaces());
   if ("doubt" in root) throw misuse(`Cannot use --folder: ${root.doubt}`);
   const typed = await readOperands(command);

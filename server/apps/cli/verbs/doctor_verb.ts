@@ -16,7 +16,8 @@ import { exposesSecrets, privacyAdvice } from "../../../platform/disk/secret_fil
 import { homeFolder, pathPlaces } from "../../../platform/program/program.ts";
 import { readPath } from "../../../platform/program/typed_values.ts";
 import { type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { awaitHealth, type Health } from "./health_verb.ts";
 import { tableLines } from "../../../command/terminal.ts";
 import { aboutIndex } from "./index_finding.ts";
@@ -38,14 +39,14 @@ const doctorFlags = {
 type DoctorFlags = FlagsOf<typeof doctorFlags>;
 
 /** The verb `doctor`. */
-export const doctorVerb: Verb<typeof doctorFlags> = {
+export const doctorVerb: Verb = defineVerb({
+  name: "doctor",
   group: "This computer",
-  usage: "doctor [--check-index | --rebuild-index]",
   help: "checks this machine and the pool, and suggests fixes",
   examples: ["doctor", "doctor --check-index"],
   flags: doctorFlags,
-  run: doctor,
-};
+  modes: (mode) => [mode({ flags: ["--check-index | --rebuild-index"], run: doctor })],
+});
 
 /** Runs `doctor`. @returns failed when something is bad */
 async function doctor(command: Command<DoctorFlags>): Promise<ExitCode> {

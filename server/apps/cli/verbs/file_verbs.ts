@@ -8,7 +8,8 @@ import { counted } from "../../../../shared/base/words.ts";
 import { dateOf, type FileAttributes } from "../../../../shared/files/file_attributes.ts";
 import type { Doubts, FileInfo } from "../../../../web/client/file_info.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { holdersOfFile } from "../../../../shared/upkeep/policies/form.ts";
 import { isFile } from "../../../command/file_counts.ts";
 import { codeOf, formIn, holdersText } from "../../../command/file_form.ts";
@@ -38,15 +39,20 @@ const lsFlags = {
 type LsFlags = FlagsOf<typeof lsFlags>;
 
 /** The verb `ls`. */
-export const lsVerb: Verb<typeof lsFlags> = {
+export const lsVerb: Verb = defineVerb({
+  name: "ls",
   group: "Files",
-  usage: "ls [--one-level | --words WORDS] [PREFIX] | ls FOLDER/@TIME",
   help: "lists or finds files",
   examples: ["ls Pictures/", "ls --one-level", 'ls --words "summer lake"', "ls Pictures/@2h"],
-  operands: [0, 1],
   flags: lsFlags,
-  run: withStaleFlag(ls),
-};
+  modes: (mode) => [
+    mode({
+      operands: "[PREFIX|FOLDER/@TIME]",
+      flags: ["--words | --one-level", "--stale", "--hide-names"],
+      run: withStaleFlag(ls),
+    }),
+  ],
+});
 
 async function ls(command: Command<LsFlags>): Promise<void> {
   const { args, client, terminal } = command;
@@ -69,9 +75,7 @@ async function ls(command: Command<LsFlags>): Promise<void> {
     ...onHoles,
   };
   const isOneLevel = args.flags.has("one-level");
-  if (isOneLevel && (words ?? past) !== undefined) {
-    throw misuse("Cannot use --one-level together with --words or a time");
-  }
+  if (isOneLevel && past !== undefined) throw misuse("Cannot use --one-level with a time");
   const folders: string[] = [];
   if (isOneLevel) {
     for await (const entry of client.files.entries(prefix, { onDoubts })) {
@@ -130,19 +134,19 @@ function tellDoubts(
 }
 
 /** The verb `stat`. */
-export const statVerb: Verb<typeof staleFlags> = {
+export const statVerb: Verb = defineVerb({
+  name: "stat",
   group: "Files",
-  usage: "stat NAME",
   help: "shows a file, or a folder's permissions, keys, links and settings",
   examples: ["stat photo.jpg", "stat Pictures/"],
-  operands: [1, 1],
   flags: staleFlags,
-  run: withStaleFlag(stat),
-};
+  modes: (mode) => [
+    mode({ operands: "NAME", flags: ["--stale", "--hide-names"], run: withStaleFlag(stat) }),
+  ],
+});
 
-async function stat(command: Command<StaleFlags>): Promise<void> {
-  const { args, client, terminal } = command;
-  const [name = ""] = args.operands;
+async function stat(command: Command<StaleFlags>, [name]: [string]): Promise<void> {
+  const { client, terminal } = command;
   const found = await ifKnown(client.files.info(name, countingFor(command)));
   const folder = found && isFile(found) ? undefined : await ifKnown(client.folders.info(name));
   // Programs may read the fields of the folder's marker.
@@ -194,20 +198,24 @@ const mvFlags = {
 type MvFlags = FlagsOf<typeof mvFlags>;
 
 /** The verb `mv`. */
-export const mvVerb: Verb<typeof mvFlags> = {
+export const mvVerb: Verb = defineVerb({
+  name: "mv",
   group: "Files",
-  usage: "mv [--force] [--yes] OLD NEW",
   help: "renames or moves a file or a folder",
   details: "A folder's permissions, keys, links and settings move too.",
   flags: mvFlags,
   examples: ["mv photo.jpg Pictures/lake.jpg", "mv photo.jpg Pictures/", "mv Letters Post"],
-  operands: [2, 2],
-  run: mv,
-};
+  modes: (mode) => [
+    mode({ operands: "OLD NEW", flags: ["--force", "--yes", "--hide-names"], run: mv }),
+  ],
+});
 
 /** Runs `mv OLD NEW`: refuses to overwrite without --force. @throws {CliFailure} */
-async function mv(command: Command<MvFlags>): Promise<ExitCode | void> {
-  const { args: { operands: [old = "", given = ""], flags }, client, terminal } = command;
+async function mv(
+  command: Command<MvFlags>,
+  [old, given]: [string, string],
+): Promise<ExitCode | void> {
+  const { args: { flags }, client, terminal } = command;
   const from = checkedName(old.replace(/\/+$/, ""));
   const file = old.endsWith("/")
     ? undefined
@@ -273,24 +281,31 @@ const cpFlags = {
   "-r, --recursive": "copies a folder",
   "--force": "overwrites an existing file, or merges two folders",
 };
-type CpFlags = FlagsOf<typeof cpFlags>;
 
 /** The verb `cp`. */
-export const cpVerb: Verb<typeof cpFlags> = {
+export const cpVerb: Verb = defineVerb({
+  name: "cp",
   group: "Files",
-  usage: "cp [-r] [--force] OLD NEW",
   help: "copies a file or a folder without using extra space",
   examples: ["cp photo.jpg Pictures/copy.jpg", "cp -r Pictures Pictures-2026"],
-  operands: [2, 2],
   flags: cpFlags,
-  run: cp,
-};
+  modes: (mode) => [
+    mode({ operands: "OLD NEW", flags: ["--force", "--hide-names"], run: cp }),
+    mode({
+      selector: "--recursive",
+      operands: "OLD NEW",
+      flags: ["--force", "--hide-names"],
+      run: copyFolder,
+    }),
+  ],
+});
 
 /** Runs `cp OLD NEW`: refuses to overwrite without --force. @throws {CliFailure} */
-async function cp(command: Command<CpFlags>): Promise<void> {
-  if (command.args.flags.has("recursive")) return await copyFolder(command);
-  const from = checkedName(command.args.operands[0] ?? "");
-  const to = checkedNewName(command.args.operands[1] ?? "");
+async function cp(
+  command: Command<{ force: true }>,
+  [source, target]: [string, string],
+): Promise<void> {
+  const [from, to] = [checkedName(source), checkedNewName(target)];
   if (from === to) throw misuse("Cannot copy a file onto itself");
   const file = await statFile(command.client, from);
   const { cid, replicas, mode } = file;
@@ -302,22 +317,21 @@ const linkFlags = { "--force": "overwrites an existing file" };
 type LinkFlags = FlagsOf<typeof linkFlags>;
 
 /** The verb `link`. */
-export const linkVerb: Verb<typeof linkFlags> = {
+export const linkVerb: Verb = defineVerb({
+  name: "link",
   group: "Data for programs",
-  usage: "link [--force] CID NAME",
   help: "assigns a name to a CID",
   details: "To create a share link, use `share`.",
   examples: ["link bafkrei... restored.txt"],
-  operands: [2, 2],
   flags: linkFlags,
-  run: link,
-};
-
-/** Runs `link CID NAME`: refuses to overwrite without --force. @throws {CliFailure} */
-async function link(command: Command<LinkFlags>): Promise<void> {
-  const [cid = "", to = ""] = command.args.operands;
-  return await name(command, { cid, to: checkedNewName(to) });
-}
+  modes: (mode) => [
+    mode({
+      operands: "CID NAME",
+      flags: ["--force", "--hide-names"],
+      run: (command, [cid, to]) => name(command, { cid, to: checkedNewName(to) }),
+    }),
+  ],
+});
 
 async function name(
   { args, client, terminal }: Command<LinkFlags>,
@@ -337,18 +351,19 @@ async function name(
 }
 
 /** The verb `copies`. */
-export const copiesVerb: Verb = {
+export const copiesVerb: Verb = defineVerb({
+  name: "copies",
   group: "Files",
-  usage: "copies NAME COUNT",
   help: "changes how many copies a file has",
   details: "COUNT may also be an erasure code such as 4+2. For a folder, use `policy`.",
   examples: ["copies photo.jpg 5"],
-  operands: [2, 2],
-  run: copies,
-};
+  modes: (mode) => [mode({ operands: "NAME COUNT", flags: ["--hide-names"], run: copies })],
+});
 
-async function copies({ args, client, terminal }: Command): Promise<void> {
-  const [text = "", count = ""] = args.operands;
+async function copies(
+  { client, terminal }: Command,
+  [text, count]: [string, string],
+): Promise<void> {
   const [name, form] = [checkedName(text), formIn(count)];
   // Nodes that know no codes refuse `need`.
   const isCoded = form.need > 1 || (await statFile(client, name)).need !== undefined;

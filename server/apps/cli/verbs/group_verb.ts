@@ -5,48 +5,42 @@ import type { GroupRow } from "../../../../shared/api/people_answers.ts";
 import { grantsText } from "../../../../shared/words/people_words.ts";
 import { callApi, listApi, requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
-import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
-import { grantOf, type Orders, runOrder } from "./orders.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
+import { accountOperand, grantOf } from "./account_operands.ts";
 
 const head = ["group", "members", "folders"];
 
-const orders: Orders = {
-  list: { takes: "", run: list },
-  add: { takes: "GROUP [USER...]", run: addMembers },
-  remove: {
-    takes: "GROUP USER...",
-    run: (command, [name = "", ...remove]) => change(command, { name, json: { remove } }),
-  },
-  grant: {
-    takes: "GROUP read|write|none FOLDER",
-    run: (command, [name = "", ...right]) => change(command, { name, json: grantOf(right) }),
-  },
-  follow: {
-    takes: "GROUP [PROVIDER_GROUP...]",
-    run: (command, [name = "", ...follows]) => change(command, { name, json: { follows } }),
-  },
-  delete: {
-    takes: "GROUP",
-    async run({ client, terminal }, [name = ""]) {
-      await client.request(...requestFor(sharingApi.removeGroup, { params: { name } }));
-      terminal.report(`deleted the group ${name}`, { deleted: name });
-    },
-  },
-};
-
 /** The verb `group`. */
-export const groupVerb: Verb = {
+export const groupVerb: Verb = defineVerb({
+  name: "group",
   group: "Sharing and access",
-  usage: "group [list] | group add|remove GROUP USER... | " +
-    "group grant GROUP read|write|none FOLDER | group follow GROUP [PROVIDER_GROUP...] | " +
-    "group delete GROUP",
   help: "manages groups and their permissions",
   details: "`add` also creates the group. `follow` names the single sign-on provider's " +
     "groups whose members join GROUP.",
   examples: ["group add office anna ben", "group grant office write shared"],
-  operands: [0, operandsMax],
-  run: (command) => runOrder(command, { verb: "group", orders }),
-};
+  readOperand: accountOperand,
+  modes: (mode) => [
+    mode({ selector: "[list]", run: list }),
+    mode({ selector: "add", operands: "GROUP [USER...]", run: addMembers }),
+    mode({
+      selector: "remove",
+      operands: "GROUP USER...",
+      run: (command, [name, ...remove]) => change(command, { name, json: { remove } }),
+    }),
+    mode({
+      selector: "grant",
+      operands: "GROUP read|write|none FOLDER",
+      run: (command, [name, ...right]) => change(command, { name, json: grantOf(right) }),
+    }),
+    mode({
+      selector: "follow",
+      operands: "GROUP [PROVIDER_GROUP...]",
+      run: (command, [name, ...follows]) => change(command, { name, json: { follows } }),
+    }),
+    mode({ selector: "delete", operands: "GROUP", run: deleteGroup }),
+  ],
+});
 
 async function groupsOf({ client }: Command): Promise<GroupRow[]> {
   return await listApi(client, sharingApi.listGroups);
@@ -59,7 +53,7 @@ async function list(command: Command): Promise<void> {
 }
 
 /** A new group that is typed as `Sales Team` follows exactly that group at the provider. */
-async function addMembers(command: Command, [name = "", ...add]: readonly string[]): Promise<void> {
+async function addMembers(command: Command, [name, ...add]: [string, ...string[]]): Promise<void> {
   const typed = command.args.operands[1]?.trim() ?? name;
   const isDerived = typed.toLowerCase() !== name;
   const known = isDerived && (await groupsOf(command)).find((group) => group.name === name);
@@ -69,6 +63,11 @@ async function addMembers(command: Command, [name = "", ...add]: readonly string
   command.terminal.remark(
     `${name} does not follow the provider group ${typed}; to map it, use skyring group follow`,
   );
+}
+
+async function deleteGroup({ client, terminal }: Command, [name]: [string]): Promise<void> {
+  await client.request(...requestFor(sharingApi.removeGroup, { params: { name } }));
+  terminal.report(`deleted the group ${name}`, { deleted: name });
 }
 
 async function change(

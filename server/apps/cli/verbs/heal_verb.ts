@@ -8,7 +8,8 @@ import { formatDuration } from "../../../../shared/base/units.ts";
 import { callApi, requestFor } from "../../../../web/client/api_call.ts";
 import type { Job } from "../../../../web/client/jobs.ts";
 import { CliFailure, type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { awaitHealth, exitCodeOf, healthRows, readHealth } from "./health_verb.ts";
 import { showJob } from "./job_verbs.ts";
 import { startProgress } from "../../../command/progress.ts";
@@ -24,14 +25,14 @@ const healFlags = { "--read": "first verifies every block and record, and replac
 type HealFlags = FlagsOf<typeof healFlags>;
 
 /** The verb `heal`. */
-export const healVerb: Verb<typeof healFlags> = {
+export const healVerb: Verb = defineVerb({
+  name: "heal",
   group: "Pool",
-  usage: "heal [--read]",
   help: "repairs missing copies",
   examples: ["heal", "heal --read"],
   flags: healFlags,
-  run: heal,
-};
+  modes: (mode) => [mode({ flags: ["--read"], run: heal })],
+});
 
 /**
  * The exit code is 1 when a block is lost, when the health report has a fault, or when not all

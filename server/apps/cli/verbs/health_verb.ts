@@ -9,8 +9,9 @@ import { formWords } from "../../../../shared/upkeep/policies/form.ts";
 import { isFault } from "../../../../shared/upkeep/health/problem.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
-import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import { type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { describeScrubPeriods } from "../../../../shared/upkeep/health/schedule_problems.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -26,20 +27,17 @@ const healthFlags = {
 type HealthFlags = FlagsOf<typeof healthFlags>;
 
 /** The verb `health`. */
-export const healthVerb: Verb<typeof healthFlags> = {
+export const healthVerb: Verb = defineVerb({
+  name: "health",
   group: "Pool",
-  usage: "health [--accept | --unaccept]",
   help: "lists the pool's problems and suggests fixes",
   examples: ["health", "health --json", "health --accept"],
   flags: healthFlags,
-  run: health,
-};
+  modes: (mode) => [mode({ flags: ["--accept | --unaccept"], run: health })],
+});
 
 async function health(command: Command<HealthFlags>): Promise<ExitCode> {
   const { args: { flags }, terminal } = command;
-  if (flags.has("accept") && flags.has("unaccept")) {
-    throw misuse("Cannot run health: give --accept or --unaccept, not both");
-  }
   const isChange = flags.has("accept") || flags.has("unaccept");
   const report = isChange ? await accept(command, flags.has("accept")) : await readHealth(command);
   const { free, copies, need, limitedBy } = report.room;

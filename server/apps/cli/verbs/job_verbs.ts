@@ -8,8 +8,9 @@ import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { callApi, listApi } from "../../../../web/client/api_call.ts";
 import { awaitJob, type Job } from "../../../../web/client/jobs.ts";
-import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { startProgress } from "../../../command/progress.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
@@ -22,30 +23,29 @@ const kindsWithSteps: ReadonlySet<string> = new Set(["leave", "capacity"]);
 const notEnough: ReadonlySet<string> = new Set(["conflict", "full", "no_quorum", "read_only"]);
 
 const jobsFlags = { "--cancel": "cancels the job with this ID" };
-type JobsFlags = FlagsOf<typeof jobsFlags>;
 
 /** The verb `jobs`. */
-export const jobsVerb: Verb<typeof jobsFlags> = {
+export const jobsVerb: Verb = defineVerb({
+  name: "jobs",
   group: "Pool",
-  usage: "jobs [--cancel] [ID]",
   help: "lists background jobs, shows one, or cancels it",
   examples: ["jobs"],
-  operands: [0, 1],
   flags: jobsFlags,
-  run: jobs,
-};
+  modes: (mode) => [
+    mode({ operands: "[ID]", run: jobs }),
+    mode({ selector: "--cancel", operands: "ID", run: cancel }),
+  ],
+});
 
-/** Runs `jobs [ID]`; with --cancel it cancels a job. @throws {CliFailure} */
-async function jobs(command: Command<JobsFlags>): Promise<void> {
-  const { client, terminal, args } = command;
-  const [id] = args.operands;
+async function cancel({ client, terminal }: Command, [id]: [string]): Promise<void> {
+  const answer = await callApi(client, jobApi.cancelJob, { params: { id } });
+  terminal.table(rowsOf([answer]), answer);
+}
+
+async function jobs({ client, terminal }: Command, [id]: [string?]): Promise<void> {
   if (id !== undefined) {
-    const endpoint = args.flags.has("cancel") ? jobApi.cancelJob : jobApi.getJob;
-    const answer = await callApi(client, endpoint, { params: { id } });
+    const answer = await callApi(client, jobApi.getJob, { params: { id } });
     return terminal.table(rowsOf([answer]), answer);
-  }
-  if (args.flags.has("cancel")) {
-    throw misuse("Cannot cancel: usage is jobs --cancel ID");
   }
   const items = await listApi(client, jobApi.listJobs, { query: { ended: true } });
   terminal.table(rowsOf(items), { items, next: null });
@@ -55,15 +55,15 @@ const collectFlags = { "--force": "also deletes the blocks of files whose metada
 type CollectFlags = FlagsOf<typeof collectFlags>;
 
 /** The verb `collect`. */
-export const collectVerb: Verb<typeof collectFlags> = {
+export const collectVerb: Verb = defineVerb({
+  name: "collect",
   group: "Pool",
-  usage: "collect [--force]",
   help: "deletes unused blocks now",
   details: "Every node must be online.",
   examples: ["collect"],
   flags: collectFlags,
-  run: collect,
-};
+  modes: (mode) => [mode({ flags: ["--force"], run: collect })],
+});
 
 async function collect(command: Command<CollectFlags>): Promise<void> {
   const query = { force: command.args.flags.has("force") };
@@ -147,20 +147,18 @@ export function endOf({ terminal }: Command, job: Job): void {
 }
 
 /** The verb `lookup`. */
-export const lookupVerb: Verb = {
+export const lookupVerb: Verb = defineVerb({
+  name: "lookup",
   group: "Pool",
-  usage: "lookup KEY",
   help: "shows which nodes own and store a file or block",
   details: "KEY is a file name or a CID.",
   examples: ["lookup photo.jpg"],
-  operands: [1, 1],
-  run: lookup,
-};
+  modes: (mode) => [mode({ operands: "KEY", run: lookup })],
+});
 
-async function lookup(command: Command): Promise<void> {
-  const { client, terminal, args } = command;
-  const query = { key: args.operands[0] ?? "" };
-  const answer = await callApi(client, healthApi.lookUpKey, { query });
+async function lookup(command: Command, [key]: [string]): Promise<void> {
+  const { client, terminal } = command;
+  const answer = await callApi(client, healthApi.lookUpKey, { query: { key } });
   const { slot, owners, content, kind, path } = answer;
   const names = await nodeNames(command);
   const shown = (ids: readonly string[]) => ids.map((id) => names.get(id) ?? id).join(" ");

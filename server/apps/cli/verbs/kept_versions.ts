@@ -4,11 +4,10 @@ import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import type { PastVersion } from "../../../../web/client/past_files.ts";
 import type { KeptVersion, SkyringClient } from "../../../../web/client/skyring_client.ts";
-import { misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
-import { staleFlags } from "../../../command/remote_file.ts";
+import { checkedName, staleFlags } from "../../../command/remote_file.ts";
 
 /** The flags of `versions`. */
 export const versionsFlags = {
@@ -18,7 +17,7 @@ export const versionsFlags = {
   "--hold on|off": "sets or clears a legal hold",
   ...staleFlags,
 };
-export type VersionsFlags = FlagsOf<typeof versionsFlags>;
+type VersionsFlags = FlagsOf<typeof versionsFlags>;
 
 /** The kept versions of a name, the newest first; none without versioning. */
 export async function keptOf(client: SkyringClient, name: string): Promise<readonly KeptVersion[]> {
@@ -105,19 +104,22 @@ export async function listKeptBelow({ client, terminal }: Command, folder: strin
   if (kept.length === 0) terminal.remark(`${folder} has no files and no kept versions`);
 }
 
-/** Runs `versions NAME --id ID` with `--delete` or `--hold`. @throws {CliFailure} */
-export async function changeKept(
-  { args: { flags }, client, terminal }: Command<VersionsFlags>,
-  name: string,
-) {
-  const [id, hold] = [flags.get("id"), flags.get("hold")];
-  if (id === undefined || flags.has("delete") === (hold !== undefined)) {
-    throw misuse("Cannot change a version: use --id with either --delete or --hold");
-  }
-  if (hold === undefined) {
-    await client.files.kept.delete({ name, id }, { bypass: flags.has("bypass") });
-    return terminal.report(`deleted version ${id} of ${name}`, { name, id });
-  }
+/** Runs `versions NAME --id ID --delete`. */
+export async function deleteKept(
+  { args: { flags }, client, terminal }: Command<Pick<VersionsFlags, "id" | "bypass">>,
+  [operand]: [string],
+): Promise<void> {
+  const [name, id] = [checkedName(operand), flags.required("id")];
+  await client.files.kept.delete({ name, id }, { bypass: flags.has("bypass") });
+  terminal.report(`deleted version ${id} of ${name}`, { name, id });
+}
+
+/** Runs `versions NAME --id ID --hold on|off`. */
+export async function holdKept(
+  { args: { flags }, client, terminal }: Command<Pick<VersionsFlags, "id" | "hold">>,
+  [operand]: [string],
+): Promise<void> {
+  const [name, id, hold] = [checkedName(operand), flags.required("id"), flags.required("hold")];
   await client.files.kept.lock({ name, id }, { legalHold: hold === "on" });
   terminal.report(`the legal hold on version ${id} of ${name} is ${hold}`, { name, id, hold });
 }

@@ -4,40 +4,38 @@
 import { resolve } from "node:path";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
-import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
-import { olderVersion, staleFlags, withStaleFlag } from "../../../command/remote_file.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
+import {
+  olderVersion,
+  type StaleFlags,
+  staleFlags,
+  withStaleFlag,
+} from "../../../command/remote_file.ts";
 import { createFile } from "../../../transfer/local/new_file.ts";
 
 /** The verb `kv`. */
-export const kvVerb: Verb<typeof staleFlags> = {
+export const kvVerb: Verb = defineVerb({
+  name: "kv",
   group: "Data for programs",
-  usage: "kv ls [PREFIX] | get KEY [FILE] | set KEY VALUE | rm KEY",
   help: "reads and writes the key-value store",
   details: "Use - as VALUE to read standard input.",
   examples: ["kv set lamp on", "kv get lamp"],
   flags: staleFlags,
-  operands: [1, 3],
   takesTexts: true,
-  run: withStaleFlag(kv),
-};
+  modes: (mode) => [
+    mode({ selector: "ls", operands: "[PREFIX]", flags: ["--stale"], run: withStaleFlag(list) }),
+    mode({ selector: "get", operands: "KEY [FILE]", flags: ["--stale"], run: withStaleFlag(get) }),
+    mode({ selector: "set", operands: "KEY VALUE", run: put }),
+    mode({ selector: "rm", operands: "KEY", run: remove }),
+  ],
+});
 
-async function kv(command: Command): Promise<void> {
-  const [action = "", key, value, ...rest] = command.args.operands;
-  if (rest.length === 0) {
-    if (action === "ls" && value === undefined) return await list(command, key);
-    if (action === "get" && key !== undefined) return await get(command, key, value);
-    if (action === "set" && key !== undefined && value !== undefined) {
-      return await put(command, key, value);
-    }
-    if (action === "rm" && key !== undefined && value === undefined) {
-      return await remove(command, key);
-    }
-  }
-  throw misuse(`Cannot run kv: usage is ${kvVerb.usage}`);
-}
-
-async function list({ client, terminal, signal }: Command, prefix = ""): Promise<void> {
+async function list(
+  { client, terminal, signal }: Command<StaleFlags>,
+  [prefix = ""]: [string?],
+): Promise<void> {
   const keys = [];
   const rows = [["size", "type", "key"]];
   for await (const one of client.keys.list(prefix, { signal })) {
@@ -48,9 +46,8 @@ async function list({ client, terminal, signal }: Command, prefix = ""): Promise
 }
 
 async function get(
-  { client, terminal, userFolder, signal }: Command,
-  key: string,
-  target = "-",
+  { client, terminal, userFolder, signal }: Command<StaleFlags>,
+  [key, target = "-"]: [string, string?],
 ): Promise<void> {
   const value = await client.keys.get(key, { signal });
   if (value === undefined) {
@@ -64,15 +61,14 @@ async function get(
 /** `-` reads the value from standard input. The node refuses one that is too large. */
 async function put(
   { client, terminal, signal }: Command,
-  key: string,
-  value: string,
+  [key, value]: [string, string],
 ): Promise<void> {
   const bytes = value === "-" ? await new Response(Deno.stdin.readable).bytes() : value;
   const info = await client.keys.set(key, bytes, { signal });
   terminal.report(`set ${key}  ${formatSize(info.size)}`, info);
 }
 
-async function remove({ client, terminal, signal }: Command, key: string): Promise<void> {
+async function remove({ client, terminal, signal }: Command, [key]: [string]): Promise<void> {
   await client.keys.delete(key, { signal });
   terminal.report(`removed ${key}`, { removed: [key] });
 }

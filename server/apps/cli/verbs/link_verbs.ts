@@ -18,16 +18,17 @@ import { callApi, requestFor } from "../../../../web/client/api_call.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
-import { type Command, operandsMax, sharedLinkIn, type Verb } from "../../../command/command.ts";
+import { type Command, sharedLinkIn } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { newPassword } from "../base/new_password.ts";
 import { checkedName, orFolder } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { ifKnown } from "../../../command/folder_reports.ts";
 import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
-import { flagNames, type FlagsOf } from "../../../command/verb_flags.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const tableHead = ["id", "expires", "by", "link"];
-const rightFlags = ["with", "with-group", "write", "end"] as const;
+const anyLinkFlags = ["--for | --expires", "--password | --password-file"] as const;
 
 const shareFlags = {
   "--for TIME": "lifetime of the link (default 1d)",
@@ -44,13 +45,20 @@ const shareFlags = {
   "--resume": "applies the paused access of a deleted folder to a new one of that name",
 };
 type ShareFlags = FlagsOf<typeof shareFlags>;
+type LinkFlags = Pick<ShareFlags, "for" | "expires" | "password" | "password-file">;
+
+/** What a new link serves. */
+interface LinkContent {
+  readonly names: string[];
+  readonly kind?: LinkInfo["kind"];
+  readonly follow?: true;
+  readonly bytesMax?: number;
+}
 
 /** The verb `share`. */
-export const shareVerb: Verb<typeof shareFlags> = {
+export const shareVerb: Verb = defineVerb({
+  name: "share",
   group: "Sharing and access",
-  usage: "share [--for TIME] [--password | --password-file FILE] [--crowd] " +
-    "[--follow | --upload SIZE] NAME... | " +
-    "share --with USER | --with-group GROUP [--write | --end] FOLDER | share --resume FOLDER",
   help: "creates a link to files or folders (FOLDER/), or shares a folder with users",
   details: "Without --follow, a link serves up to 1,000 files as they are now.",
   examples: [
@@ -62,46 +70,93 @@ export const shareVerb: Verb<typeof shareFlags> = {
     "share --upload 2GB inbox/",
     "share --with ben --write anna/trip",
   ],
-  operands: [1, operandsMax],
   flags: shareFlags,
-  run(command) {
-    const { flags } = command.args;
-    if (flags.has("resume")) return resume(command);
-    return flags.among(rightFlags).length > 0 ? giveRight(command) : share(command);
-  },
-};
+  modes: (mode) => [
+    mode({ operands: "NAME...", flags: [...anyLinkFlags, "--crowd"], run: shareFiles }),
+    mode({
+      selector: "--follow",
+      operands: "NAME",
+      flags: [...anyLinkFlags, "--crowd"],
+      run: shareLive,
+    }),
+    mode({ selector: "--upload", operands: "FOLDER", flags: anyLinkFlags, run: shareUpload }),
+    mode({
+      selector: "--with | --with-group",
+      operands: "FOLDER",
+      flags: ["--write | --end"],
+      run: giveRight,
+    }),
+    mode({ selector: "--resume", operands: "FOLDER", flags: ["--hide-names"], run: resume }),
+  ],
+});
 
 const linksFlags = { "--for TIME": "new lifetime of the link, counted from now" };
 type LinksFlags = FlagsOf<typeof linksFlags>;
 
 /** The verb `links`. */
-export const linksVerb: Verb<typeof linksFlags> = {
+export const linksVerb: Verb = defineVerb({
+  name: "links",
   group: "Sharing and access",
-  usage: "links | links end LINK... | links renew --for TIME LINK...",
   help: "lists links, or revokes or renews them by ID or URL",
   examples: ["links", "links end t5x2k0-9f41c07be2d3", "links renew --for 30d t5x2k0-9f41c07be2d3"],
-  operands: [0, operandsMax],
   flags: linksFlags,
-  run: links,
-};
+  modes: (mode) => [
+    mode({ run: listLinks }),
+    mode({ selector: "end", operands: "LINK...", run: endLinks }),
+    mode({ selector: "renew --for", operands: "LINK...", run: renewLinks }),
+  ],
+});
 
-async function share(command: Command<ShareFlags>): Promise<void> {
-  const { client, terminal, args: { flags, operands } } = command;
+function shareFiles(
+  command: Command<LinkFlags & { crowd: true }>,
+  operands: string[],
+): Promise<void> {
+  const names = operands.map((one) => one.endsWith("/") ? one : checkedName(one));
+  return share(command, { names, crowd: command.args.flags.get("crowd") });
+}
+
+/** If a folder has the same name as a file, the folder takes precedence. */
+async function shareLive(
+  command: Command<LinkFlags & { crowd: true }>,
+  [name]: [string],
+): Promise<void> {
+  const { client, args: { flags } } = command;
+  const [file] = name.endsWith("/") ? [] : await client.files.find([name]);
+  const isFile = file !== undefined && (await client.files.list(`${name}/`).next()).done;
+  const content: LinkContent = isFile
+    ? { names: [file.name], follow: true }
+    : { kind: "folder", names: [name.replace(/\/?$/, "/")] };
+  await share(command, { ...content, crowd: flags.get("crowd") });
+}
+
+function shareUpload(
+  command: Command<LinkFlags & { upload: string }>,
+  [folder]: [string],
+): Promise<void> {
+  const size = command.args.flags.required("upload");
+  const bytesMax = parseSize(size);
+  if (!bytesMax) throw misuse(`Cannot use --upload ${size}: ${sizeAdvice(size)}`);
+  return share(command, { kind: "upload", names: [folder.replace(/\/?$/, "/")], bytesMax });
+}
+
+async function share(
+  command: Command<LinkFlags>,
+  { crowd, ...content }: LinkContent & { readonly crowd?: true | undefined },
+): Promise<void> {
+  const { client, terminal, args: { flags } } = command;
   const ms = parseLifetime(flags.get("for") ?? flags.get("expires") ?? "1d");
-  const live = await followedFile(command) ?? liveFolder(command);
-  const names = live?.names ?? operands.map((one) => one.endsWith("/") ? one : checkedName(one));
+  const { names } = content;
+  const isLive = (content.kind ?? content.follow) !== undefined;
   const [name = ""] = names;
   const what = names.length === 1 && !name.endsWith("/") ? { name } : { names };
-  const crowd = flags.has("crowd") || undefined;
-  if (crowd && flags.has("upload")) throw misuse("Cannot use --crowd together with --upload");
   const password = newPassword(command, "Password for the link");
-  const json = { names, ...live, password, crowd, expires: await client.now() + ms };
+  const json = { ...content, password, crowd, expires: await client.now() + ms };
   const answer = await callApi(client, linkApi.createLink, { json }).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
   const link = sharedLinkIn(answer, command);
   remarkOnExpiry(terminal, { asked: json.expires, got: answer.expires });
-  if (crowd && live === undefined && Number(answer.bytes) < crowdFileBytesMin) {
+  if (crowd && !isLive && Number(answer.bytes) < crowdFileBytesMin) {
     terminal.remark("--crowd has no effect here: files below 4 MiB are always downloaded directly");
   }
   terminal.say(link);
@@ -109,19 +164,12 @@ async function share(command: Command<ShareFlags>): Promise<void> {
 }
 
 async function giveRight(
-  { client, terminal, args: { flags, operands } }: Command<ShareFlags>,
+  { client, terminal, args: { flags } }: Command<
+    Pick<ShareFlags, "with" | "with-group" | "write" | "end">
+  >,
+  [name]: [string],
 ): Promise<void> {
   const [user, group] = [flags.get("with"), flags.get("with-group")];
-  if ((user === undefined) === (group === undefined)) {
-    throw misuse("Expected either --with USER or --with-group GROUP");
-  }
-  const ofLinks = flags.among(flagNames(shareFlags)).find((flag) =>
-    !rightFlags.some((one) => one === flag)
-  );
-  if (ofLinks !== undefined) throw misuse(`Cannot use --${ofLinks} here: it applies only to links`);
-  if (flags.has("write") && flags.has("end")) throw misuse("Cannot use --write with --end");
-  const [name = "", ...others] = operands;
-  if (others.length > 0) throw misuse("Cannot share several folders at once with a user or group");
   const access = flags.has("end") ? "none" : flags.has("write") ? "write" : "read";
   const json = { folder: name.replace(/\/?$/, "/"), user, group, access } as const;
   await client.request(...requestFor(sharingApi.changePermission, { json }));
@@ -141,13 +189,7 @@ async function giveRight(
   for (const line of accessOf) terminal.warn(`${holder} still has access: ${line}`);
 }
 
-async function resume(
-  { client, terminal, args: { flags, operands } }: Command<ShareFlags>,
-): Promise<void> {
-  const other = flags.among(flagNames(shareFlags)).find((flag) => flag !== "resume");
-  if (other !== undefined) throw misuse(`Cannot use --resume together with --${other}`);
-  const [folder = "", ...others] = operands;
-  if (others.length > 0) throw misuse("Cannot use --resume with more than one folder");
+async function resume({ client, terminal }: Command, [folder]: [string]): Promise<void> {
   const resumed = await client.folders.resumeAccess(folder);
   for (const item of resumed) terminal.say(`resumed: ${attachmentLine(item)}`);
   if (resumed.some(({ kind }) => kind !== "link" && kind !== "setting")) {
@@ -166,58 +208,26 @@ function parseLifetime(text: string): number {
   throw misuse(`Cannot use --for ${text}: ${durationAdvice(text)}`);
 }
 
-/**
- * Returns the link options if `--follow` names a single file, and otherwise undefined. If a folder
- * has the same name as the file, the folder takes precedence.
- */
-async function followedFile(
-  { client, args: { flags, operands: [name = "", ...others] } }: Command<ShareFlags>,
-): Promise<{ names: string[]; follow: true } | undefined> {
-  if (!flags.has("follow") || flags.has("upload") || others.length > 0 || name.endsWith("/")) {
-    return undefined;
-  }
-  const [file] = await client.files.find([name]);
-  const isFile = file !== undefined && (await client.files.list(`${name}/`).next()).done;
-  return isFile ? { names: [file.name], follow: true } : undefined;
+async function listLinks({ client, terminal }: Command): Promise<void> {
+  const items = await Array.fromAsync(client.links.list());
+  if (items.length === 0) return terminal.report("no links", { items });
+  terminal.table([tableHead, ...items.map(rowOf)], { items });
 }
 
-function liveFolder(
-  { args: { flags, operands: [folder = "", ...others] } }: Command<ShareFlags>,
-): { kind: LinkInfo["kind"]; names: string[]; bytesMax?: number } | undefined {
-  const [flag, second] = flags.among(["follow", "upload"]);
-  if (flag === undefined) return undefined;
-  if (second !== undefined) throw misuse("Cannot use --follow together with --upload");
-  if (others.length > 0) throw misuse(`Cannot use --${flag} with more than one name`);
-  const names = [folder.replace(/\/?$/, "/")];
-  const size = flags.get("upload");
-  if (size === undefined) return { kind: "folder", names };
-  const bytesMax = parseSize(size);
-  if (!bytesMax) throw misuse(`Cannot use --upload ${size}: ${sizeAdvice(size)}`);
-  return { kind: "upload", names, bytesMax };
+async function endLinks({ client, terminal }: Command, links: string[]): Promise<void> {
+  for (const link of links) await client.links.end(link);
+  terminal.report(`revoked ${counted(links.length, "link")}`, { ended: links });
 }
 
-async function links(
-  { client, terminal, args: { operands, flags } }: Command<LinksFlags>,
+async function renewLinks(
+  { client, terminal, args: { flags } }: Command<LinksFlags>,
+  links: string[],
 ): Promise<void> {
-  const [subcommand, ...given] = operands;
-  if (subcommand === "renew" || flags.has("for")) {
-    const lifetime = flags.get("for");
-    if (subcommand !== "renew" || lifetime === undefined || given.length === 0) {
-      throw misuse("Expected: links renew --for TIME LINK");
-    }
-    const [expires, items] = [parseLifetime(lifetime) + await client.now(), new Array<LinkInfo>()];
-    for (const link of given) items.push(await client.links.setExpiry(link, expires));
-    remarkOnExpiry(terminal, { asked: expires, got: items[0]?.expires });
-    return terminal.table([tableHead, ...items.map(rowOf)], { items });
-  }
-  if (subcommand === undefined) {
-    const items = await Array.fromAsync(client.links.list());
-    if (items.length === 0) return terminal.report("no links", { items });
-    return terminal.table([tableHead, ...items.map(rowOf)], { items });
-  }
-  if (subcommand !== "end" || given.length === 0) throw misuse("Expected: links end LINK");
-  for (const link of given) await client.links.end(link);
-  terminal.report(`revoked ${counted(given.length, "link")}`, { ended: given });
+  const expires = parseLifetime(flags.required("for")) + await client.now();
+  const items: LinkInfo[] = [];
+  for (const link of links) items.push(await client.links.setExpiry(link, expires));
+  remarkOnExpiry(terminal, { asked: expires, got: items[0]?.expires });
+  terminal.table([tableHead, ...items.map(rowOf)], { items });
 }
 
 function rowOf(link: LinkInfo): string[] {

@@ -10,7 +10,8 @@ import { type FollowState, SkyringClient } from "../../../../web/client/skyring_
 import { isLoopback } from "../../../platform/net/addresses/loopback.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import {
   addressesOf,
   learnedPath,
@@ -32,7 +33,6 @@ import { keyIdIn } from "../../../../shared/access/people/account_forms.ts";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const addressesMax = 32;
 const answerMsMax = 10_000;
 
 const loginFlags = {
@@ -41,27 +41,38 @@ const loginFlags = {
 type LoginFlags = FlagsOf<typeof loginFlags>;
 
 /** The verb `login`. */
-export const loginVerb: Verb<typeof loginFlags> = {
+export const loginVerb: Verb = defineVerb({
+  name: "login",
   group: "This computer",
-  usage: "login [URL...]",
   help: "saves a pool's address and token for reuse",
   details: "Users enter their key's secret as the token. Without a URL, shows the saved login.",
   examples: ["login attic:8080 desk:8080", "login https://pool.example --token-stdin"],
-  operands: [0, addressesMax],
   flags: loginFlags,
-  choosesNodes: true,
-  run: login,
-};
+  modes: (mode) => [
+    mode({ isLocal: true, run: show }),
+    mode({
+      operands: "URL...",
+      flags: ["--token | --token-stdin"],
+      isLocal: true,
+      run: (command, urls) => login(command, urls.join()),
+    }),
+    mode({
+      selector: "--node",
+      flags: ["--token | --token-stdin"],
+      isLocal: true,
+      run: (command) => login(command, command.args.flags.required("node")),
+    }),
+  ],
+});
 
 /** The verb `logout`. */
-export const logoutVerb: Verb = {
+export const logoutVerb: Verb = defineVerb({
+  name: "logout",
   group: "This computer",
-  usage: "logout",
   help: "deletes the addresses and token saved by login",
   examples: ["logout"],
-  choosesNodes: true,
-  run: logout,
-};
+  modes: (mode) => [mode({ isLocal: true, run: logout })],
+});
 
 /** What one address said to a token: the pool that it belongs to, or why it did not. */
 type Answer =
@@ -70,10 +81,8 @@ type Answer =
     readonly error: unknown;
   });
 
-async function login(command: Command<LoginFlags>): Promise<void> {
-  const { args: { operands, flags }, terminal, signal } = command;
-  const asked = operands.length > 0 ? operands.join(",") : flags.get("node");
-  if (asked === undefined) return show(command);
+async function login(command: Command<LoginFlags>, asked: string): Promise<void> {
+  const { args: { flags }, terminal, signal } = command;
   const urls = originsOf(asked);
   const known = await givenTokens(flags);
   const answers = await Promise.all(urls.map((url) => tryTokens(url, known, signal)));

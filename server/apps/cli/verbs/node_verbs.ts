@@ -16,8 +16,9 @@ import { checkAnswer } from "../../../../web/client/answer_shape.ts";
 import { callApi, listApi, requestFor } from "../../../../web/client/api_call.ts";
 import { holderOf } from "../../../platform/disk/folder_lock.ts";
 import { readSecret } from "../../../platform/disk/secret_file.ts";
-import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import { type Command, linkIn, type Verb } from "../../../command/command.ts";
+import { CliFailure, type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
+import { type Command, linkIn } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { healthRows, readHealth } from "./health_verb.ts";
 import { showSyncStatus } from "./sync_status.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
@@ -25,15 +26,15 @@ import type { FlagsOf } from "../../../command/verb_flags.ts";
 const statusFlags = { "--sync": "shows this computer's synced folders, even for an admin" };
 
 /** The verb `status`. */
-export const statusVerb: Verb<typeof statusFlags> = {
+export const statusVerb: Verb = defineVerb({
+  name: "status",
   group: "Pool",
-  usage: "status [--sync]",
   help: "shows node status and pool health",
   details: "For a member, it shows whether this computer is in sync, even without the pool.",
   examples: ["status", "status --json"],
   flags: statusFlags,
-  run: status,
-};
+  modes: (mode) => [mode({ flags: ["--sync"], run: status })],
+});
 
 async function status(command: Command<FlagsOf<typeof statusFlags>>): Promise<void> {
   const { client, terminal, args: { flags } } = command;
@@ -62,13 +63,13 @@ async function status(command: Command<FlagsOf<typeof statusFlags>>): Promise<vo
 }
 
 /** The verb `nodes`. */
-export const nodesVerb: Verb = {
+export const nodesVerb: Verb = defineVerb({
+  name: "nodes",
   group: "Nodes",
-  usage: "nodes",
   help: "lists the nodes",
   examples: ["nodes"],
-  run: nodes,
-};
+  modes: (mode) => [mode({ run: nodes })],
+});
 
 async function nodes(command: Command): Promise<void> {
   const { client, terminal } = command;
@@ -112,7 +113,7 @@ async function nodes(command: Command): Promise<void> {
 }
 
 /** Walks from node to node. Fails where the ring is broken. */
-async function walk({ client, terminal }: Command<RingFlags>): Promise<ExitCode | void> {
+async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
   const answer = await client.json(...requestFor(healthApi.getRing, { query: { walk: true } }));
   const { steps, broken } = checkAnswer(walkShape, answer);
   const rows = await listApi(client, nodeApi.listNodes);
@@ -137,22 +138,19 @@ async function walk({ client, terminal }: Command<RingFlags>): Promise<ExitCode 
 }
 
 const ringFlags = { "--walk": "follows the ring from node to node, and reports any break" };
-type RingFlags = FlagsOf<typeof ringFlags>;
 
 /** The verb `ring`. */
-export const ringVerb: Verb<typeof ringFlags> = {
+export const ringVerb: Verb = defineVerb({
+  name: "ring",
   group: "Pool",
-  usage: "ring [--walk]",
   help: "shows each node's position and successor on the ring",
   examples: ["ring", "ring --walk"],
   flags: ringFlags,
-  run: ring,
-};
+  modes: (mode) => [mode({ run: ring }), mode({ selector: "--walk", run: walk })],
+});
 
 /** Runs `ring`: nodes in the order of the ring. @throws {CliFailure} */
-async function ring(command: Command<RingFlags>): Promise<ExitCode | void> {
-  const { client, terminal } = command;
-  if (command.args.flags.has("walk")) return await walk(command);
+async function ring({ client, terminal }: Command): Promise<void> {
   const answer = checkAnswer(ringShape, await client.json(...requestFor(healthApi.getRing)));
   const { nodes: members } = answer;
   const nameOf = new Map(members.map(({ id, name }) => [id, name]));
@@ -166,13 +164,13 @@ async function ring(command: Command<RingFlags>): Promise<ExitCode | void> {
 }
 
 /** The verb `dashboard`. */
-export const dashboardVerb: Verb = {
+export const dashboardVerb: Verb = defineVerb({
+  name: "dashboard",
   group: "Pool",
-  usage: "dashboard",
   help: "prints a one-time dashboard login URL",
   examples: ["dashboard"],
-  run: dashboard,
-};
+  modes: (mode) => [mode({ run: dashboard })],
+});
 
 /** Runs `dashboard`: prints an address that logs a browser in once. @throws {CliFailure} */
 async function dashboard({ client, terminal }: Command): Promise<void> {
@@ -189,31 +187,37 @@ const inviteFlags = {
 type InviteFlags = FlagsOf<typeof inviteFlags>;
 
 /** The verb `invite`. */
-export const inviteVerb: Verb<typeof inviteFlags> = {
+export const inviteVerb: Verb = defineVerb({
+  name: "invite",
   group: "Nodes",
-  usage: "invite [--folder DIR]",
   help: "prints an invitation for a new node",
   details: "Pass it to `node --join`. It contains the pool secret, so keep it private.",
   examples: ["invite"],
   flags: inviteFlags,
-  run: invite,
-};
+  modes: (mode) => [
+    mode({ run: invite }),
+    mode({ selector: "--folder", isLocal: true, run: inviteLocally }),
+  ],
+});
 
-/** Runs `invite`: prints a token for `--join`. @throws {CliFailure} */
-async function invite(command: Command<InviteFlags>): Promise<void> {
+async function invite(command: Command): Promise<void> {
   const { client, terminal } = command;
-  const folder = command.args.flags.get("folder");
-  const answer = folder === undefined
-    ? await callApi(client, nodeApi.createInvite)
-    : { invite: await inviteFrom(resolve(command.userFolder, folder)) };
-  const token = answer.invite;
-  terminal.say(token);
+  printInvitation(command, await callApi(client, nodeApi.createInvite));
+  if (terminal.quiet || terminal.json) return;
+  const nodes = await client.nodes.list();
+  if (new Set(nodes.map(({ zone }) => zone)).size === 1) terminal.remark(secondMachineAdvice);
+}
+
+async function inviteLocally(command: Command<InviteFlags>): Promise<void> {
+  const folder = resolve(command.userFolder, command.args.flags.required("folder"));
+  printInvitation(command, { invite: await inviteFrom(folder) });
+}
+
+function printInvitation({ terminal }: Command, answer: { readonly invite: string }): void {
+  terminal.say(answer.invite);
   terminal.give(answer);
-  if (!terminal.quiet && !terminal.json) {
-    terminal.complain("This invitation contains the pool secret: anyone who has it can join.\n");
-    const nodes = folder === undefined ? await client.nodes.list() : [];
-    if (new Set(nodes.map(({ zone }) => zone)).size === 1) terminal.remark(secondMachineAdvice);
-  }
+  if (terminal.quiet || terminal.json) return;
+  terminal.complain("This invitation contains the pool secret: anyone who has it can join.\n");
 }
 
 /** Whoever can read a data folder has the pool's secret, so no lock has to refuse this. */
@@ -237,35 +241,36 @@ async function inviteFrom(folder: string): Promise<string> {
 }
 
 /** The verb `workers`. */
-export const workersVerb: Verb = {
+export const workersVerb: Verb = defineVerb({
+  name: "workers",
   group: "Pool",
-  usage: "workers [pause NAME | resume NAME]",
   help: "lists, pauses or resumes a node's background workers",
   examples: ["workers", "workers pause scrubber"],
-  operands: [0, 2],
-  run: workers,
-};
+  modes: (mode) => [
+    mode({ run: listWorkers }),
+    mode({ operands: "pause|resume NAME", run: controlWorker }),
+  ],
+});
 
-/** Runs `workers [pause NAME | resume NAME]`: without operands lists them. @throws {CliFailure} */
-async function workers({ args, client, terminal }: Command): Promise<void> {
-  const [action, name] = args.operands;
-  if (action === undefined) {
-    const answer = await callApi(client, nodeApi.listWorkers);
-    const { items } = answer;
-    const rows = [["name", "state", "progress", "last error", "up to date"]];
-    const now = await client.now();
-    for (const { name, state, progress, lastError, completedAt } of items) {
-      const age = completedAt === undefined ? "-" : `${sinceText(now - completedAt)} ago`;
-      rows.push([name, state, progress, lastError ?? "-", age]);
-    }
-    terminal.table(rows, answer);
-    if (terminal.json) return;
-    const node = await callApi(client, nodeApi.getStatus);
-    return terminal.remark(`These workers run on ${node.name}. Choose another node with --node.`);
+async function listWorkers({ client, terminal }: Command): Promise<void> {
+  const answer = await callApi(client, nodeApi.listWorkers);
+  const { items } = answer;
+  const rows = [["name", "state", "progress", "last error", "up to date"]];
+  const now = await client.now();
+  for (const { name, state, progress, lastError, completedAt } of items) {
+    const age = completedAt === undefined ? "-" : `${sinceText(now - completedAt)} ago`;
+    rows.push([name, state, progress, lastError ?? "-", age]);
   }
-  if (action !== "pause" && action !== "resume" || name === undefined) {
-    throw misuse(`Cannot run workers: usage is ${workersVerb.usage}`);
-  }
+  terminal.table(rows, answer);
+  if (terminal.json) return;
+  const node = await callApi(client, nodeApi.getStatus);
+  terminal.remark(`These workers run on ${node.name}. Choose another node with --node.`);
+}
+
+async function controlWorker(
+  { client, terminal }: Command,
+  [action, name]: ["pause" | "resume", string],
+): Promise<void> {
   const params = { name, verb: action } as const;
   const response = await client.request(...requestFor(nodeApi.controlWorker, { params }));
   await response.body?.cancel();

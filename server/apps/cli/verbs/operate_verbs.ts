@@ -20,7 +20,8 @@ import { agreeing, nounFor } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { type ApiRequest, callApi, listApi, requestFor } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { followErasure } from "./erasure_wait.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
 import {
@@ -59,15 +60,20 @@ const leaveFlags = {
 type LeaveFlags = FlagsOf<typeof leaveFlags>;
 
 /** The verb `leave`. */
-export const leaveVerb: Verb<typeof leaveFlags> = {
+export const leaveVerb: Verb = defineVerb({
+  name: "leave",
   group: "Nodes",
-  usage: "leave [--dry-run] [--erase] [--force] [--yes] [--detach] NODE",
   help: "moves a node's blocks to other nodes, then removes the node",
   examples: ["leave --dry-run node-3", "leave node-3"],
-  operands: [1, 1],
   flags: leaveFlags,
-  run: leave,
-};
+  modes: (mode) => [
+    mode({
+      operands: "NODE",
+      flags: ["--dry-run", "--erase", "--force", "--yes", "--detach"],
+      run: leave,
+    }),
+  ],
+});
 
 async function leave(command: Command<LeaveFlags>): Promise<void> {
   if (!command.args.flags.has("erase")) {
@@ -107,15 +113,20 @@ const stopFlags = { ...dryRunFlags, "--force": "stops the node even if it is the
 type StopFlags = FlagsOf<typeof stopFlags>;
 
 /** The verb `stop`. */
-export const stopVerb: Verb<typeof stopFlags> = {
+export const stopVerb: Verb = defineVerb({
+  name: "stop",
   group: "Nodes",
-  usage: "stop [--dry-run] [--force] NODE",
   help: "stops a node without removing it",
   examples: ["stop node-3"],
-  operands: [1, 1],
   flags: stopFlags,
-  run: (command) => order(command, requestFor(nodeApi.stopNode, targetOf(command))),
-};
+  modes: (mode) => [
+    mode({
+      operands: "NODE",
+      flags: ["--dry-run", "--force"],
+      run: (command) => order(command, requestFor(nodeApi.stopNode, targetOf(command))),
+    }),
+  ],
+});
 
 const killFlags = {
   ...dryRunFlags,
@@ -125,37 +136,41 @@ const killFlags = {
 type KillFlags = FlagsOf<typeof killFlags>;
 
 /** The verb `kill`. */
-export const killVerb: Verb<typeof killFlags> = {
-  ...stopVerb,
-  usage: "kill [--dry-run] [--force] [--for TIME] NODE",
+export const killVerb: Verb = defineVerb({
+  name: "kill",
+  group: "Nodes",
   help: "stops a node as if it had crashed, as a failure drill",
   examples: ["kill --dry-run node-3", "kill --dry-run --for 15m node-3"],
   flags: killFlags,
-  async run(command) {
-    const downtime = command.args.flags.get("for");
-    if (downtime !== undefined) return await killFor(command, downtime);
-    await order(command, requestFor(nodeApi.killNode, targetOf(command)));
-    if (command.args.flags.has("dry-run")) return;
-    command.terminal.remark(
-      "Watch the repair with `skyring health` on another node. To start the node again, restart " +
-        "its command, service or container, or run `skyring cluster start` in a cluster.",
-    );
-  },
-};
+  modes: (mode) => [
+    mode({ operands: "NODE", flags: ["--dry-run", "--force", "--for"], run: kill }),
+  ],
+});
+
+async function kill(command: Command<KillFlags>): Promise<void> {
+  const downtime = command.args.flags.get("for");
+  if (downtime !== undefined) return await killFor(command, downtime);
+  await order(command, requestFor(nodeApi.killNode, targetOf(command)));
+  if (command.args.flags.has("dry-run")) return;
+  command.terminal.remark(
+    "Watch the repair with `skyring health` on another node. To start the node again, restart " +
+      "its command, service or container, or run `skyring cluster start` in a cluster.",
+  );
+}
 
 /** The verb `resize`. */
-export const resizeVerb: Verb<typeof handOverFlags> = {
+export const resizeVerb: Verb = defineVerb({
+  name: "resize",
   group: "Nodes",
-  usage: "resize [--dry-run] [--force] [--detach] NODE SIZE",
   help: "changes a node's storage capacity",
   examples: ["resize node-3 50GiB"],
-  operands: [2, 2],
   flags: handOverFlags,
-  run: resize,
-};
+  modes: (mode) => [
+    mode({ operands: "NODE SIZE", flags: ["--dry-run", "--force", "--detach"], run: resize }),
+  ],
+});
 
-async function resize(command: Command<HandOverFlags>): Promise<void> {
-  const text = command.args.operands[1] ?? "";
+async function resize(command: Command<HandOverFlags>, [, text]: [string, string]): Promise<void> {
   const bytes = parseSize(text);
   if (bytes === undefined || bytes < 1) {
     throw misuse(`Cannot use size ${text}: ${sizeAdvice(text)}, at least 1 MiB`);
@@ -197,16 +212,17 @@ const forgetFlags = {
 type ForgetFlags = FlagsOf<typeof forgetFlags>;
 
 /** The verb `forget`. */
-export const forgetVerb: Verb<typeof forgetFlags> = {
+export const forgetVerb: Verb = defineVerb({
+  name: "forget",
   group: "Nodes",
-  usage: "forget [--dry-run] [--force] [--yes] NODE",
   help: "removes a permanently lost node",
   details: "Its credentials stay valid, so use `revoke` if someone else may have its disk.",
   examples: ["forget --dry-run node-3"],
-  operands: [1, 1],
   flags: forgetFlags,
-  run: forget,
-};
+  modes: (mode) => [
+    mode({ operands: "NODE", flags: ["--dry-run", "--force", "--yes"], run: forget }),
+  ],
+});
 
 async function forget(command: Command<ForgetFlags>): Promise<void> {
   const { client, terminal } = command;

@@ -14,7 +14,8 @@ import {
   storedWords,
 } from "../../../../shared/words/policy_words.ts";
 import { exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { formIn } from "../../../command/file_form.ts";
 import { requireConsent } from "../../../command/question.ts";
 import { endOf, showJob } from "./job_verbs.ts";
@@ -30,50 +31,63 @@ const policyFlags = {
   "--force": "proceeds even if this reduces capacity or fault tolerance",
   "--detach": "prints the conversion job's ID without waiting for it",
 };
-type PolicyFlags = FlagsOf<typeof policyFlags>;
+type PolicyFlags = Omit<FlagsOf<typeof policyFlags>, "unset">;
+
+const changeFlags = ["--dry-run", "--force", "--detach"] as const;
 
 /** The verb `policy`. */
-export const policyVerb: Verb<typeof policyFlags> = {
+export const policyVerb: Verb = defineVerb({
+  name: "policy",
   group: "Pool",
-  usage: "policy [FOLDER] [4+2 | 3 | --unset] [--dry-run] [--force] [--detach]",
   help: "shows or sets the storage policy: copies or an erasure code",
   details: "3 means three copies. K+M stores each block as K+M shards on separate nodes and " +
     "tolerates M failures. Without FOLDER, the policy applies to the whole pool. Existing files " +
     "are converted. For S3 access policies, use `bucket --policy`.",
   examples: ["policy", "policy 4+2 --dry-run", "policy backups 4+2", "policy backups --unset"],
-  operands: [0, 2],
   flags: policyFlags,
-  run: policy,
-};
+  modes: (mode) => [
+    mode({
+      operands: "[FOLDER]",
+      run: (command, [folder = "/"]) => show(command, checkedFolder(folder)),
+    }),
+    mode({
+      operands: "COPIES|K+M",
+      when: ([form = "", ...more]) => more.length === 0 && /^(\d+|[\d\s]*\+[\d\s+]*)$/.test(form),
+      flags: changeFlags,
+      run: setForPool,
+    }),
+    mode({
+      operands: "FOLDER COPIES|K+M",
+      flags: changeFlags,
+      run: (command, [folder, form]) => change(command, { folder: checkedFolder(folder), form }),
+    }),
+    mode({
+      selector: "--unset",
+      operands: "[FOLDER]",
+      flags: changeFlags,
+      run: (command, [folder]) =>
+        change(command, {
+          folder: folder === undefined ? "" : checkedFolder(folder),
+          form: undefined,
+        }),
+    }),
+  ],
+});
 
-function policy(command: Command<PolicyFlags>): Promise<void> {
-  const { operands, flags } = command.args;
-  const [first, second] = operands;
-  // An empty variable in a script must not convert the whole pool.
-  if (first === "") throw misuse("Cannot use an empty folder name: write / for the whole pool");
-  if (flags.has("unset")) {
-    if (second !== undefined) throw misuse(`Cannot use ${second} together with --unset`);
-    return change(command, { folder: first ?? "", form: undefined });
-  }
-  const isForm = second === undefined && /^(\d+|[\d\s]*\+[\d\s+]*)$/.test(first ?? "");
-  const [folder, form] = isForm ? ["", first] : [first, second];
-  if (form === undefined) {
-    const [flag] = flags.among(["dry-run", "force", "detach"]);
-    if (flag !== undefined) throw misuse(`Cannot use --${flag} without a new policy, such as 4+2`);
-    return show(command, folder);
-  }
-  if (isForm && /^\d\d+$/.test(form)) {
-    const text =
-      `Cannot keep ${form} copies: the limit is ${replicasMax}. If ${form} is a folder, ` +
-      `write ${form}/`;
-    throw misuse(text);
-  }
-  formIn(form);
-  return change(command, { folder: folder ?? "", form });
+/** An empty variable in a script must not convert the whole pool. */
+function checkedFolder(folder: string): string {
+  if (folder !== "") return folder;
+  throw misuse("Cannot use an empty folder name: write / for the whole pool");
+}
+
+function setForPool(command: Command<PolicyFlags>, [form]: [string]): Promise<void> {
+  if (!/^\d\d+$/.test(form)) return change(command, { folder: "", form });
+  const advice = `If ${form} is a folder, write ${form}/`;
+  throw misuse(`Cannot keep ${form} copies: the limit is ${replicasMax}. ${advice}`);
 }
 
 /** Lists all policies, or those above and below a folder. */
-async function show({ client, terminal }: Command<PolicyFlags>, text = "/"): Promise<void> {
+async function show({ client, terminal }: Command, text: string): Promise<void> {
   const answer = await callApi(client, policyApi.listPolicies);
   const { items: all, usual, suggestion } = answer;
   const folder = text === "/" ? "" : text.normalize("NFC").replace(/\/?$/, "/");
@@ -104,6 +118,7 @@ async function change(
   { folder, form }: { readonly folder: string; readonly form: string | undefined },
 ): Promise<void> {
   const { client: { policies }, terminal, args: { flags } } = command;
+  if (form !== undefined) formIn(form);
   const order = (options: PolicyOptions) =>
     form === undefined ? policies.unset(folder, options) : policies.set(folder, form, options);
   const { plan } = await order({ dryRun: true });

@@ -14,8 +14,8 @@ import {
   type FailedFile,
   requireNoneFailed,
   transferEach,
-  type Verb,
 } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { countedFiles, isFile } from "../../../command/file_counts.ts";
 import { localPath } from "../../../transfer/local/local_name.ts";
 import type { Claims } from "../../../transfer/local/part_file.ts";
@@ -41,38 +41,52 @@ import { pageSize } from "../../../../web/client/pages.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
 import { type PullFlags, pullFlags } from "../../../transfer/pull_flags.ts";
 
+const readingFlags = ["--decrypt", "--identity", "--stale", "--hide-names"] as const;
+
 /** The verb `download`. */
-export const pullVerb: Verb<typeof pullFlags> = {
+export const pullVerb: Verb = defineVerb({
+  name: "download",
   group: "Files",
-  usage: "download [-r] [--decrypt | --identity KEYS] NAME [FILE]",
   help: "downloads a file, or a folder with -r",
   aliases: ["pull"],
   examples: ["download photo.jpg", "download -r Pictures back", "download letters/monday.txt -"],
-  operands: [1, 2],
   flags: pullFlags,
-  run: withStaleFlag((command) =>
-    command.args.flags.has("recursive") ? pullFolder(command) : pullSingle(command)
-  ),
-};
+  modes: (mode) => [
+    mode({
+      operands: "NAME [FILE]",
+      flags: ["--recursive [--exclude]", "--force | --skip-existing", ...readingFlags],
+      run: withStaleFlag(pull),
+    }),
+    mode({
+      operands: "NAME -",
+      when: ([, target]) => target === "-",
+      flags: readingFlags,
+      run: withStaleFlag(pullToStdout),
+    }),
+  ],
+});
 
-async function pullSingle(command: Command<PullFlags>): Promise<void> {
-  const { args, client, terminal, userFolder } = command;
-  const [name = "", target] = args.operands;
+function pull(command: Command<PullFlags>): Promise<void> {
+  return command.args.flags.has("recursive") ? pullFolder(command) : pullSingle(command);
+}
+
+/** Looks a file up, and starts its progress line. */
+async function beginDownload(
+  command: Command,
+  name: string,
+): Promise<{ readonly file: FileInfo; readonly progress: Progress }> {
+  const { client, terminal, now } = command;
   const file = await statFile(client, name);
   if (file.stale) terminal.warn(olderVersion);
-  // A progress line would mix with the file's content.
-  const showsContent = target === "-" && terminal.outputIsTerminal;
-  const progress = startProgress({
-    label: printable(file.name),
-    total: file.size,
-    terminal: showsContent ? { ...terminal, quiet: true } : terminal,
-    now: command.now,
-  });
+  const progress = startProgress({ label: printable(file.name), total: file.size, terminal, now });
+  return { file, progress };
+}
+
+async function pullSingle(command: Command<PullFlags>): Promise<void> {
+  const { args, terminal, userFolder } = command;
+  const [name = "", target] = args.operands;
+  const { file, progress } = await beginDownload(command, name);
   try {
-    if (target === "-") {
-      await pullToStdout(command, file, progress);
-      return;
-    }
     const path = await targetPath(userFolder, target, file);
     const plan = await planPull(command, [{ file, name: file.name, size: file.size, path }]);
     if (plan.failed[0] !== undefined) throw plan.failed[0].error;
@@ -236,17 +250,22 @@ async function targetPath(
 }
 
 async function pullToStdout(
-  command: Command<PullFlags>,
-  file: FileInfo,
-  progress: Progress,
+  command: Command<Pick<PullFlags, "decrypt" | "identity" | "stale">>,
+  [name]: [string, "-"],
 ): Promise<void> {
   const { client, terminal } = command;
-  const decrypt = decryptionOf(command);
-  // No condition on the version: a node that reaches no majority could not judge it.
-  const content = await client.files.get(file.name, { decrypt });
-  for await (const chunk of bodyOf(command, content, file)) {
-    await terminal.writeBytes(chunk);
-    progress.add(chunk.length);
+  // A progress line would mix with the file's content.
+  const shown = terminal.outputIsTerminal ? { ...terminal, quiet: true } : terminal;
+  const { file, progress } = await beginDownload({ ...command, terminal: shown }, name);
+  try {
+    // No condition on the version: a node that reaches no majority could not judge it.
+    const content = await client.files.get(file.name, { decrypt: decryptionOf(command) });
+    for await (const chunk of bodyOf(command, content, file)) {
+      await terminal.writeBytes(chunk);
+      progress.add(chunk.length);
+    }
+  } finally {
+    progress.end();
   }
 }
 

@@ -13,11 +13,10 @@ import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import {
   type Command,
   type FailedFile,
-  operandsMax,
   requireNoneFailed,
   transferEach,
-  type Verb,
 } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { countedFiles, isFile } from "../../../command/file_counts.ts";
 import { formOfFlags, holdersText } from "../../../command/file_form.ts";
 import {
@@ -48,24 +47,43 @@ import { encryptionOf } from "../../../command/secrets.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
 import { type PushFlags, pushFlags } from "../../../transfer/push_flags.ts";
 
+const uploadFlags = [
+  "--recursive [--exclude] [--include-trash]",
+  "--skip-existing | [--force] [--no-overwrite]",
+  "--encrypt [--key-pair | --to]",
+  "--replicas",
+  "--code",
+  "--chunk-size",
+  "--part-size",
+  "--hide-names",
+] as const;
+
 /** The verb `upload`. */
-export const pushVerb: Verb<typeof pushFlags> = {
+export const pushVerb: Verb = defineVerb({
+  name: "upload",
   group: "Files",
-  usage: "upload [-r] [--encrypt] FILE... | upload FILE NAME",
   help: "uploads files, or folders with -r, to the pool",
+  details: "In `upload FILE NAME`, NAME is the name in the pool, unless it is a local file.",
   aliases: ["push"],
   examples: ["upload photo.jpg", "upload -r Pictures", "upload notes.txt letters/monday.txt"],
-  operands: [1, operandsMax],
   // In `upload a.txt "why?.txt"`, the second operand is the name.
   isPattern: ([first = "", second = "", ...more], index) =>
     index !== 1 || more.length > 0 || /[*?]/.test(first) || second.includes("*"),
   flags: pushFlags,
-  run: push,
-};
+  modes: (mode) => [
+    mode({ operands: "FILE...", flags: uploadFlags, run: (command) => push(command) }),
+    mode({
+      selector: "--as",
+      operands: "FILE",
+      flags: uploadFlags,
+      run: (command) => push(command, command.args.flags.required("as")),
+    }),
+  ],
+});
 
-async function push(command: Command<PushFlags>): Promise<void> {
+async function push(command: Command<PushFlags>, as?: string): Promise<void> {
   const { args, terminal } = command;
-  const { sources, skipped, bins, refused, isGuess } = await collect(command);
+  const { sources, skipped, bins, refused, isGuess } = await collect(command, as);
   const encrypt = encryptionOf(command);
   const plan = await planPush(command, { sources, isGuess });
   const { tasks } = plan;
@@ -201,15 +219,11 @@ interface Collected {
   readonly isGuess: boolean;
 }
 
-async function collect(command: Command<PushFlags>): Promise<Collected> {
+async function collect(command: Command<PushFlags>, as: string | undefined): Promise<Collected> {
   const { args: { operands, flags }, userFolder } = command;
   const [first = ""] = operands;
-  const as = flags.get("as");
   const second = as === undefined ? secondAsName(command) : undefined;
   const given = as ?? second;
-  if (as !== undefined && operands.length > 1) {
-    throw misuse("Cannot use --as: it works with one file or folder only");
-  }
   const sources: Source[] = [];
   const skipped: string[] = [];
   const bins: string[] = [];

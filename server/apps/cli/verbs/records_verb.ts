@@ -2,26 +2,20 @@
 
 import { backupApi } from "../../../../shared/api/endpoints/backup_endpoints.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
-import { misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 
 /** The subcommand `records`, which lists and resets unreadable internal records. */
-export const recordsVerb: Verb = {
+export const recordsVerb: Verb = defineVerb({
+  name: "records",
   group: "Pool",
-  usage: "records [reset ID]",
   help: "lists unreadable or damaged records, or resets one",
   details: "The list says what each reset would change.",
   examples: ["records"],
-  operands: [0, 2],
-  run: records,
-};
+  modes: (mode) => [mode({ run: list }), mode({ selector: "reset", operands: "ID", run: reset })],
+});
 
-async function records(command: Command): Promise<void> {
-  const { client, terminal, args: { operands: [action, id] } } = command;
-  if (action === undefined) return await list(command);
-  if (action !== "reset" || id === undefined) {
-    throw misuse(`Cannot run records: usage is ${recordsVerb.usage}`);
-  }
+async function reset({ client, terminal }: Command, [id]: [string]): Promise<void> {
   const row = await callApi(client, backupApi.resetUnreadableRecord, { params: { id } });
   terminal.report(`reset the record of ${row.subject}. ${row.effect}`, row);
 }

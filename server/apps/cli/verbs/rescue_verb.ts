@@ -19,7 +19,8 @@ import {
 import type { Source } from "../../../engine/upkeep/rescue/salvage.ts";
 import { realPathOf, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { type Progress, startProgress } from "../../../command/progress.ts";
 import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import { failureAt } from "../../../backup/backup_job.ts";
@@ -47,20 +48,35 @@ const rescueFlags = {
 type RescueFlags = FlagsOf<typeof rescueFlags>;
 
 /** The verb `rescue`. */
-export const rescueVerb: Verb<typeof rescueFlags> = {
+export const rescueVerb: Verb = defineVerb({
+  name: "rescue",
   group: "Backup",
-  usage: "rescue DATA... --to DIR | rescue --list DATA...",
   help: "recovers files from data folders or a backup, without a pool",
   examples: [
     "rescue /mnt/old/node --to saved",
     "rescue --list copy-of-a copy-of-b",
     "rescue --key-file key --id ID --secret-file secret https://host/bucket --to saved",
   ],
-  operands: [1, operandsMax],
   flags: rescueFlags,
-  choosesNodes: true,
-  run: rescue,
-};
+  modes: (mode) => [
+    mode({
+      selector: "--to | --list",
+      operands: "DATA...",
+      flags: [
+        "--versions",
+        "--at",
+        "--folder",
+        "--key-file",
+        "--id",
+        "--secret-file",
+        "--region",
+        "--limit-rate",
+      ],
+      isLocal: true,
+      run: rescue,
+    }),
+  ],
+});
 
 /** What became of one item. */
 interface Outcome extends Pick<RescuedItem, "kind" | "path" | "size"> {
@@ -212,8 +228,7 @@ async function outputOf(
 ): Promise<string | undefined> {
   const { args, userFolder } = command;
   const to = args.flags.get("to");
-  if (args.flags.has("list")) return undefined;
-  if (to === undefined) throw misuse("Cannot rescue: expected --to DIR, or --list");
+  if (to === undefined) return undefined;
   const target = await realPathOf(resolve(userFolder, to));
   for (const path of paths) {
     if (!`${target}${sep}`.startsWith(join(await Deno.realPath(path), sep))) continue;

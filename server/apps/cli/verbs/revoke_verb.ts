@@ -17,8 +17,9 @@ import {
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { callApi, requestFor } from "../../../../web/client/api_call.ts";
 import { SkyringClient } from "../../../../web/client/skyring_client.ts";
-import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { addressesOf, readLearned } from "../../../command/learned_addresses.ts";
 import { readLogin, writeLogin } from "../../../command/login_file.ts";
 import { requireConsent } from "../../../command/question.ts";
@@ -27,8 +28,6 @@ import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const planFlags = ["dry-run", "yes", "force", "disk-only", "keep-access"] as const;
-const followUpFlags = ["status", "keep", "discard", "done"] as const;
 const previewRowsMax = 10;
 /** A node sends nothing while it checks the files and waits for the other nodes. */
 const quietMs = 90_000;
@@ -46,28 +45,31 @@ const revokeFlags = {
   "--discard ID": "revokes a paused key, or the old URL of a paused link",
   "--done STEP": "marks a remaining step as done",
 };
-type RevokeFlags = FlagsOf<typeof revokeFlags>;
+type RevokeFlags = Omit<FlagsOf<typeof revokeFlags>, "status" | "keep" | "discard" | "done">;
 
 /** The command `revoke`. */
-export const revokeVerb: Verb<typeof revokeFlags> = {
-  usage: "revoke [NODE...] [--dry-run] | revoke --status",
+export const revokeVerb: Verb = defineVerb({
+  name: "revoke",
   group: "Sharing and access",
   help: "shuts out a lost machine, and replaces the pool secret and token",
   details: "Without NODE, it only replaces the credentials, for example after an admin has left.",
-  operands: [0, Infinity],
   examples: ["revoke attic --dry-run", "revoke --status"],
   flags: revokeFlags,
-  run(command) {
-    const { flags, operands } = command.args;
-    const [action, second] = flags.among(followUpFlags);
-    if (action === undefined) return revoke(command);
-    if (second !== undefined || operands.length > 0 || flags.among(planFlags).length > 0) {
-      throw misuse(`Cannot combine --${action} with nodes, or with other flags of revoke`);
-    }
-    if (action === "status") return showStatus(command);
-    return decide(command, { action, id: flags.get(action) ?? "" });
-  },
-};
+  modes: (mode) => [
+    mode({
+      operands: "[NODE...]",
+      flags: ["--dry-run", "--yes", "--force", "--disk-only", "--keep-access"],
+      run: revoke,
+    }),
+    mode({ selector: "--status", run: showStatus }),
+    ...(["keep", "discard", "done"] as const).map((action) =>
+      mode({
+        selector: `--${action}`,
+        run: (command) => decide(command, { action, id: command.args.flags.required(action) }),
+      })
+    ),
+  ],
+});
 
 async function revoke(command: Command<RevokeFlags>): Promise<void> {
   const { terminal, client, args: { flags } } = command;

@@ -15,8 +15,9 @@ import type { DeletedFolder } from "../../../../web/client/folders.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
 import { newOperationId } from "../../../engine/jobs/bulk/job_ids.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import { changesAtOnce, type Command, operandsMax, type Verb } from "../../../command/command.ts";
+import { CliFailure, type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
+import { changesAtOnce, type Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { countedFiles, isFile } from "../../../command/file_counts.ts";
 import { warnOfStayed, withJobProgress } from "../../../command/job_progress.ts";
 import { agrees, someOf } from "../../../command/question.ts";
@@ -39,53 +40,95 @@ const rmFlags = {
 type RmFlags = FlagsOf<typeof rmFlags>;
 
 /** The verb `rm`. */
-export const rmVerb: Verb<typeof rmFlags> = {
+export const rmVerb: Verb = defineVerb({
+  name: "rm",
   group: "Files",
-  usage: "rm [-r [--keep-access | --detach]] [--force] NAME...",
   help: "moves files, or folders with -r, to the trash, and pauses their access",
   examples: ["rm photo.jpg", "rm -r Pictures"],
-  operands: [1, operandsMax],
   flags: rmFlags,
-  run: rm,
-};
+  modes: (mode) => [
+    mode({ operands: "NAME...", flags: ["--force", "--hide-names"], run: removeFiles }),
+    mode({
+      selector: "--recursive",
+      operands: "FOLDER...",
+      flags: ["--force", "--keep-access | --detach", "--hide-names"],
+      run: removeFolders,
+    }),
+  ],
+});
+
+/** A file or a folder's marker that is to be removed. */
+type Entry = Parameters<typeof isFile>[0];
 
 /** What one operand, or all files together, have put into the trash. */
 interface Removal extends Omit<DeletedFolder, "files"> {
   readonly removed: readonly string[];
 }
 
-/** Runs `rm NAME...` and `rm -r FOLDER...`. @throws {CliFailure} */
-async function rm(command: Command<RmFlags>): Promise<ExitCode | void> {
-  const { args: { operands, flags }, terminal } = command;
-  const folders = flags.has("recursive") ? operands.map((one) => one.replace(/\/*$/, "/")) : [];
-  const detaches = flags.has("detach");
-  if (detaches && folders.length === 0) throw misuse("Cannot use --detach without -r");
-  if (flags.has("keep-access") && (detaches || folders.length === 0)) {
-    throw misuse(`Cannot use --keep-access ${detaches ? "together with --detach" : "without -r"}`);
-  }
-  const listed = new Map<string, KnownFile[]>();
-  for (const folder of folders) listed.set(folder, await filesToRemove(command, folder));
-  const entries = folders.length === 0
-    ? operands.map((name) => ({ name: checkedName(name) }))
-    : [...listed.values()].flat();
-  const names = entries.map(({ name }) => name);
-  if (names.length > askedFrom && !flags.has("force")) {
-    const question = `Move ${countedFiles(entries)} to the trash: ${someOf(names)}?`;
-    if (await agrees(command, question) === false) {
-      throw new CliFailure(exitCodes.failed, "Nothing was removed");
-    }
-  }
+async function removeFiles(command: Command<{ force: true }>, operands: string[]): Promise<void> {
+  const names = operands.map(checkedName);
+  const entries = names.map((name) => ({ name }));
+  await confirmCount(command, entries);
   const operation = newOperationId();
-  const removals: Removal[] = folders.length === 0
-    ? [await removeEach(command, { names, operation })]
-    : [];
+  const removals = [await removeEach(command, { names, operation })];
+  await report(command, { entries, removals, operation, detaches: false });
+}
+
+async function removeFolders(
+  command: Command<RmFlags>,
+  operands: string[],
+): Promise<ExitCode | void> {
+  const { args: { flags }, terminal } = command;
+  const detaches = flags.has("detach");
+  const listed = new Map<string, KnownFile[]>();
+  for (const folder of operands.map((one) => one.replace(/\/*$/, "/"))) {
+    listed.set(folder, await filesToRemove(command, folder));
+  }
+  const entries = [...listed.values()].flat();
+  await confirmCount(command, entries);
+  const operation = newOperationId();
+  const removals: Removal[] = [];
   for (const [folder, files] of listed) {
     removals.push(await removeFolder(command, { folder, files, operation }));
   }
+  await report(command, { entries, removals, operation, detaches });
+  const codes = removals.map((removal) => warnOfStayed(command, removal));
+  // A folder that still has files needs its attachments, and --detach would delete those files.
+  const emptied = [...listed.keys()].filter((_, index) =>
+    removals[index]?.stayed.every(({ code }) => code === "not_found")
+  );
+  for (const folder of detaches ? listed.keys() : []) {
+    if (!emptied.includes(folder)) terminal.warn(`${folder} was not detached: it still has files`);
+  }
+  return await tellAttached(command, emptied) ?? codes.find((code) => code !== undefined);
+}
+
+/** Asks before many files are removed. @throws {CliFailure} if the user declines */
+async function confirmCount(
+  command: Command<{ force: true }>,
+  entries: readonly Entry[],
+): Promise<void> {
+  if (entries.length <= askedFrom || command.args.flags.has("force")) return;
+  const names = someOf(entries.map(({ name }) => name));
+  if (await agrees(command, `Move ${countedFiles(entries)} to the trash: ${names}?`) === false) {
+    throw new CliFailure(exitCodes.failed, "Nothing was removed");
+  }
+}
+
+async function report(
+  command: Command,
+  { entries, removals, operation, detaches }: {
+    readonly entries: readonly Entry[];
+    readonly removals: readonly Removal[];
+    readonly operation: string;
+    readonly detaches: boolean;
+  },
+): Promise<void> {
+  const { args: { operands }, terminal } = command;
   const removed = [...new Set(removals.flatMap((one) => one.removed))];
   const ended = removals.flatMap((one) => one.ended);
   const markers = new Set(
-    [...listed.values()].flat().filter((file) => !isFile(file)).map(({ name }) => name),
+    entries.filter((file) => !isFile(file)).map(({ name }) => name),
   );
   const files = removed.filter((name) => !markers.has(name) && !name.endsWith("/")).length;
   const count = files > 0 ? counted(files, "file") : counted(removed.length, "empty folder");
@@ -95,7 +138,7 @@ async function rm(command: Command<RmFlags>): Promise<ExitCode | void> {
   // the hint promises only to restore the files.
   const effect = ended.length === 0 ? "undoes it" : "restores the files";
   const hint = files > 0 ? `; ${undo} ${effect}` : "";
-  const said = names.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;
+  const said = entries.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;
   const paused = removals.flatMap((one) => one.paused ?? []);
   terminal.report(said, { removed, ...detaches && { ended }, ...paused.length > 0 && { paused } });
   if (!terminal.quiet) {
@@ -107,15 +150,6 @@ async function rm(command: Command<RmFlags>): Promise<ExitCode | void> {
     terminal.warn(`paused until the folder is restored: ${attachmentLine(item)}`);
   }
   await reportLinks(command, removed);
-  const codes = removals.map((removal) => warnOfStayed(command, removal));
-  // A folder that still has files needs its attachments, and --detach would delete those files.
-  const emptied = [...listed.keys()].filter((_, index) =>
-    removals[index]?.stayed.every(({ code }) => code === "not_found")
-  );
-  for (const folder of detaches ? listed.keys() : []) {
-    if (!emptied.includes(folder)) terminal.warn(`${folder} was not detached: it still has files`);
-  }
-  return await tellAttached(command, emptied) ?? codes.find((code) => code !== undefined);
 }
 
 /** Returns the only operand, or the innermost folder that contains them all; "/" is the pool. */

@@ -5,44 +5,33 @@ import { resolve } from "node:path";
 import { counted } from "../../../../shared/base/words.ts";
 import type { BlobLike } from "../../../../web/client/sent_body.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { localFailure } from "../../../transfer/push_file.ts";
 import { createFile } from "../../../transfer/local/new_file.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const usage = "set ls [PREFIX] | put ID FILE... | get [--root ROOT] ID INDEX [FILE] | rm ID";
-
-const setFlags = { "--root ROOT": "get: verifies the file against a known Merkle root" };
+const setFlags = { "--root ROOT": "verifies the file against a known Merkle root" };
 type SetFlags = FlagsOf<typeof setFlags>;
 
 /** The verb `set`. */
-export const setVerb: Verb<typeof setFlags> = {
+export const setVerb: Verb = defineVerb({
+  name: "set",
   group: "Data for programs",
-  usage: "set ls | put ID FILE... | get ID INDEX [FILE] | rm ID",
   help: "stores and reads file sets with Merkle membership proofs",
   details: "ID is the name of a set, and INDEX is a file's position in it, starting at 0.",
   examples: ["set put trip a.jpg b.jpg", "set get trip 1 back.jpg"],
-  operands: [1, operandsMax],
   isPattern: ([action], index) => action === "put" && index > 1,
   flags: setFlags,
-  run: set,
-};
+  modes: (mode) => [
+    mode({ selector: "ls", operands: "[PREFIX]", run: list }),
+    mode({ selector: "put", operands: "ID FILE...", run: put }),
+    mode({ selector: "get", operands: "ID INDEX [FILE]", flags: ["--root"], run: get }),
+    mode({ selector: "rm", operands: "ID", run: remove }),
+  ],
+});
 
-async function set(command: Command<SetFlags>): Promise<void> {
-  const [action = "", ...operands] = command.args.operands;
-  const [id, ...rest] = operands;
-  if (action === "ls" && rest.length === 0) return await list(command, id);
-  if (id !== undefined) {
-    if (action === "put" && rest.length > 0) return await put(command, id, rest);
-    if (action === "get" && (rest.length === 1 || rest.length === 2)) {
-      return await get(command, id, rest);
-    }
-    if (action === "rm" && rest.length === 0) return await remove(command, id);
-  }
-  throw misuse(`Cannot run set: usage is ${usage}`);
-}
-
-async function list({ client, terminal }: Command, prefix = ""): Promise<void> {
+async function list({ client, terminal }: Command, [prefix = ""]: [string?]): Promise<void> {
   const sets = [];
   const rows = [["members", "root", "set"]];
   for await (const one of client.sets.list(prefix)) {
@@ -54,8 +43,7 @@ async function list({ client, terminal }: Command, prefix = ""): Promise<void> {
 
 async function put(
   { client, terminal, userFolder, signal }: Command,
-  id: string,
-  names: readonly string[],
+  [id, ...names]: [string, ...string[]],
 ): Promise<void> {
   const members = await Promise.all(names.map((name) => fileAt(resolve(userFolder, name))));
   const { root, size } = await client.sets.put(id, members, { signal });
@@ -64,8 +52,7 @@ async function put(
 
 async function get(
   { args, client, terminal, userFolder, signal }: Command<SetFlags>,
-  id: string,
-  [text = "", target]: readonly string[],
+  [id, text, target]: [string, string, string?],
 ): Promise<void> {
   const index = /^\d{1,15}$/.test(text) ? Number(text) : NaN;
   if (Number.isNaN(index)) {
@@ -86,7 +73,7 @@ async function get(
   else await createFile(resolve(userFolder, target), { pieces: [bytes] });
 }
 
-async function remove({ client, terminal }: Command, id: string): Promise<void> {
+async function remove({ client, terminal }: Command, [id]: [string]): Promise<void> {
   await client.sets.delete(id);
   terminal.report(`removed ${id}`, { removed: [id] });
 }

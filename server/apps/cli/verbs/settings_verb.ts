@@ -9,8 +9,8 @@ import {
   trashLimitWords,
 } from "../../../../shared/words/setting_words.ts";
 import { callApi, type ResultOf } from "../../../../web/client/api_call.ts";
-import type { Command, Verb } from "../../../command/command.ts";
-import { type Orders, runOrder } from "./orders.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { type Consent, withConsent } from "../../../command/loss_consent.ts";
 import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
 import { parseTimeOfDay } from "../../../../shared/base/maintenance_window.ts";
@@ -18,34 +18,31 @@ import { nextDailyTime } from "../../../platform/work/daily_time.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const orders: Orders<SettingsFlags> = {
-  list: {
-    takes: "",
-    run: async (command) => show(command, await callApi(command.client, settingApi.listSettings)),
-  },
-  set: { takes: "SETTING VALUE", flags: ["force"], run: change },
-  unset: { takes: "SETTING", flags: ["force"], run: change },
-};
-
 const settingsFlags = {
   "--force": "confirms a risky value, such as a lower retention or fewer copies",
 };
 type SettingsFlags = FlagsOf<typeof settingsFlags>;
 
 /** The verb `settings`. */
-export const settingsVerb: Verb<typeof settingsFlags> = {
+export const settingsVerb: Verb = defineVerb({
+  name: "settings",
   group: "Pool",
-  usage: "settings [list | set SETTING VALUE | unset SETTING] [--force]",
   help: "shows or sets the settings of all nodes, such as retention and copies",
   examples: ["settings", "settings set keep-versions 90d"],
-  operands: [0, 3],
   flags: settingsFlags,
-  run: (command) => runOrder(command, { verb: "settings", orders }),
-};
+  modes: (mode) => [
+    mode({
+      selector: "[list]",
+      run: async (command) => show(command, await callApi(command.client, settingApi.listSettings)),
+    }),
+    mode({ selector: "set", operands: "SETTING VALUE", flags: ["--force"], run: change }),
+    mode({ selector: "unset", operands: "SETTING", flags: ["--force"], run: change }),
+  ],
+});
 
 async function change(
   command: Command<SettingsFlags>,
-  [flag = "", typed]: readonly string[],
+  [flag, typed]: [string, string?],
 ): Promise<void> {
   const value = flag === "maintenance-time" && typed !== undefined ? withLocalZone(typed) : typed;
   const asked = { params: { name: flag }, json: { value: value ?? null } };

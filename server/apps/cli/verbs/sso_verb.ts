@@ -8,9 +8,10 @@ import { counted } from "../../../../shared/base/words.ts";
 import { callApi, requestFor, type ResultOf } from "../../../../web/client/api_call.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
-import { type Orders, runOrder } from "./orders.ts";
-import { flagNames, type FlagsOf } from "../../../command/verb_flags.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
+import { accountOperand } from "./account_operands.ts";
+import type { FlagsOf } from "../../../command/verb_flags.ts";
 
 const ssoFlags = {
   "--client ID": "client ID at the provider",
@@ -31,46 +32,10 @@ const ssoFlags = {
 };
 type SsoFlags = FlagsOf<typeof ssoFlags>;
 
-const orders: Orders<SsoFlags> = {
-  list: {
-    takes: "",
-    run: async (command) => print(command, await callApi(command.client, loginApi.getSso)),
-  },
-  set: { takes: "ISSUER", flags: flagNames(ssoFlags), run: set },
-  remove: {
-    takes: "",
-    async run({ client, terminal }) {
-      await client.request(...requestFor(loginApi.removeSso));
-      terminal.report("turned off single sign-on; run `user invite` for users without a password", {
-        removed: true,
-      });
-    },
-  },
-  link: {
-    takes: "USER SUBJECT",
-    async run({ client, terminal }, [name = "", subject = ""]) {
-      await client.request(
-        ...requestFor(userApi.linkSsoAccount, { params: { name }, json: { subject } }),
-      );
-      terminal.report(`linked ${name} to ${subject}`, { name, subject });
-    },
-  },
-  unlink: {
-    takes: "USER",
-    async run({ client, terminal }, [name = ""]) {
-      await client.request(...requestFor(userApi.unlinkSsoAccount, { params: { name } }));
-      terminal.report(`${name} is not linked to an account at the provider`, {
-        name,
-        subject: null,
-      });
-    },
-  },
-};
-
 /** The verb `sso`. */
-export const ssoVerb: Verb<typeof ssoFlags> = {
+export const ssoVerb: Verb = defineVerb({
+  name: "sso",
   group: "Sharing and access",
-  usage: "sso | sso set ISSUER | sso remove | sso link USER SUBJECT | sso unlink USER",
   help: "configures single sign-on (OpenID Connect)",
   details: "The first `set` requires --client, --secret-file, --url, and a group or --everybody." +
     " Later calls with the same issuer change only the given settings.",
@@ -78,13 +43,60 @@ export const ssoVerb: Verb<typeof ssoFlags> = {
     "sso set https://id.example --client skyring --secret-file secret --url https://files.example --allow-group office",
     "sso set https://id.example --passwords off",
   ],
-  operands: [0, 3],
   takesTexts: true,
   flags: ssoFlags,
-  run: (command) => runOrder(command, { verb: "sso", orders }),
-};
+  readOperand: accountOperand,
+  modes: (mode) => [
+    mode({
+      selector: "[list]",
+      run: async (command) => print(command, await callApi(command.client, loginApi.getSso)),
+    }),
+    mode({
+      selector: "set",
+      operands: "ISSUER",
+      flags: [
+        "--client",
+        "--secret-file",
+        "--url",
+        "--allow-group",
+        "--admin-group",
+        "--everybody",
+        "--passwords",
+        "--key-days",
+        "--label",
+        "--groups-claim",
+        "--scope",
+      ],
+      run: set,
+    }),
+    mode({ selector: "remove", run: remove }),
+    mode({ selector: "link", operands: "USER SUBJECT", run: link }),
+    mode({ selector: "unlink", operands: "USER", run: unlink }),
+  ],
+});
 
-async function set(command: Command<SsoFlags>, [issuer]: readonly string[]): Promise<void> {
+async function remove({ client, terminal }: Command): Promise<void> {
+  await client.request(...requestFor(loginApi.removeSso));
+  const line = "turned off single sign-on; run `user invite` for users without a password";
+  terminal.report(line, { removed: true });
+}
+
+async function link(
+  { client, terminal }: Command,
+  [name, subject]: [string, string],
+): Promise<void> {
+  await client.request(
+    ...requestFor(userApi.linkSsoAccount, { params: { name }, json: { subject } }),
+  );
+  terminal.report(`linked ${name} to ${subject}`, { name, subject });
+}
+
+async function unlink({ client, terminal }: Command, [name]: [string]): Promise<void> {
+  await client.request(...requestFor(userApi.unlinkSsoAccount, { params: { name } }));
+  terminal.report(`${name} is not linked to an account at the provider`, { name, subject: null });
+}
+
+async function set(command: Command<SsoFlags>, [issuer]: [string]): Promise<void> {
   const { client, terminal, userFolder, args: { flags } } = command;
   const [file, passwords] = [flags.get("secret-file"), flags.get("passwords")];
   const secret = file === undefined ? undefined : readTextFile(resolve(userFolder, file))?.trim();

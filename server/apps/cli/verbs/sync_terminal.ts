@@ -35,21 +35,20 @@ export const syncFlags = {
     `skips paths that match (${ignoreFileName} syntax), in later runs too; repeatable`,
   "--unexclude PATTERN...": "removes a pattern that --exclude has saved; repeatable",
 };
-export type SyncFlags = FlagsOf<typeof syncFlags>;
+/** The flags of the modes that sync. */
+export type SyncFlags = Omit<FlagsOf<typeof syncFlags>, "all" | "folders" | "pause" | "resume">;
 
 /** Reads what does not depend on the saved state. @throws {SkyringError} bad_setting */
 export function syncOptionsOf(
   command: Pick<Command<SyncFlags>, "args" | "userFolder">,
-): SyncOptions {
+): Omit<SyncOptions, "isWholeView" | "hidesNames"> {
   const { flags, operands: [typedRoot = ""] } = command.args;
   const root = resolve(command.userFolder, typedRoot);
   const rate = flags.get("limit-rate");
   return {
-    isOnce: flags.among(["once", "folders", ...folderActions]).length > 0,
-    isWholeView: flags.has("all"),
+    isOnce: flags.among(["once", ...folderActions]).length > 0,
     isForced: flags.has("force"),
     resets: flags.has("reset"),
-    hidesNames: flags.has("hide-names"),
     excludes: excludesOf(command, root),
     unexcludes: patternsIn(flags.get("unexclude"), { ...command, root }),
     savedExcludes: [],

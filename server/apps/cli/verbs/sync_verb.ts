@@ -3,7 +3,9 @@
 import { basename, resolve } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
+import type { GivenFlags } from "../../../command/verb_flags.ts";
 import { checkedNewName } from "../../../command/remote_file.ts";
 import { syncFolder } from "../../../sync/sync_loop.ts";
 import { CurrentLogin, retryAtStartup } from "../../../sync/computer/current_login.ts";
@@ -16,7 +18,6 @@ import { StatusFile } from "../../../sync/status_files.ts";
 import { hasState } from "../../../sync/state_file.ts";
 import { borrowFolder, saveSettings, SyncControls } from "../../../sync/sync_controls.ts";
 import { infoAt } from "../../../transfer/local/local_entry.ts";
-import type { SyncedFolder } from "../../../sync/sync_pass.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { tableLines } from "../../../command/terminal.ts";
 import { idlePollMs, IdleScheduler } from "../../../platform/work/idle_scheduler.ts";
@@ -26,15 +27,24 @@ import { readBinding, type SavedBinding } from "../../../sync/saved_binding.ts";
 import { requireItsDisk } from "../../../sync/sync_root.ts";
 import type { SyncContext, SyncOptions } from "../../../sync/sync_context.ts";
 
-/** Flags with which the command syncs nothing. */
-const standaloneFlags = ["folders", "pause", "resume"] as const;
-/** Flags that make the command exit, and therefore do not suit a service. */
-export const syncControlFlags = [...folderActions, ...standaloneFlags] as const;
+const runFlags = [
+  "--once",
+  "--force",
+  "--reset",
+  "--after-undo",
+  "--deselect",
+  "--free",
+  "--select",
+  "--limit-rate",
+  "--part-size",
+  "--exclude",
+  "--unexclude",
+] as const;
 
 /** The `sync` command. */
-export const syncVerb: Verb<typeof syncFlags> = {
+export const syncVerb: Verb = defineVerb({
+  name: "sync",
   group: "Files",
-  usage: "sync [--all] [--once] [--exclude PATTERN] DIR [FOLDER]",
   help: "syncs a local folder with the pool, both ways, until Ctrl-C",
   details: "DIR remembers its pool, user, FOLDER and exclusions.",
   examples: [
@@ -43,64 +53,80 @@ export const syncVerb: Verb<typeof syncFlags> = {
     "sync --once /mnt/photos Pictures",
     "sync --exclude node_modules/ Projects",
   ],
-  operands: [1, 2],
   flags: syncFlags,
-  waitsForNode: ({ flags }) => flags.among(["once", ...syncControlFlags]).length === 0,
-  run: sync,
-};
+  modes: (mode) => [
+    mode({
+      operands: "DIR [FOLDER]",
+      flags: [...runFlags, "--hide-names"],
+      keepsRunning,
+      run: (command) =>
+        sync(command, { isWholeView: false, hidesNames: command.args.flags.has("hide-names") }),
+    }),
+    mode({
+      selector: "--all",
+      operands: "DIR",
+      flags: runFlags,
+      keepsRunning,
+      run: (command) => sync(command, { isWholeView: true, hidesNames: false }),
+    }),
+    mode({
+      selector: "--folders",
+      operands: "DIR [FOLDER]",
+      flags: ["--all | --hide-names"],
+      run: printFolders,
+    }),
+    // DIR remembers whether it syncs --all, but users add --pause to their usual command.
+    mode({
+      selector: "--pause | --resume",
+      operands: "DIR",
+      flags: ["--all"],
+      isLocal: true,
+      run: setPaused,
+    }),
+  ],
+});
 
-/** Validates the arguments before anything is synced. @throws {SkyringError} bad_setting */
-export function checkSyncArguments(command: Pick<Command<SyncFlags>, "args" | "userFolder">): void {
-  const { operands, flags } = command.args;
-  syncOptionsOf(command);
-  const [alone] = flags.among(standaloneFlags);
-  const other = flags.among([...syncControlFlags, "once", "reset", "limit-rate", "unexclude"]).find(
-    (flag) => flag !== alone,
-  );
-  if (alone && other) throw misuse(`Cannot use --${alone} with --${other}: run two commands`);
-  if (flags.has("all") && operands.length > 1) {
-    throw misuse("Cannot use --all with a pool folder: specify only the local folder");
-  }
-  if (flags.has("all") && flags.has("hide-names")) {
-    throw misuse("Cannot use --all with --hide-names: sync the encrypted folder separately");
-  }
+function keepsRunning(flags: GivenFlags<SyncFlags>): boolean {
+  return flags.among(["once", ...folderActions]).length === 0;
 }
 
-async function sync(command: Command<SyncFlags>): Promise<ExitCode | void> {
-  const { args, args: { operands: [dir = ""], flags }, userFolder, terminal } = command;
-  checkSyncArguments(command);
-  const root = resolve(userFolder, dir);
-  if (flags.has("pause") || flags.has("resume")) {
-    const isPaused = flags.has("pause");
-    if (isPaused && !hasState(root) || infoAt(root) === undefined) {
-      throw misuse(`Cannot pause or resume ${root}: it is not a synced folder`);
-    }
-    saveSettings(root, { isPaused });
-    terminal.give({ isPaused });
-    return terminal.say(`${isPaused ? "paused" : "resumed"} the sync of ${root}`);
+function setPaused(
+  { args, userFolder, terminal }: Command<{ pause: true }>,
+  [dir]: [string],
+): void {
+  const [root, isPaused] = [resolve(userFolder, dir), args.flags.has("pause")];
+  if (isPaused && !hasState(root) || infoAt(root) === undefined) {
+    throw misuse(`Cannot pause or resume ${root}: it is not a synced folder`);
   }
+  saveSettings(root, { isPaused });
+  terminal.give({ isPaused });
+  terminal.say(`${isPaused ? "paused" : "resumed"} the sync of ${root}`);
+}
+
+async function sync(
+  command: Command<SyncFlags>,
+  scope: Pick<SyncOptions, "isWholeView" | "hidesNames">,
+): Promise<ExitCode | void> {
+  const { args, args: { operands: [dir = ""], flags }, userFolder, terminal } = command;
+  const given = { ...syncOptionsOf(command), ...scope };
+  const root = resolve(userFolder, dir);
   if (flags.has("free") && !hasState(root)) {
     throw misuse(`Cannot free up space in ${root}: it is not a synced folder`);
   }
-  const chooses = flags.among(["folders", ...folderActions]).length > 0;
+  const chooses = flags.among(folderActions).length > 0;
   using _turn = chooses ? borrowFolder(root) : undefined;
-  const given = syncOptionsOf(command);
   const scheduler = new IdleScheduler(idlePollMs);
   scheduler.allowIdle();
-  using statusFile = command.statusRoot === undefined || flags.has("folders")
+  using statusFile = command.statusRoot === undefined
     ? undefined
     : new StatusFile(command.statusRoot, { root, isOnce: given.isOnce, scheduler });
   const shared = { statusFile, scheduler };
   const saved = await retryAtStartup({ ...syncContextOf(command, given), ...shared }, async () => {
-    if (!given.resets && !flags.has("folders")) requireItsDisk(root);
+    if (!given.resets) requireItsDisk(root);
     return await readBinding(root, command.signal);
   });
   const name = args.operands[1] ?? (given.resets ? undefined : saved?.formerName) ?? saved?.folder;
   const place = { root, userFolder, folder: name ?? basename(root) };
-  const listed = flags.get("folders");
-  if (listed !== undefined) {
-    return await printFolders(command, { root, folder: poolNameOf(listed, place) });
-  }
   const choices = folderActions.flatMap((action) =>
     (flags.get(action) ?? []).map((one) => ({
       action,
@@ -151,7 +177,19 @@ function remainingExcludes(
   return remaining;
 }
 
-async function printFolders(command: Command, listed: SyncedFolder): Promise<void> {
+async function printFolders(
+  command: Command<{ folders: string }>,
+  [dir, name]: [string, string?],
+): Promise<void> {
+  const { args: { flags }, userFolder, signal } = command;
+  const root = resolve(userFolder, dir);
+  using _turn = borrowFolder(root);
+  const saved = await readBinding(root, signal);
+  const folder = name ?? saved?.formerName ?? saved?.folder ?? basename(root);
+  const listed = {
+    root,
+    folder: poolNameOf(flags.required("folders"), { root, userFolder, folder }),
+  };
   const folders = await listFolders(command, listed);
   if (folders.length === 0) {
     const message = `Cannot list ${listed.folder}: the pool has no such folder`;

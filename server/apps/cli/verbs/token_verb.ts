@@ -8,8 +8,8 @@ import { callApi } from "../../../../web/client/api_call.ts";
 import { type FollowOptions, SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
-import { misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { addressesOf, readLearned, saveLearned } from "../../../command/learned_addresses.ts";
 import { readLogin, writeLogin } from "../../../command/login_file.ts";
 import { verifyLogin } from "../../../command/login_proofs.ts";
@@ -24,20 +24,17 @@ const tokenFlags = {
 type TokenFlags = FlagsOf<typeof tokenFlags>;
 
 /** The verb `token`. */
-export const tokenVerb: Verb<typeof tokenFlags> = {
-  usage: "token --new | token --stdin",
+export const tokenVerb: Verb = defineVerb({
+  name: "token",
   group: "Sharing and access",
   help: "rotates the admin token on all nodes and revokes old ones",
   examples: ["token --new", "token --new --node attic:8080,gateway:8000"],
   flags: tokenFlags,
-  run: changeToken,
-};
+  modes: (mode) => [mode({ selector: "--new | --stdin", run: changeToken })],
+});
 
 async function changeToken(command: Command<TokenFlags>): Promise<void> {
   const { client, terminal, args: { flags } } = command;
-  if (flags.has("new") === flags.has("stdin")) {
-    throw misuse("Cannot change the token: give --new for a random one, or --stdin for your own");
-  }
   const token = flags.has("new") ? randomSecret() : checkedToken(await readInputText());
   const { unconfirmed } = await callApi(client, securityApi.changeToken, { json: { token } });
   // A generated token is printed even with --quiet, since the user has no other copy.

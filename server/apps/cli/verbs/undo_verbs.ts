@@ -22,8 +22,9 @@ import type {
   PlannedFiles,
   RestorePlan,
 } from "../../../../web/client/undo.ts";
-import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import type { PastFolder } from "../../../command/past_folder.ts";
 import { startProgress } from "../../../command/progress.ts";
 import { requireConsent } from "../../../command/question.ts";
@@ -45,37 +46,37 @@ const holdsFlags = {
 type HoldsFlags = FlagsOf<typeof holdsFlags>;
 
 /** The verb `holds`. */
-export const holdsVerb: Verb<typeof holdsFlags> = {
+export const holdsVerb: Verb = defineVerb({
+  name: "holds",
   group: "Files",
-  usage: "holds [--accept FOLDER [--change ID] [--always]]",
   help: "lists mass changes with the commands that undo them, or releases a hold",
   examples: ["holds", "holds --accept logs --always"],
-  operands: [0, 1],
   flags: holdsFlags,
-  run: holds,
-};
+  modes: (mode) => [
+    mode({ flags: ["--hide-names"], run: listHolds }),
+    mode({
+      selector: "--accept",
+      operands: "FOLDER",
+      flags: ["--change", "--always", "--hide-names"],
+      run: acceptHold,
+    }),
+  ],
+});
 
-async function holds(
-  { args: { flags, operands: [folder] }, client, terminal }: Command<HoldsFlags>,
+async function acceptHold(
+  { args: { flags }, client, terminal }: Command<HoldsFlags>,
+  [folder]: [string],
 ): Promise<void> {
   const [always, change] = [flags.has("always"), flags.get("change")];
-  if (flags.has("accept") !== (folder !== undefined)) {
-    throw misuse(
-      "Cannot run holds: use --accept together with a folder, as in holds --accept logs",
-    );
-  }
-  if (folder !== undefined) {
-    await client.files.undo.accept(folder, { always, change });
-    const what = change === undefined ? "all changes" : `change ${change}`;
-    const said = `accepted ${what} in ${folder}${always ? ", and all future changes" : ""}`;
-    terminal.report(said, { accepted: folder, always, change });
-    const held = (await client.files.undo.holds()).map(({ folder }) => folder);
-    if (held.length > 0) terminal.remark(`still on hold: ${held.join(", ")}`);
-    return;
-  }
-  if (always || change !== undefined) {
-    throw misuse(`Cannot use ${always ? "--always" : "--change"} without --accept FOLDER`);
-  }
+  await client.files.undo.accept(folder, { always, change });
+  const what = change === undefined ? "all changes" : `change ${change}`;
+  const said = `accepted ${what} in ${folder}${always ? ", and all future changes" : ""}`;
+  terminal.report(said, { accepted: folder, always, change });
+  const held = (await client.files.undo.holds()).map(({ folder }) => folder);
+  if (held.length > 0) terminal.remark(`still on hold: ${held.join(", ")}`);
+}
+
+async function listHolds({ client, terminal }: Command): Promise<void> {
   const items = await client.files.undo.holds();
   const changes = items.flatMap(({ changes, ...hold }) =>
     (changes ?? [hold]).map((change) => changeRows({ ...change, folder: hold.folder }))
@@ -128,7 +129,8 @@ export const restoreFlags = {
   "--trash-newer": "moves files created after that time to the trash",
   "--yes": "also accepts warnings, such as a change in who can read a file",
 };
-export type RestoreFlags = FlagsOf<typeof restoreFlags>;
+/** The flags of `restore FOLDER/@TIME`. */
+export type RestoreFlags = Omit<FlagsOf<typeof restoreFlags>, "id" | "undo">;
 
 /** Runs `restore FOLDER/@TIME`. @throws {CliFailure} also for a hole in the history */
 export async function restoreFolder(

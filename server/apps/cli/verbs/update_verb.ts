@@ -5,7 +5,8 @@ import { join, sep } from "node:path";
 import * as v from "valibot";
 import { version } from "../../../../shared/base/version.ts";
 import { misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { holdersElsewhere, holdersIn } from "../../../platform/disk/folder_lock.ts";
 import {
   homeFolder,
@@ -28,16 +29,16 @@ const servicesShape = v.object({
 });
 
 /** The `update` command. */
-export const updateVerb: Verb = {
+export const updateVerb: Verb = defineVerb({
+  name: "update",
   group: "This computer",
-  usage: "update",
   help: "installs the pool's release on this computer",
   details: "Restarts your sync and backup services. If that fails, the old release is restored.",
   examples: ["update"],
   // Time to restore the old release.
   endMsMax: 60_000,
-  run: update,
-};
+  modes: (mode) => [mode({ run: update })],
+});
 
 async function update(command: Command): Promise<void> {
   const { client, terminal, signal } = command;

@@ -10,45 +10,43 @@ import { keyOwner, namingEndedKeys, remarkOnExpiry } from "./key_reports.ts";
 import { grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
 import { isNever, timeAfter } from "../../../../shared/base/times.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
-import { type Orders, runOrder } from "./orders.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
-const orders: Orders<UserKeyFlags> = {
-  list: { takes: "", run: list },
-  create: {
-    takes: "LABEL",
-    flags: ["read", "append-only", "allow", "folder", "expires"],
-    run: create,
-  },
-  revoke: { takes: "ID", run: revoke },
-};
-
 const userKeyFlags = {
-  "--user NAME": "list, create: key owner, for admins (default: you)",
-  "--read": "create: makes it read-only",
-  "--append-only": "create: the key cannot overwrite or delete files",
-  "--allow ACTIONS:PREFIX...": "create: additional grant, as in `access`; repeatable",
-  "--folder FOLDER": "create: limits the key to a folder, or to buckets such as 'logs-*'",
-  "--expires TIME": "create: the key expires after this time (default: never)",
+  "--user NAME": "key owner, for admins (default: you)",
+  "--read": "makes it read-only",
+  "--append-only": "the key cannot overwrite or delete files",
+  "--allow ACTIONS:PREFIX...": "additional grant, as in `access`; repeatable",
+  "--folder FOLDER": "limits the key to a folder, or to buckets such as 'logs-*'",
+  "--expires TIME": "the key expires after this time (default: never)",
 };
 type UserKeyFlags = FlagsOf<typeof userKeyFlags>;
 
 /** The verb `key`. */
-export const userKeyVerb: Verb<typeof userKeyFlags> = {
+export const userKeyVerb: Verb = defineVerb({
+  name: "key",
   group: "Sharing and access",
-  usage: "key [list] | key create LABEL | key revoke ID",
   help: "manages a user's keys for S3, WebDAV, the API and login",
   examples: ["key create laptop", "key create backup --user anna --folder anna/restic"],
-  operands: [0, 2],
   takesTexts: true,
   flags: userKeyFlags,
-  run: (command) => runOrder(command, { verb: "key", orders }),
-};
+  modes: (mode) => [
+    mode({ selector: "[list]", flags: ["--user"], run: list }),
+    mode({
+      selector: "create",
+      operands: "LABEL",
+      flags: ["--user", "--read | --append-only", "--allow", "--folder", "--expires"],
+      run: create,
+    }),
+    mode({ selector: "revoke", operands: "ID", flags: ["--user"], run: revoke }),
+  ],
+});
 
 /** @param id the key that is meant, if it exists already */
-async function ownerOf(command: Command<UserKeyFlags>, id?: string): Promise<string> {
+async function ownerOf(command: Command<{ user: string }>, id?: string): Promise<string> {
   const { client, args } = command;
   const name = args.flags.get("user") ?? (id ? await keyOwner(command, id) : undefined) ??
     (await callApi(client, loginApi.getCaller)).name;
@@ -62,7 +60,7 @@ async function ownerOf(command: Command<UserKeyFlags>, id?: string): Promise<str
   return name;
 }
 
-async function list(command: Command<UserKeyFlags>): Promise<void> {
+async function list(command: Command<{ user: string }>): Promise<void> {
   const { client, terminal } = command;
   const name = await ownerOf(command);
   const items = await listApi(client, userApi.listUserKeys, { params: { name } });
@@ -81,7 +79,7 @@ async function list(command: Command<UserKeyFlags>): Promise<void> {
 
 async function create(
   command: Command<UserKeyFlags>,
-  [label = ""]: readonly string[],
+  [label]: [string],
 ): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const [time, folder] = [flags.get("expires"), flags.get("folder")];
@@ -92,8 +90,7 @@ async function create(
     );
   }
   const name = await ownerOf(command);
-  const [level, second] = flags.among(["read", "append-only"]);
-  if (second !== undefined) throw misuse(`Cannot use --${level} together with --${second}`);
+  const [level] = flags.among(["read", "append-only"]);
   const places = folder === undefined ? [] : [folder];
   const limits = limitsOfChoice({ level, places, allowed: flags.get("allow")?.join("\n") ?? "" });
   const json = { label, ...limits, expires: ms && timeAfter(await client.now(), ms) };
@@ -106,7 +103,7 @@ async function create(
   for (const line of ["", uses, "", ...lines]) terminal.say(line);
 }
 
-async function revoke(command: Command<UserKeyFlags>, [id = ""]: readonly string[]): Promise<void> {
+async function revoke(command: Command<{ user: string }>, [id]: [string]): Promise<void> {
   const user = await ownerOf(command, id);
   const end = () =>
     command.client.request(...requestFor(userApi.revokeUserKey, { params: { name: user, id } }));

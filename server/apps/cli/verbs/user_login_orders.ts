@@ -16,24 +16,15 @@ import { callApi, requestFor, type ResultOf } from "../../../../web/client/api_c
 import { misuse } from "../../../command/cli_failure.ts";
 import { type Command, sharedLinkIn } from "../../../command/command.ts";
 import { accessToHome } from "../../../command/folder_reports.ts";
-import { newPassword } from "../base/new_password.ts";
+import { askNewPassword } from "../base/new_password.ts";
 import { askHidden } from "../../../command/secrets.ts";
-import type { Orders } from "./orders.ts";
 import type { UserFlags } from "./user_flags.ts";
 
-/** The subcommands, by name. */
-export const loginOrders: Orders<UserFlags> = {
-  "invite": { takes: "NAME", flags: ["revoke-sessions", "revoke-keys"], run: invite },
-  "suspend": { takes: "NAME", run: (command, [name = ""]) => setSuspended(command, name, true) },
-  "reinstate": { takes: "NAME", run: (command, [name = ""]) => setSuspended(command, name, false) },
-  "logout": { takes: "[NAME...]", flags: ["all"], run: logOut },
-  "reset-second-factor": { takes: "NAME", run: resetFactor },
-  "password": { takes: "", flags: ["revoke-keys"], run: changeOwnPassword },
-  "second-factor": { takes: "on|off|codes", run: changeOwnFactor },
-  "policy": { takes: "", flags: ["second-factor", "idle"], run: showOrSetPolicy },
-};
-
-async function invite(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
+/** Prints a link with which a user chooses a password. */
+export async function invite(
+  command: Command<Pick<UserFlags, "revoke-sessions" | "revoke-keys">>,
+  [name]: [string],
+): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const [revokeSessions, revokeKeys] = [flags.has("revoke-sessions"), flags.has("revoke-keys")];
   const { hasPassword, sso } = await callApi(client, userApi.getUser, { params: { name } });
@@ -62,7 +53,12 @@ async function invite(command: Command<UserFlags>, [name = ""]: readonly string[
   }
 }
 
-async function setSuspended(command: Command, name: string, suspended: boolean): Promise<void> {
+/** Suspends or reinstates a user. */
+export async function setSuspended(
+  command: Command,
+  name: string,
+  suspended: boolean,
+): Promise<void> {
   const user = await callApi(command.client, userApi.changeUser, {
     params: { name },
     json: { suspended },
@@ -74,12 +70,12 @@ async function setSuspended(command: Command, name: string, suspended: boolean):
   command.terminal.report(line, user);
 }
 
-async function logOut(command: Command<UserFlags>, names: readonly string[]): Promise<void> {
-  const { client, terminal, args: { flags } } = command;
-  const all = flags.has("all");
-  if (all === (names.length > 0)) {
-    throw misuse("Expected: user logout NAME... or user logout --all");
-  }
+/** Ends the sessions of these users, or of all. */
+export async function logOut(
+  { client, terminal }: Command,
+  users: readonly string[] | "all",
+): Promise<void> {
+  const [all, names] = users === "all" ? [true, []] : [false, users];
   if (all) await client.request(...requestFor(userApi.logOutEveryone, { query: { all: true } }));
   for (const name of names) {
     await client.request(...requestFor(userApi.logOutUser, { params: { name } }));
@@ -87,16 +83,19 @@ async function logOut(command: Command<UserFlags>, names: readonly string[]): Pr
   terminal.report(`logged out ${all ? "all users" : names.join(", ")}`, { all, names });
 }
 
-async function resetFactor(command: Command, [name = ""]: readonly string[]): Promise<void> {
+/** Removes another user's second factor. */
+export async function resetFactor(command: Command, [name]: [string]): Promise<void> {
   await command.client.request(...requestFor(userApi.resetSecondFactor, { params: { name } }));
   command.terminal.report(`removed the second factor of ${name}, and logged them out`, { name });
 }
 
-async function changeOwnPassword(command: Command<UserFlags>): Promise<void> {
+/** Changes the caller's password. */
+export async function changeOwnPassword(
+  command: Command<Pick<UserFlags, "revoke-keys">>,
+): Promise<void> {
   const old = askCurrentPassword();
   const revokeKeys = command.args.flags.has("revoke-keys") || undefined;
-  const password = newPassword(command, "New password", true);
-  if (password === undefined) throw misuse("Expected a new password");
+  const password = askNewPassword("New password");
   const json = { old, password, revokeKeys };
   await withCode((code) =>
     command.client.request(...requestFor(loginApi.changePassword, { json: { ...json, code } }))
@@ -105,9 +104,12 @@ async function changeOwnPassword(command: Command<UserFlags>): Promise<void> {
   command.terminal.report(line, { changed: true });
 }
 
-async function changeOwnFactor(command: Command, [word = ""]: readonly string[]): Promise<void> {
+/** Turns the caller's second factor on or off, or renews its recovery codes. */
+export async function changeOwnFactor(
+  command: Command,
+  [word]: ["on" | "off" | "codes"],
+): Promise<void> {
   const { client, terminal } = command;
-  if (!/^(on|off|codes)$/.test(word)) throw misuse("Expected: user second-factor on|off|codes");
   const password = askCurrentPassword();
   if (word === "off") {
     await withCode((code) =>
@@ -149,8 +151,9 @@ async function setUpApp(
   }
 }
 
-async function showOrSetPolicy(
-  { client, terminal, args: { flags } }: Command<UserFlags>,
+/** Shows the rules for all logins, after any change that the flags ask for. */
+export async function showOrSetPolicy(
+  { client, terminal, args: { flags } }: Command<Pick<UserFlags, "second-factor" | "idle">>,
 ): Promise<void> {
   const [word, idle] = [flags.get("second-factor"), flags.get("idle")];
   const secondFactor = secondFactorRules.find((rule) => rule === word);

@@ -18,48 +18,38 @@ import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
 import { quotaNotice } from "../../../../shared/words/bucket_losses.ts";
 import { callApi, listApi, requestFor, type ResultOf } from "../../../../web/client/api_call.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import { type Command, sharedLinkIn, type Verb } from "../../../command/command.ts";
+import { type Command, sharedLinkIn } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import {
   accessToHome,
   formerAccessOf,
   lastingAttachments,
   withFormerAccessFlag,
 } from "../../../command/folder_reports.ts";
+import type { NamesIn } from "../../../command/flag_rules.ts";
 import { namingEndedKeys } from "./key_reports.ts";
 import { type Consent, withConsent } from "../../../command/loss_consent.ts";
 import { newPassword } from "../base/new_password.ts";
-import { grantOf, type Orders, runOrder } from "./orders.ts";
-import { loginOrders } from "./user_login_orders.ts";
+import { accountOperand, grantOf } from "./account_operands.ts";
+import {
+  changeOwnFactor,
+  changeOwnPassword,
+  invite,
+  logOut,
+  resetFactor,
+  setSuspended,
+  showOrSetPolicy,
+} from "./user_login_orders.ts";
 import { type UserFlags, userFlags } from "./user_flags.ts";
 
-const passwords = ["password", "password-file"] as const;
-
-const orders: Orders<UserFlags> = {
-  list: { takes: "", run: list },
-  add: {
-    takes: "NAME",
-    flags: ["admin", "name", "quota", "force", "take-folder", "former-access", ...passwords],
-    run: add,
-  },
-  show: { takes: "NAME", run: show },
-  set: {
-    takes: "NAME",
-    flags: ["role", "name", "quota", "force", "seed", "second-factor", "revoke-keys", ...passwords],
-    run: set,
-  },
-  grant: { takes: "NAME read|write|none FOLDER", run: grant },
-  remove: { takes: "NAME", flags: ["keep-folder", "trash-folder", "heir"], run: remove },
-  ...loginOrders,
-  sharing: { takes: "on|off", run: switchSharing },
-};
+const accountFlags = ["--name", "--quota", "--force", "--password | --password-file"] as const;
+type AccountFlag = NamesIn<typeof accountFlags[number]>;
+type RemoveFlags = Pick<UserFlags, "keep-folder" | "heir" | "trash-folder">;
 
 /** The verb `user`. */
-export const userVerb: Verb<typeof userFlags> = {
+export const userVerb: Verb = defineVerb({
+  name: "user",
   group: "Sharing and access",
-  usage: "user [list] | user add|show|set|invite|suspend|reinstate|remove NAME | " +
-    "user grant NAME read|write|none FOLDER | user logout [NAME...] | user password | " +
-    "user second-factor on|off|codes | user reset-second-factor NAME | user policy | " +
-    "user sharing on|off",
   help: "manages user accounts and their home folders",
   details: "Without a password, `add` prints an invitation link. `invite` prints a new link, " +
     "which can also reset a password. `suspend` disables a user's login, keys and links until " +
@@ -74,10 +64,49 @@ export const userVerb: Verb<typeof userFlags> = {
     "user policy --second-factor admins --idle 1h",
     "user remove anna --keep-folder --heir ben",
   ],
-  operands: [0, Infinity],
   flags: userFlags,
-  run: (command) => runOrder(command, { verb: "user", orders }),
-};
+  readOperand: accountOperand,
+  modes: (mode) => [
+    mode({ selector: "[list]", run: list }),
+    mode({
+      selector: "add",
+      operands: "NAME",
+      flags: ["--admin", ...accountFlags, "--take-folder", "--former-access"],
+      run: add,
+    }),
+    mode({ selector: "show", operands: "NAME", run: show }),
+    mode({
+      selector: "set",
+      operands: "NAME",
+      flags: ["--role", ...accountFlags, "--seed", "--second-factor", "--revoke-keys"],
+      run: set,
+    }),
+    mode({ selector: "grant", operands: "NAME read|write|none FOLDER", run: grant }),
+    mode({
+      selector: "remove",
+      operands: "NAME",
+      flags: ["[--keep-folder] [--heir] | --trash-folder"],
+      run: remove,
+    }),
+    mode({
+      selector: "invite",
+      operands: "NAME",
+      flags: ["--revoke-sessions", "--revoke-keys"],
+      run: invite,
+    }),
+    mode({
+      operands: "suspend|reinstate NAME",
+      run: (command, [action, name]) => setSuspended(command, name, action === "suspend"),
+    }),
+    mode({ selector: "logout", operands: "NAME...", run: logOut }),
+    mode({ selector: "logout --all", run: (command) => logOut(command, "all") }),
+    mode({ selector: "password", flags: ["--revoke-keys"], run: changeOwnPassword }),
+    mode({ selector: "second-factor", operands: "on|off|codes", run: changeOwnFactor }),
+    mode({ selector: "reset-second-factor", operands: "NAME", run: resetFactor }),
+    mode({ selector: "policy", flags: ["--second-factor", "--idle"], run: showOrSetPolicy }),
+    mode({ selector: "sharing", operands: "on|off", run: switchSharing }),
+  ],
+});
 
 async function list({ client, terminal }: Command): Promise<void> {
   const items = await listApi(client, userApi.listUsers);
@@ -88,7 +117,10 @@ async function list({ client, terminal }: Command): Promise<void> {
   terminal.table([["name", "role", "used", "login", "groups"], ...rows], { items });
 }
 
-async function add(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
+async function add(
+  command: Command<Pick<UserFlags, AccountFlag | "admin" | "take-folder" | "former-access">>,
+  [name]: [string],
+): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const quota = quotaOf(command);
   const password = newPassword(command, `Password for ${name}`);
@@ -128,11 +160,16 @@ async function add(command: Command<UserFlags>, [name = ""]: readonly string[]):
   terminal.say(link);
 }
 
-async function show(command: Command, [name = ""]: readonly string[]): Promise<void> {
+async function show(command: Command, [name]: [string]): Promise<void> {
   await print(command, await callApi(command.client, userApi.getUser, { params: { name } }));
 }
 
-async function set(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
+async function set(
+  command: Command<
+    Pick<UserFlags, AccountFlag | "role" | "seed" | "second-factor" | "revoke-keys">
+  >,
+  [name]: [string],
+): Promise<void> {
   const { client, args: { flags } } = command;
   const [role, seed, factor] = [flags.get("role"), flags.get("seed"), flags.get("second-factor")];
   if (![undefined, "required", "optional"].includes(factor)) {
@@ -163,14 +200,17 @@ async function set(command: Command<UserFlags>, [name = ""]: readonly string[]):
   if (typeof json.quota === "number") command.terminal.remark(quotaNotice(json.quota));
 }
 
-async function grant(command: Command, [name = "", ...right]: readonly string[]): Promise<void> {
+async function grant(
+  command: Command,
+  [name, ...right]: [string, "read" | "write" | "none", string],
+): Promise<void> {
   await print(
     command,
     await callApi(command.client, userApi.changeUser, { params: { name }, json: grantOf(right) }),
   );
 }
 
-async function remove(command: Command<UserFlags>, [name = ""]: readonly string[]): Promise<void> {
+async function remove(command: Command<RemoveFlags>, [name]: [string]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
   const heir = flags.get("heir");
   const folder = await fateOfFolder(command, name);
@@ -188,14 +228,13 @@ async function remove(command: Command<UserFlags>, [name = ""]: readonly string[
 }
 
 async function fateOfFolder(
-  { client, terminal, signal, args: { flags } }: Command<UserFlags>,
+  { client, terminal, signal, args: { flags } }: Command<RemoveFlags>,
   name: string,
 ): Promise<UserRemoval["folder"]> {
   const [keeps, trashes] = [
     flags.has("keep-folder") || flags.has("heir"),
     flags.has("trash-folder"),
   ];
-  if (keeps && trashes) throw misuse("Cannot use --keep-folder together with --trash-folder");
   if (keeps || trashes) return keeps ? "keep" : "trash";
   const { used } = await callApi(client, userApi.getUser, { params: { name } });
   const question = `${name}/ contains ${formatSize(used)}. Keep it, or move it to the trash? `;
@@ -206,9 +245,8 @@ async function fateOfFolder(
 
 async function switchSharing(
   { client, terminal }: Command,
-  [word]: readonly string[],
+  [word]: ["on" | "off"],
 ): Promise<void> {
-  if (word !== "on" && word !== "off") throw misuse("Expected: user sharing on|off");
   const json = { isOn: word === "on" };
   await client.request(...requestFor(sharingApi.setSharing, { json }));
   const line = json.isOn
@@ -217,7 +255,7 @@ async function switchSharing(
   terminal.report(line, json);
 }
 
-function quotaOf({ args: { flags } }: Command<UserFlags>): { quota?: number | null } {
+function quotaOf({ args: { flags } }: Command<{ quota: string }>): { quota?: number | null } {
   const text = flags.get("quota");
   if (text === undefined) return {};
   const quota = readQuota(text);

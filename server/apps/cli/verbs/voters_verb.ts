@@ -5,8 +5,9 @@ import { settingApi } from "../../../../shared/api/endpoints/setting_endpoints.t
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { votersRemarks, writingRows } from "../../../../shared/words/policy_words.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
-import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import type { Command, Verb } from "../../../command/command.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { tableLines } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -19,25 +20,26 @@ const votersFlags = {
 type VotersFlags = FlagsOf<typeof votersFlags>;
 
 /** The verb `voters`. */
-export const votersVerb: Verb<typeof votersFlags> = {
+export const votersVerb: Verb = defineVerb({
+  name: "voters",
   group: "Pool",
-  usage: "voters [3 | 5] [--dry-run] [--detach]",
   help: "shows or sets the number of voters for each write",
   details: "Each file name has three or five voters, and a change needs a quorum. Five voters " +
     "require five nodes and tolerate any two being offline. Setting either number also " +
     "spreads voters across zones, regardless of zone capacity.",
   examples: ["voters", "voters 5 --dry-run", "voters 5"],
-  operands: [0, 1],
   flags: votersFlags,
-  run: voters,
-};
+  modes: (mode) => [
+    mode({ run: show }),
+    mode({
+      operands: "3|5",
+      flags: ["--dry-run", "--detach"],
+      run: (command, [count]) => change(command, count === "3" ? 3 : 5),
+    }),
+  ],
+});
 
-async function voters(command: Command<VotersFlags>): Promise<void> {
-  const { operands: [count], flags } = command.args;
-  if (count === "3" || count === "5") return await change(command, count === "3" ? 3 : 5);
-  if (count !== undefined) throw misuse(`Cannot have ${count} voters: choose 3 or 5`);
-  const [flag] = flags.among(["dry-run", "detach"]);
-  if (flag !== undefined) throw misuse(`Cannot use --${flag} without a number of voters (3 or 5)`);
+async function show(command: Command): Promise<void> {
   const state = await stateOf(command);
   command.terminal.table(writingRows([state.writing]), state);
   for (const remark of votersRemarks(state)) command.terminal.say(`${remark}.`);

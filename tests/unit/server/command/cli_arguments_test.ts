@@ -1,23 +1,28 @@
 import assert from "node:assert/strict";
 import { hasCode } from "../../../../shared/base/errors.ts";
-import { parseCliArguments, type VerbUsage } from "../../../../server/command/cli_arguments.ts";
+import { parseCliArguments } from "../../../../server/command/cli_arguments.ts";
+import { defineVerb } from "../../../../server/command/verb.ts";
 import { failureOf } from "../../../../server/command/cli_failure.ts";
 import { errorOfAnswer } from "../../../../web/client/answer_error.ts";
 
-const verbs: Record<string, VerbUsage> = {
-  push: {
-    usage: "push FILE",
-    help: "",
-    examples: [],
-    operands: [1, 3],
+const verbs = {
+  push: defineVerb({
+    name: "push",
     flags: {
       "-r, --recursive": "",
       "--replicas N": { help: "", read: (text) => Number(text) || undefined, expected: "a count" },
       "--hold on|off": "",
       "--exclude PATTERN...": "",
     },
-  },
-  ls: { usage: "ls", help: "", examples: [], operands: [0, 1], flags: {} },
+    modes: (mode) => [
+      mode({ operands: "FILE...", flags: ["--recursive", "--replicas", "--hold", "--exclude"] }),
+    ],
+  }),
+  ls: defineVerb({
+    name: "ls",
+    flags: { "--exclude NAME": "" },
+    modes: (mode) => [mode({ operands: "[PREFIX]", flags: ["--exclude"] })],
+  }),
 };
 
 function refusal(args: string[]): string {
@@ -62,10 +67,11 @@ Deno.test("parseCliArguments() takes a lone dash as an operand", () => {
 Deno.test("parseCliArguments() refuses what it does not know, with the nearest", () => {
   assert.match(refusal(["psuh", "a"]), /unknown command; did you mean push\?/);
   assert.match(refusal(["push", "--replica", "3"]), /did you mean --replicas\?/);
-  assert.match(refusal(["ls", "-r"]), /Cannot use flag --recursive with ls: usage is ls$/);
+  assert.match(refusal(["ls", "-r"]), /Cannot use --recursive with ls/);
   assert.match(refusal(["push"]), /usage is push FILE/);
   assert.match(refusal(["push", "a", "--recursive=false"]), /--recursive: it takes no/);
   assert.match(refusal(["push", "a", "-r", "-r"]), /-r: it is given twice/);
+  assert.match(refusal(["ls", "--exclude=a", "--exclude=b"]), /it is given twice/);
   assert.match(refusal(["ls", "a", "b"]), /usage is ls/);
   assert.match(refusal(["push", "a", "--node"]), /--node: its value is missing/);
   assert.match(refusal([]), /command is missing/);

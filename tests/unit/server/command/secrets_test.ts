@@ -23,7 +23,7 @@ Deno.test("push --encrypt stores what only the key's owner can pull", async () =
     await Deno.writeTextFile(join(folder, "plain"), text);
     await run("push", "plain");
     await assert.rejects(run("pull", "--identity", "key", "plain", "x"), /not encrypted/);
-    await assert.rejects(run("push", "--to", recipient, "plain"), /requires --encrypt/);
+    await assert.rejects(run("push", "--to", recipient, "plain"), /without --encrypt/);
   });
 });
 

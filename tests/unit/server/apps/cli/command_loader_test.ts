@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { loadCommand, quickVerbs } from "../../../../../server/apps/cli/command_loader.ts";
 import { verbs } from "../../../../../server/apps/cli/verb_table.ts";
-import { flagsOf, parseCliArguments } from "../../../../../server/command/cli_arguments.ts";
+import { flagsOf, readCommandLine } from "../../../../../server/command/cli_arguments.ts";
 
-const lineOf = ({ verb, operands, texts }) => ({ verb, operands, texts });
+const lineOf = ({ line }) => line;
 
 Deno.test("loadCommand() gives the results and errors of the full table", async () => {
   for (const [name, load] of quickVerbs) {
@@ -13,9 +13,9 @@ Deno.test("loadCommand() gives the results and errors of the full table", async 
       .flatMap((flag) => [`${name} ${flag} a -h`, `${name} ${flag}=a ${flag}=b -h`]);
     for (const line of [...lines, name, `--json ${name} a`, `${name}x`]) {
       const args = line.split(" ");
-      const expected = await Promise.try(() => parseCliArguments(args, verbs)).then(lineOf, String);
+      const expected = await Promise.try(() => readCommandLine(args, verbs)).then(lineOf, String);
       assert.deepEqual(
-        await loadCommand(args).then(({ typed }) => lineOf(typed), String),
+        await loadCommand(args).then(lineOf, String),
         expected,
         line,
       );

@@ -96,7 +96,7 @@ Deno.test("planService() gives each synced folder a service of its own", () => {
   const all = plan(["sync", "--all", "a/Briefe ü"]);
   assert.deepEqual(all.command.slice(1), ["sync", "--all", "/site/a/Briefe ü"]);
   assert.equal(all.name, one.name, "it replaces the service that synced only the home folder");
-  assert.throws(() => plan(["sync", "--all", "a", "Post"]), /only the local folder/);
+  assert.throws(() => plan(["sync", "--all", "a", "Post"]), /usage is sync --all DIR/);
 });
 
 Deno.test("planService() schedules a backup whose keys it can read", async () => {

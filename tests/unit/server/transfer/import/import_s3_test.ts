@@ -119,6 +119,6 @@ Deno.test("import keeps the order of versions across pages, and copies none twic
 Deno.test("import says what is wrong with the address of a store that has no http://", () =>
   withStore(async ({ bench }) => {
     for (const flag of ["--id=admin", "--dry-run"]) {
-      assert.match(await failureOf(bench, "import", flag, "127.0.0.1:9"), /must begin with http:/);
+      assert.match(await failureOf(bench, "import", flag, "127.0.0.1:9"), /only to import http:/);
     }
   }));

@@ -19,7 +19,7 @@ Deno.test("asOnWindows() reads a backslash as a slash in names, but not in value
   assert.deepEqual(read(["kv", "set", "a\\b", "C:\\x"]).operands, ["set", "a\\b", "C:\\x"]);
   const { flags } = read(["upload", "a", "--as", "b\\c", "--token", "d\\e"]);
   assert.deepEqual(["as", "token"].map(flags.get), ["b/c", "d\\e"]);
-  for (const words of [["key", "create", "k"], ["rescue", "usb"]]) {
+  for (const words of [["key", "create", "k"], ["rescue", "--list", "usb"]]) {
     assert.equal(read([...words, "--folder", "a\\b"]).flags.get("folder"), "a/b");
   }
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import {
   commonHelpText,
+  helpOn,
   helpText,
   verbHelp,
   withoutAliases,
@@ -26,12 +27,19 @@ Deno.test("helpText() begins with node, and lists every verb once, without alias
   assert.equal(verbs["pull"], verbs["download"]);
 });
 
-Deno.test("commonHelpText() lists a dozen existing commands, and points to the others", () => {
+Deno.test("commonHelpText() lists a few existing commands, and points to the others", () => {
   const text = commonHelpText(verbs);
   const names = [...text.matchAll(/^ {2}([a-z]+) {2}/gm)].map(([, name = ""]) => name);
-  assert.equal(names.length, 12);
+  assert.equal(names.length, 14);
+  assert.ok(names.includes("connect") && names.includes("health"));
   assert.deepEqual(names.filter((name) => !Object.hasOwn(verbs, name)), ["node"]);
   assert.match(text, /^For all \d+ commands: deno task cli help all$/m);
+});
+
+Deno.test("helpOn() refuses a topic that it cannot show", () => {
+  assert.equal(helpOn(["push"], verbs), verbHelp(verbs["upload"]));
+  assert.throws(() => helpOn(["uplod"], verbs), /did you mean upload\?/);
+  assert.throws(() => helpOn(["node"], verbs), /skyring node --help/);
 });
 
 Deno.test("settingsHelp() begins with six flags, and lists each flag once", () => {

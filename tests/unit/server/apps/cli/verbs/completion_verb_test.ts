@@ -10,7 +10,7 @@ zmodload zsh/zpty
 zpty shell "$1"
 zpty -w shell "$2"
 zpty -r -m shell text "*READY*"
-zpty -w -n shell $'skyring compl\\t bash --js\\t\\n'
+zpty -w -n shell $'skyring compl\\t ba\\t --js\\t\\n'
 zpty -r -m shell text "*GOT:*"$'\\n'
 print -r -- "\${text##*GOT:}"`;
 
@@ -34,7 +34,7 @@ Deno.test({
     await using temp = await tempFolder();
     const home = temp.path;
     const write = (name: string, shell: string) =>
-      Deno.writeTextFile(`${home}/${name}`, completionScript(shell, verbs) ?? "");
+      Deno.writeTextFile(`${home}/${name}`, completionScript(shell, verbs));
     await Promise.all([write("_skyring", "zsh"), write("fish", "fish"), write("bash", "bash")]);
     const type = (shell: string, setUp: string) =>
       outputOf("zsh", ["-f", "-c", typist, "zsh", shell, `${setUp}; ${answer}`], home);
@@ -47,9 +47,7 @@ Deno.test({
       outputOf("fish", ["-c", `source ${home}/fish; complete -C '${line}'`], home);
     assert.match(await ask("skyring pu"), /^pull\tdownloads .*\npush\tuploads /);
     assert.equal(await ask("skyring push --rep"), "--replicas");
+    assert.equal(await ask("skyring user sus"), "suspend");
+    assert.equal(await ask("skyring user invite anna --r"), "--revoke-keys\n--revoke-sessions");
   },
-});
-
-Deno.test("completionScript() knows no other shell", () => {
-  assert.equal(completionScript("tcsh", verbs), undefined);
 });

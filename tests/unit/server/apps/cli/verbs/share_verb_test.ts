@@ -17,7 +17,10 @@ Deno.test("share asks for a link to one or several files, for the time given", a
     assert.deepEqual(await asked("a", "b/", "--for", "2d"), [{ names: ["a", "b/"] }, 48]);
     assert.deepEqual(await asked("b/"), [{ names: ["b/"] }, 24]);
     assert.deepEqual(await asked("a.mp4", "--crowd"), [{ names: ["a.mp4"], crowd: true }, 24]);
-    await assert.rejects(run("share", "--crowd", "--upload", "1GB", "b/"), /--crowd together/);
+    await assert.rejects(
+      run("share", "--crowd", "--upload", "1GB", "b/"),
+      /--crowd with share --upload/,
+    );
     await assert.rejects(run("share", "a.txt", "--for", "long"), /Cannot use --for long/);
   }, async (request) => {
     bodies.push(await request.json());

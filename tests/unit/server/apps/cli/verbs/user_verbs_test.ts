@@ -39,7 +39,7 @@ Deno.test("the verbs take a user from the invitation to the removal", () =>
     for (
       const [line, refusal] of [
         ["user remove anna", /--keep-folder or --trash-folder/],
-        ["user add", /Expected: user add NAME/],
+        ["user add", /usage is user add NAME/],
         ["user add reports", /with --take-folder/],
         ["user show anna --admin", /Cannot use --admin with user show/],
         ["user grant anna all x", /expected read, write or none/],
