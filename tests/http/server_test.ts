@@ -1,41 +1,15 @@
 // The HTTP server over raw sockets: half-open, short, slow and leaving clients.
 
 import assert from "node:assert/strict";
-import {
-  createHttpServer,
-  type HttpServer,
-  type HttpServerOptions,
-} from "../../server/api/http/server.ts";
+import { createHttpServer } from "../../server/api/http/server.ts";
 import type { FetchHandler } from "../../server/api/http/adapter.ts";
 import { standingStill, until } from "../e2e/until.ts";
+import { text, withServer } from "./bare_server.ts";
 import { rawSocket } from "./socket.ts";
 import { unreadLog } from "./test_logs.ts";
 import { needing } from "../gate/needs.ts";
 
 const KiB = 1024;
-
-async function withServer(
-  handler: FetchHandler,
-  use: (port: number, server: HttpServer) => Promise<void>,
-  limits: HttpServerOptions["limits"] = {},
-): Promise<void> {
-  const server = createHttpServer(handler, {
-    host: "127.0.0.1",
-    port: 0,
-    log: unreadLog,
-    limits,
-  });
-  const port = await server.start();
-  try {
-    await use(port, server);
-  } finally {
-    await server.stop();
-  }
-}
-
-function text(body: string, status = 200): Response {
-  return new Response(body, { status, headers: { "content-length": String(body.length) } });
-}
 
 Deno.test("createHttpServer() closes half-open clients while others are served", async () => {
   await withServer(() => Promise.resolve(text("ok")), async (port) => {
@@ -464,59 +438,6 @@ Deno.test("createHttpServer() never writes an error into an answer under way", a
     const got = await client.closed();
     assert.equal(got.match(/HTTP\/1\.1 /g)?.length, 1, got);
     assert.doesNotMatch(got, /\r\n0\r\n/);
-  });
-});
-
-Deno.test("pipelined requests take effect in order", async () => {
-  let stored = "none";
-  const handler: FetchHandler = async (request) => {
-    if (request.method === "PUT") stored = (await request.text()).trim();
-    return text(`<${stored}>`);
-  };
-  await withServer(handler, async (port) => {
-    const client = await rawSocket(port);
-    const get = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
-    const put = "PUT / HTTP/1.1\r\nHost: x\r\n";
-    const puts = [
-      `${put}Content-Length: 3\r\n\r\none`,
-      `${put}Transfer-Encoding: chunked\r\n\r\n1\r\nt\r\n2\r\nwo\r\n0\r\n\r\n`,
-      `${put}Content-Length: ${500 * KiB}\r\n\r\n${"three".padStart(500 * KiB)}`,
-    ];
-    client.write(get + puts.join(get) + get);
-    const seen = (await client.until(/(<\w+>[^<]*){7}/)).match(/(?<=<)\w+/g);
-    assert.equal(seen?.join(" "), "none one one two two three three");
-    client.socket.destroy();
-  });
-});
-
-Deno.test("a connection with more than 16 pending responses is closed, and only the first runs", async () => {
-  let handled = 0;
-  const handler: FetchHandler = ({ signal }) => {
-    handled++;
-    return new Promise((resolve) => signal.addEventListener("abort", () => resolve(text("late"))));
-  };
-  await withServer(handler, async (port) => {
-    for (const method of ["GET", "HEAD", "DELETE"]) {
-      for (const count of [17, 1_000]) {
-        handled = 0;
-        const client = await rawSocket(port);
-        client.write(`${method} / HTTP/1.1\r\nHost: x\r\n\r\n`.repeat(count));
-        assert.deepEqual([await client.closed(), handled], ["", 1], `${count} times ${method}`);
-      }
-    }
-  });
-});
-
-Deno.test("a client can keep 16 requests pipelined", async () => {
-  let handled = 0;
-  await withServer(() => text(`<${++handled}>`), async (port) => {
-    const client = await rawSocket(port);
-    for (const last of [16, 32, 48]) {
-      client.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(16));
-      await client.until(new RegExp(`<${last}>`));
-    }
-    assert.equal(handled, 48);
-    client.socket.destroy();
   });
 });
 

@@ -26,13 +26,8 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
     });
     return status === 200 ? /data-form-notice.*?<p>(.*?)</s.exec(text)?.[1] : status;
   };
-  const files = [
-    ["anna/a", 1_000],
-    ["anna/a", 2_000],
-    ["anna/old/b", 4_000],
-    ["team/secret", 8_000],
-  ];
-  for (const [name, size] of files) {
+  const files = [["anna/a", 1_000], ["anna/a", 2_000], ["anna/old/b", 4_000]];
+  for (const [name, size] of [...files, ["team/secret", 8_000]]) {
     await admin(`PUT /api/files/${name}`, { body: "x".repeat(size) });
   }
   await laptop("DELETE /api/files/anna/old/b");

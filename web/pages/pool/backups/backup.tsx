@@ -129,6 +129,7 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
     report;
   const [runs, fault] = [runsAt(report, now), lastFault(report, now)];
   const schedule = everyMs === undefined ? "Runs manually" : `Runs every ${sinceText(everyMs)}`;
+  const said = [fault?.error, ...plan?.result?.lines ?? []];
   const orphaned = "No node runs this backup any more. Set it up again with its recovery key.";
   return (
     <Section look="block backup" id={`backup-${id}`} title={<span class="said">{target}</span>}>
@@ -157,33 +158,18 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
       {plan
         ? <PlanPanel plan={plan} now={now} nodeName={nodeName} fault={fault?.error} />
         : node && <Refusal text={error ?? orphaned} />}
-      {plan && [fault?.error, ...plan.result?.lines ?? []].some((line) => line?.includes(" --")) &&
-        (
-          <p class="caption">
-            The flags above belong to <code>{asInstalled("skyring backup")}</code>. Your saved{" "}
-            {recoveryFileName} is its key file, and has the commands that open this backup.
-          </p>
-        )}
+      {plan && said.some((line) => line?.includes(" --")) && (
+        <p class="caption">
+          The flags above belong to <code>{asInstalled("skyring backup")}</code>. Your saved{" "}
+          {recoveryFileName} is its key file, and has the commands that open this backup.
+        </p>
+      )}
       {!node && conditionOf(report, now) === "overdue" && (
         <TextNotice sign="suspect" tone="risk">
           It is overdue. Check <code>skyring service status</code> on the computer that runs it.
         </TextNotice>
       )}
-      {runs.length > 0 && (
-        <Table
-          label={`Runs to ${target}`}
-          columns={[
-            "Started",
-            "Result",
-            ["Files", "num"],
-            ["Size", "num"],
-            ["New", "num"],
-            ["Took", "num hide-s"],
-          ]}
-        >
-          {runs.map((run) => <Run run={run} now={now} />)}
-        </Table>
-      )}
+      {runs.length > 0 && <Runs target={target} runs={runs} now={now} />}
       {!plan && (
         <Form {...buttonForm(forgetBackupForm, { id })} look="">
           <button type="submit" class="btn">Forget this backup</button>{" "}
@@ -193,6 +179,26 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
         </Form>
       )}
     </Section>
+  );
+}
+
+function Runs(
+  { target, runs, now }: { target: string; runs: readonly ReportedRun[]; now: number },
+) {
+  return (
+    <Table
+      label={`Runs to ${target}`}
+      columns={[
+        "Started",
+        "Result",
+        ["Files", "num"],
+        ["Size", "num"],
+        ["New", "num"],
+        ["Took", "num hide-s"],
+      ]}
+    >
+      {runs.map((run) => <Run run={run} now={now} />)}
+    </Table>
   );
 }
 
