@@ -8,6 +8,7 @@ import { parse } from "../packages/yaml.ts";
 import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";
 import type { Lan } from "../lab/lan.ts";
+import { repetitions } from "../repetitions.ts";
 import { lookAt, type Reachable, untilSettled } from "../settled.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -129,7 +130,10 @@ Deno.test({
       }));
       await untilSettled(() => Promise.all(reachable.map(lookAt)));
       const [client] = machines.filter(({ profiles }) => profiles.includes("client"));
-      assert.match(await run("ip", client?.main ?? []), /stored 1000 files through 3 nodes/);
+      const count = repetitions({ gate: "20", exhaustive: "1000" });
+      assert.equal(client.main.at(-1), "1000");
+      const stored = await run("ip", client.main.with(-1, count));
+      assert.match(stored, new RegExp(`stored ${count} files through 3 nodes`));
       for (const { name, config, inside } of backend) {
         const [how, ...check] = config.Healthcheck.Test;
         assert.equal(how, "CMD");

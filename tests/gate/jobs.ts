@@ -215,7 +215,10 @@ async function runDeno(
   if (isQuiet && !result.success) {
     const text = [result.stdout, result.stderr].map((bytes) => new TextDecoder().decode(bytes))
       .join("\n");
-    console.log(text);
+    // The dot reporter prints a line for each passed test.
+    console.log(
+      text.split("\n").filter((line) => stripVTControlCharacters(line) !== ".").join("\n"),
+    );
     const plain = stripVTControlCharacters(text);
     const start = plain.search(/^(?:error\b|TS\d+ |from )/m);
     error += `: ${shortenError(plain.slice(start < 0 ? -outputTailChars : start))}`;

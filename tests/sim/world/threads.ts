@@ -1,6 +1,7 @@
 // Runs the product's real worker modules as simulated threads, and orders the work that the runtime
 // would do on its own thread pool.
 
+import { Buffer } from "node:buffer";
 import nodeCrypto from "node:crypto";
 import { basename } from "node:path";
 import { serve as sums } from "../../../server/api/s3/sum_worker.ts";
@@ -31,6 +32,15 @@ const workers: Record<string, (scope: ThreadScope) => void> = {
   "watch_worker.ts": watch,
 };
 
+/** The nodes of a pool derive the same keys at every start, which is slow at the real cost. */
+const derivedKeys = new Map<string, Buffer>();
+
+function derivedKey(...inputs: Parameters<typeof nodeCrypto.scryptSync>): Buffer {
+  const id = JSON.stringify(inputs);
+  if (!derivedKeys.has(id)) derivedKeys.set(id, nodeCrypto.scryptSync(...inputs));
+  return Buffer.from(derivedKeys.get(id));
+}
+
 export function simulateThreads(overrides: Overrides): void {
   overrides.value(globalThis, "Worker", SimulatedWorker);
   simulateAtomics(overrides);
@@ -38,7 +48,7 @@ export function simulateThreads(overrides: Overrides): void {
     // The lowest cost gives the same behavior, and saves about 100 ms per login.
     scrypt(process, password, salt, length, realCost, done) {
       const cost = process.world.usesRealScrypt ? realCost : { N: 2 };
-      process.after(50, () => done(null, nodeCrypto.scryptSync(password, salt, length, cost)));
+      process.after(50, () => done(null, derivedKey(password, salt, length, cost)));
     },
   });
   const held = [
