@@ -1,10 +1,11 @@
 // `sync` when a share or a freed folder is emptied, or replaced by a folder with other readers.
 
 import assert from "node:assert/strict";
-import { renameSync } from "node:fs";
+import { renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { StateDatabase } from "../../server/sync/state_database.ts";
 import { stateName } from "../../server/sync/sync_state.ts";
+import { isRecent } from "../../shared/sync/sides.ts";
 import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
 import { until } from "../e2e/until.ts";
 import {
@@ -278,6 +279,10 @@ Deno.test("a deselected folder becomes a conflict copy if it gets files after it
     const once = ["sync", "--once", root, "dora/work"];
     for (const name of ["kept", "trip/a"]) await order(`PUT /api/files/dora/work/${name}`, name);
     await run(...once);
+    // Sync treats a file differently while its times are too recent to be trusted. That period must
+    // not end between two of the following runs.
+    const { mtimeMs: mtime, ctimeMs: ctime } = statSync(join(root, "trip/a"));
+    await until("the file to age", () => !isRecent({ mtime, ctime }, Date.now()));
     await run(...once, "--deselect=dora/work/trip");
     await order("DELETE /api/files/dora/work/trip/a");
     await order("PUT /api/files/dora/work/trip/other", "other");

@@ -53,8 +53,8 @@ if (repetitions({ gate: false, exhaustive: true })) {
       "an upgrade keeps the past of a rename story, and finishes interrupted renames",
     ),
     fn() {
-      // work/c/ was work/b/, and contained a/x. 0.7.0 omits that file, because the folder itself was
-      // later called work/b/a/.
+      // work/c/ was work/b/, and contained a/x. 0.7.0 omits that file, because the folder itself
+      // was later called work/b/a/.
       const omitted = { folder: "work/c/", name: "work/c/a/x", pauses: [0, 1] };
       return checkUpgradedStory({ seed: 1, renames: 10, omitted });
     },
