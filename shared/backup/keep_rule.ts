@@ -15,7 +15,7 @@ export interface KeptRun {
   readonly localAt: number;
   readonly files: number;
   readonly isComplete: boolean;
-  /** The lineage of the pool that made it. Runs of 0.5.0 have none. */
+  /** The lineage of the pool that made it, if that is known. */
   readonly pool?: string | undefined;
 }
 

@@ -26,7 +26,7 @@ export interface DiskFile extends Stamp, Pick<FileIdentity, "born">, Pick<FileAt
 
 /** Content in the pool. */
 export interface Content extends FileAttributes {
-  /** Identifies the file across renames. Absent in a state imported from 0.6.0. */
+  /** Identifies the file across renames, if it is known. */
   readonly id?: string | undefined;
   readonly cid: string;
   readonly size: number;

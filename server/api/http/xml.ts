@@ -313,8 +313,8 @@ function validName(name: string): string {
 }
 
 /**
- * A stored result of xmlOf(), made well-formed: releases up to 0.9.0 stored invalid names and
- * repeated attributes. @returns "" if it is not an element @throws never
+ * A stored result of xmlOf(), made well-formed: it may have invalid names and repeated
+ * attributes (shared/formats/README.md). @returns "" if it is not an element @throws never
  */
 export function repairedXml(stored: string): string {
   // xmlOf() adds a declaration for the element, and one for each attribute.

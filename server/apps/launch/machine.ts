@@ -32,7 +32,7 @@ const factoryNames = ("localhost raspberrypi dietpi ubuntu debian fedora archlin
 
 /**
  * The zone of a node without --zone. It follows from the host name alone where that names one
- * machine permanently, as in the rosters of version 0.1.0.
+ * machine permanently. Stored rosters have these zones, so the rule must not change.
  */
 export function zoneOf(facts: MachineFacts, advertise: readonly string[]): string {
   const { hostname: name, machineId, bootId, platformId } = facts;

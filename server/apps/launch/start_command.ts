@@ -22,6 +22,7 @@ import {
   type NodeStart,
   reportedCommandCharactersMax,
 } from "../../../shared/cluster/membership/node_report.ts";
+import { isUnmarkedService } from "../../../shared/formats/v0_8/service_settings.ts";
 
 /** The launcher's Start as JSON. The node of one disk sees only its own folder, name and ports. */
 export const startVariable = "SKYRING_START";
@@ -271,9 +272,7 @@ function kindOf({ stayDown, log, data }: Config, environment: Environment): Star
   if (environment[supervisedVariable] === "1") return "cluster";
   if (environment[serviceVariable] !== undefined) return "service";
   if (stayDown && environment["SKYRING_STAY_DOWN"]) return "container";
-  // A service that 0.8.0 installed does not identify itself, but always has these settings.
-  const hasPlaces = environment["SKYRING_HOME"] && environment["SKYRING_CWD"] && data;
-  return hasPlaces && log === "json" ? "older service" : "terminal";
+  return isUnmarkedService({ log, data }, environment) ? "older service" : "terminal";
 }
 
 /** Paths become absolute, so that the command works in any directory. */

@@ -4,7 +4,7 @@
 //
 // Nor is one of a catalog that may have dropped tombstones too early: their files belong in the
 // trash, and only a whole pass finds them in the registers. That applies if the time of the last
-// drop is in the future, and to a file of 0.9.0 or earlier, which believed any clock.
+// drop is in the future, and to a file that does not record that time.
 
 import { join } from "node:path";
 import * as v from "valibot";

@@ -41,8 +41,8 @@ const litter: readonly string[] = [
 ];
 
 /**
- * The recycle bins, snapshots and thumbnails of file servers. Releases up to 0.8.0 synced these
- * folders, so they are ignored only where they have not been synced yet.
+ * The recycle bins, snapshots and thumbnails of file servers. They are ignored only where they
+ * have not been synced yet (shared/formats/README.md).
  */
 // deno-fmt-ignore
 export const serverFolders: readonly string[] = [

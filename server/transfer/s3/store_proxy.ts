@@ -23,7 +23,7 @@ export function proxyFor(url: URL, read: Environment): string | undefined {
   return /^https?:/.test(proxy) && URL.canParse(proxy) ? proxy : undefined;
 }
 
-/** The warning about a proxy that is not used. Services of 0.5.0 may have saved one for SOCKS. */
+/** The warning about a proxy that is not used. A service may have saved one for SOCKS. */
 export function proxyWarning(url: URL, read: Environment): string | undefined {
   if (configuredProxy(url, read) === proxyFor(url, read)) return undefined;
   return `connecting to ${url.hostname} directly, because the proxy is not HTTP or HTTPS`;

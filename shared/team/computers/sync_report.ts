@@ -72,7 +72,7 @@ const detailsShape = v.object({
   /** True if an ignore pattern excludes previously synced files. The notes name the pattern. */
   hasStoppedFiles: v.optional(v.boolean()),
   questions: list(questionShape, reportLimits.questions),
-  /** Absent in reports that were stored up to 0.7.0. */
+  /** Without them, the dashboard cannot control the computer. */
   settings: v.optional(v.object({
     isPaused: v.boolean(),
     /** Bytes per second in each direction, or 0 for no limit. */
@@ -93,7 +93,7 @@ const detailsShape = v.object({
   })),
 });
 
-/** The body of a report. Stored reports of 0.6.0 have no `details`. */
+/** The body of a report. Without `details`, it is only a summary. */
 export const syncReportShape = v.object({
   /** Identifies one local folder on one computer. */
   id: hexId,

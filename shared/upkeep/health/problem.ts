@@ -28,7 +28,7 @@ export interface Problem {
   /** What is wrong, and what to do, in plain sentences. */
   readonly message: string;
   readonly action: string;
-  /** The same action in parts. Problems that 0.10.0 has saved lack it. */
+  /** The same action in parts. Read it with wordingOf(), since it is optional in the API. */
   readonly remedy?: Remedy | undefined;
   /** Nodes that `forget` may be used on, if their disks are lost. Never one that runs. */
   readonly forget: readonly NamedNode[];

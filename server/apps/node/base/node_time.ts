@@ -61,7 +61,7 @@ export async function openTrustedClock(
   return clock;
 }
 
-/** For a new folder, one of 0.9.0, or one whose health file is lost. */
+/** For a folder without saved evidence, such as a new one, or one whose health file is lost. */
 function evidenceInFolder(database: Database, healthFile: HealthFile): TimeEvidence {
   const { ledger } = healthFile.read();
   const times = [ledger?.uptime.at, readComparedAt(database), readClockMark(database)];

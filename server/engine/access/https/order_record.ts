@@ -1,7 +1,7 @@
 // The record of one ACME certificate, and how orders and ARI checks change it.
 //
-// In a record of 0.7.0, the optional fields can be left over from an earlier certificate. Those
-// that describe one certificate therefore contain its hash.
+// The optional fields can be left over from an earlier certificate. Those that
+// describe one certificate therefore contain its hash.
 
 import { Buffer } from "node:buffer";
 import * as v from "valibot";

@@ -41,7 +41,7 @@ export function piecesAround(
   return { from: from - from % step, to: Math.min(size, Math.ceil(to / step) * step) };
 }
 
-/** How many bytes of a leaf each checksum covers. Up to 0.8.0, that was always one piece. */
+/** How many bytes of a leaf each checksum covers: one piece or two, as their number shows. */
 export function stepOfSums(sums: Uint8Array, size: number): number {
   return sums.length === sumBytes * Math.ceil(size / pieceBytes) ? pieceBytes : 2 * pieceBytes;
 }

@@ -10,7 +10,7 @@ import type { Size } from "../../../../shared/files/thumbnails/tile_scaling.ts";
 /** TJPF_RGBA and TJPF_CMYK. */
 const pixelFormats = { rgba: 7, cmyk: 11 } as const;
 const pageBytes = 65_536;
-/** The memory section of @cwasm/jpeg-turbo 0.1.3: one memory of two pages, without a maximum. */
+/** The memory section of @cwasm/jpeg-turbo@0.1.3: one memory of two pages, without a maximum. */
 const memorySection = { start: 665, hex: "0503010002" } as const;
 /** The library's constructor asks for the environment, and errors jump back to a setjmp(). */
 const ignoredImports: ReadonlySet<string> = new Set(["environ_sizes_get", "setjmp"]);

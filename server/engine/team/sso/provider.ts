@@ -48,7 +48,7 @@ export async function checkProvider(provider: Provider): Promise<void> {
   throw new SkyringError("bad_setting", text);
 }
 
-/** Whether an issuer stands for many tenants. Release 0.5.0 accepted such a setting. */
+/** Whether an issuer stands for many tenants. A stored setting may name one. */
 export function isForAnyTenant(issuer: string, config?: oidc.Configuration): boolean {
   return anyTenant.test(issuer) || !!config?.serverMetadata().issuer.includes("{tenantid}");
 }

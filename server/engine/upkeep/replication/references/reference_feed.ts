@@ -312,7 +312,7 @@ export class ReferenceFeed {
   async #walkHuge(target: Target): Promise<boolean> {
     const { root, needed, file, work } = target;
     const { references, references: { rows } } = this.#ports;
-    // In an unmigrated table, 0.8.0 may have dropped the uses behind a saved position.
+    // An unmigrated table may have lost the uses behind a saved position.
     const isResumable = !root.isWhole && rows.isMigrated;
     const pass = `walk ${root.root}` as const;
     return await walkSorted(needed, {

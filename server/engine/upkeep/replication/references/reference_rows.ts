@@ -175,7 +175,7 @@ export class ReferenceRows {
     await tables?.stop();
   }
 
-  /** Whether the tables no longer have the format of 0.8.0. */
+  /** Whether the migration in root_prefixes.ts has finished. */
   get isMigrated(): boolean {
     return this.#isMigrated;
   }
