@@ -4,7 +4,7 @@
 
 import type * as v from "valibot";
 
-/** The conversions between all stored forms of a record and the engine's one type. Both are pure. */
+/** The pure conversions between all stored forms of a record and the engine's one type. */
 export interface RecordFormat<Value, Stored = unknown> {
   /** Accepts what any release has stored. */
   readonly schema: v.GenericSchema<unknown, Stored>;

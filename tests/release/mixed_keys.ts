@@ -6,8 +6,8 @@ import { HeadObjectCommand } from "../packages/aws_s3.ts";
 import { sdkClient } from "../pool/fetch_sdk.ts";
 import { post, put } from "./requests.ts";
 
-/** A key from either node works at both at once, and only for its bucket. */
-export async function useKeysAtBoth(upgraded: NodeChild, old: NodeChild): Promise<void> {
+/** A key from the upgraded first node or the old third works at both at once, for its bucket. */
+export async function useKeysAtBoth([upgraded, , old]: readonly NodeChild[]): Promise<void> {
   for (const bucket of ["keyed", "other"]) await put(old, `/api/files/${bucket}/a`, "a");
   for (const maker of [upgraded, old]) {
     const key = await post(maker, "/api/access", { bucket: "keyed", rights: "read" });

@@ -78,10 +78,7 @@ Deno.test({
         "the present command line moves a folder through the old node",
         () => moveAtEarlierNode(currentCli({ ...user, url: pool.node(2).url }), user.folder),
       );
-      await step(
-        "access keys work at both releases",
-        () => useKeysAtBoth(pool.node(0), pool.node(2)),
-      );
+      await step("access keys work at both releases", () => useKeysAtBoth(pool.nodes));
       await step("a feature is refused while a member lacks it, also a stopped one", async () => {
         const refusal = new RegExp(`Upgrade and start n2 \\(${lastRelease.version}\\)$`);
         assert.match(await useFeature(pool.node(0)), refusal);

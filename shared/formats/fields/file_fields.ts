@@ -8,7 +8,7 @@ export const arrivalHeader = "skyring-arrived";
 
 const derivedIdBytes = 12;
 
-/** The ID of a file from before 0.7.0, which stores none. It follows from the CID, date and path. */
+/** The ID of a file from before 0.7.0, which stores none: a hash of its CID, date and path. */
 export function derivedFileId(
   name: string,
   file: {

@@ -1,5 +1,5 @@
-// The record of a folder's last rename. Earlier releases kept the fields that they did not know when
-// they renamed the folder again. So a flag is stored as the time of the rename that set it.
+// The record of a folder's last rename. A release keeps the fields that it does not know when it
+// renames the folder again. So a flag is stored as the time of the rename that set it.
 //
 // Up to 0.5.0, a rename had no `job`. Up to 0.6.0 it had no author, and up to 0.7.0 no scopes.
 
