@@ -129,8 +129,7 @@ export async function reportPaused(
     if (!(await ifKnown(client.folders.info(name)))?.files) continue;
     for (const item of items) terminal.warn(`still paused: ${attachmentLine(item)}`);
     terminal.warn(
-      `${name} has had other files since it was deleted; to share those too, ` +
-        "including any in its trash, run " +
+      `${name} has had other files since it was deleted; to share those too, run ` +
         shellCommand("share --resume", [name]),
     );
   }

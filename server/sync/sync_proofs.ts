@@ -64,13 +64,14 @@ export async function forgetForeignFiles(
   const arrived = [...there].filter(([name, { cid }]) => !common.has(name) && !known.has(cid));
   const earlier = new Set<string>();
   await forEachConcurrent(arrived.slice(0, doubted.length), askedAtOnce, async ([name]) => {
-    for (const cid of await versionsOf(client, `${folder}/${name}`)) earlier.add(cid);
+    for (const cid of await versionsOf(client, `${folder}/${name}`) ?? []) earlier.add(cid);
   });
   await forEachConcurrent(doubted, askedAtOnce, async ([name, { cid, size }]) => {
     if (there.has(name) ? isMostlySame : isRelated && cids.has(cid)) return;
     if (size > 0 && earlier.has(cid)) return;
     if (mayBeDeleted && asked.has(name)) return;
-    if ((await versionsOf(client, `${folder}/${name}`)).includes(cid)) return;
+    const versions = await versionsOf(client, `${folder}/${name}`);
+    if (versions?.includes(cid) ?? mayBeDeleted) return;
     if (mayBeDeleted && here.has(name) && !isFolder(name)) state.vanished.push(name);
     else common.delete(name);
   });
@@ -102,7 +103,8 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
   await forEachConcurrent(doubted, askedAtOnce, async (version) => {
     const { name, base, isOlderThere } = version;
     if (!isOlderThere && !mayBeRolledBack) return;
-    if ((await versionsOf(client, `${folder}/${name}`)).includes(base.cid)) return;
+    const versions = await versionsOf(client, `${folder}/${name}`);
+    if (versions === undefined || versions.includes(base.cid)) return;
     // A file that was moved out of the folder leaves no version behind.
     const block = pathFor(blockApi.getBlock, { params: { cid: base.cid } });
     if (!isOlderThere && await undefinedIf("not_found", client.request("HEAD", block))) return;
@@ -136,10 +138,19 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
   });
 }
 
-/** The CIDs of the earlier versions of a name. */
-async function versionsOf(client: SyncContext["client"], name: string): Promise<string[]> {
-  const past = await client.files.versions(name).catch((error) => {
+/**
+ * The CIDs of the earlier versions of a name.
+ * @returns undefined if the user's read permission hides them, so that their absence proves nothing
+ */
+async function versionsOf(
+  client: SyncContext["client"],
+  name: string,
+): Promise<string[] | undefined> {
+  try {
+    const { items, deleted = [], isWithheld } = await client.files.versions(name);
+    return isWithheld ? undefined : [...items, ...deleted].map(({ cid }) => cid);
+  } catch (error) {
     if (!hasCode(error, "not_found", "bad_name")) throw error;
-  });
-  return [...past?.items ?? [], ...past?.deleted ?? []].map(({ cid }) => cid);
+    return error.data["isWithheld"] === true ? undefined : [];
+  }
 }

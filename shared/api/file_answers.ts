@@ -152,6 +152,9 @@ export const versionsShape = v.object({
     v.array(v.object(version)),
     v.description("The versions of other files that had this name, and are in the trash"),
   )),
+  isWithheld: v.optional(
+    v.pipe(v.boolean(), v.description("The caller's read permission shows no earlier versions")),
+  ),
   operations: v.optional(
     v.pipe(v.record(text, cid), v.description("The content that each `operation` has stored")),
   ),

@@ -19,7 +19,8 @@ export function seesKept(
   version: Version,
   { name, entry, mayRead, nextAt }: Sight & { readonly nextAt: number | undefined },
 ): boolean {
-  return mayRead?.(name, { replacedAt: endOfKept(version, entry, nextAt) }) ?? true;
+  const replacedAt = endOfKept(version, entry, nextAt);
+  return mayRead?.(name, { replacedAt, isKeptByBucket: true }) ?? true;
 }
 
 /** The same for a version that was found by its ID. @throws what `open` throws */
@@ -27,7 +28,8 @@ export function seesFound(
   found: Found,
   { name, entry, mayRead, open }: Sight & { readonly open: OpenPage },
 ): boolean {
-  return mayRead?.(name, { replacedAt: endOfFound(found, entry, open) }) ?? true;
+  return mayRead?.(name, { replacedAt: endOfFound(found, entry, open), isKeptByBucket: true }) ??
+    true;
 }
 
 /** When a version stopped being current; Infinity if it still is. @throws what `open` throws */

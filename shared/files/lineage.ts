@@ -34,7 +34,7 @@ export interface RenameStep {
 
 /**
  * Whether a caller may read a name, or everything below a folder. With `version`, it tells only
- * whether their permissions there are old enough to show that version (past_rights.ts).
+ * whether their permissions there show that version (past_rights.ts).
  */
 export interface MayRead {
   (name: string, version?: Ending): boolean;

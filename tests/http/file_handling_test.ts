@@ -306,7 +306,6 @@ Deno.test("a user who can only read is offered no restore", () =>
     for (const path of ["trash", "trash?prefix=anna/d/", "file?name=anna/d/kept"]) {
       assert.match((await anna(`GET /ui/${path}`)).text, />Restore</, path);
       const { text } = await carl(`GET /ui/${path}`);
-      assert.match(text, /1 deleted file|1 earlier version/, path);
-      assert.doesNotMatch(text, />Restore|Empty…/, path);
+      assert.doesNotMatch(text, /1 deleted file|1 earlier version|>Restore|Empty…/, path);
     }
   }));

@@ -58,6 +58,7 @@ export function createFixturePool(
     ...createPool({
       ...ports,
       losesReaders: async (from, to) => await access?.losesReaders(from, to) === true,
+      losesWriters: async (from, to) => await access?.losesWriters(from, to) === true,
       compareReaders: async (move) =>
         await access?.compareReaders(move) ?? compareReaders([], move),
       gainsOwner: async (from, to) => await access?.gainsOwner(from, to) === true,

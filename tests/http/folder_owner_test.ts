@@ -39,8 +39,10 @@ Deno.test("only the owner purges a shared folder, and each purge is logged", () 
     );
     assert.match((await bob("GET /ui/trash")).text, /Only the owner.*2 other files will be kept/s);
 
-    assert.equal((await carl("DELETE /api/trash")).json.foreign, 2);
-    assert.equal((await carl("DELETE /api/trash?prefix=anna/study/")).status, 403);
+    for (const query of ["", "?prefix=anna/study/"]) {
+      const { files, foreign } = (await carl(`DELETE /api/trash${query}`)).json;
+      assert.deepEqual([files, foreign], [0, undefined], "a reader sees no trash");
+    }
     assert.equal((await anna("DELETE /api/trash")).json.files, 2);
     const [{ by, action, detail }] = (await order("GET /api/audit")).items;
     assert.match(`${by} ${action} ${detail}`, /^anna trash.purge 2 files, .*: anna\/study\//);
@@ -93,9 +95,9 @@ Deno.test("the owner's kept versions survive a colleague's moves and deletions",
     await move(bob, "anna/study/b", "bob/b");
     for (const name of ["a", "renamed", "other/d", "out/e", "b"]) {
       const path = `/api/versions?name=anna/study/${name}`;
-      const { id } = (await anna(`GET ${path}`)).json.items.find((one: { cid?: string }) =>
-        one.cid
-      ) ?? assert.fail(`${name} has no kept version`);
+      const { id } =
+        (await anna(`GET ${path}`)).json.items.find((one: { cid?: string }) => one.cid) ??
+          assert.fail(`${name} has no kept version`);
       assert.equal((await bob(`DELETE ${path}&id=${id}`)).status, 403, name);
     }
     for (const body of [{ versioning: "Suspended" }, { expireDays: 1 }]) {

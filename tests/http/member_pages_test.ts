@@ -68,7 +68,7 @@ Deno.test("a purged folder leaves Shared with me until it exists again", () =>
   withOffice(async ({ anna, carl, order, ports }) => {
     await anna("PUT /api/files/anna/trip/a.txt", { body: "a" });
     await order("PATCH /api/users/carl", { grants: [{ folder: "planned", access: "write" }] });
-    const share = { folder: "anna/trip/", holder: "user:carl", access: "read" };
+    const share = { folder: "anna/trip/", holder: "user:carl", access: "write" };
     await postForm(anna, "/ui/forms/sharing/grant", share);
     const listed = async () => (await wordsOn(carl, "/ui/shared")).match(/planned|trip/g)?.join();
     for (const name of ["a.txt", ""]) await ports.pool.remove(`anna/trip/${name}`);

@@ -85,7 +85,7 @@ Deno.test("a deletion is dated after a rename even while another rename record i
     clock.aheadMs = 30_000;
     await move(bob, "team/offers/", "team/quotes/");
     clock.aheadMs = 0;
-    await order("PATCH /api/users/carl", { grants: [{ folder: "team/offers/", access: "read" }] });
+    await order("PATCH /api/users/carl", { grants: [{ folder: "team/offers/", access: "write" }] });
     const corrupt = { folder: renameFolder, shape: v.object({}) };
     await own.change(corrupt, { id: "corrupt", edit: () => ({}) });
     await order("PUT /api/files/team/offers/new", "n");

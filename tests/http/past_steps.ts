@@ -44,10 +44,13 @@ export async function restore(ask: Ask, body: object): Promise<void> {
   assert.equal((await job()).state, "done", JSON.stringify(await job()));
 }
 
-export async function share(ask: Ask, folder: string, user: string): Promise<void> {
-  const { status, text } = await ask("PUT /api/rights", {
-    body: { folder, user, access: "write" },
-  });
+export async function share(
+  ask: Ask,
+  folder: string,
+  user: string,
+  access = "write",
+): Promise<void> {
+  const { status, text } = await ask("PUT /api/rights", { body: { folder, user, access } });
   assert.ok(status < 300, text);
 }
 

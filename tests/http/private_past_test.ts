@@ -1,4 +1,5 @@
-// A permission shows nothing that had ended before it was given, through any interface.
+// A read permission shows no past, and a write permission nothing that had ended before it was
+// given, through any interface.
 
 import assert from "node:assert/strict";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
@@ -77,9 +78,9 @@ Deno.test("a share shows nothing that was deleted or replaced before it", () =>
     assert.deepEqual(await names(anna, `files?prefix=${folder}`), [redacted]);
     assert.equal(await textOf(anna, redacted), "redacted");
 
-    // What ends afterwards is shown, even after a change of access and a rename.
+    // What ends afterwards is shown, even after the share is repeated, and a rename.
     await put(anna, { [redacted]: "final" });
-    await anna("PUT /api/rights", { body: { folder, user: "carl", access: "read" } });
+    await share(anna, folder, "carl");
     await move(anna, folder, "anna/journey/");
     assert.equal(await versionCount(carl, "anna/journey/report.txt"), 1);
     assert.equal(await versionCount(anna, "anna/journey/report.txt"), 2);
@@ -93,6 +94,76 @@ Deno.test("a share shows nothing that was deleted or replaced before it", () =>
     assert.equal(await versionCount(carl, "anna/journey/report.txt"), 0);
   }));
 
+Deno.test("a reader loses a file that is deleted, moved or replaced", () =>
+  withOffice(async (office) => {
+    const { anna, carl } = office;
+    const [folder, moved] = ["anna/trip/", "anna/trip/moved.txt"];
+    await put(anna, { [moved]: "secret", [deleted]: "secret", [redacted]: "secret" });
+    await share(anna, folder, "carl", "read");
+    const { cid } = (await anna(`GET /api/files/${moved}?view=info`)).json;
+    // The listing tells Carl the CID, which must not outlast the files.
+    assert.equal((await names(carl, `files?prefix=${folder}`)).length, 3);
+    assert.equal((await carl(`GET /ipfs/${cid}`)).text, "secret");
+    const { at, old } = await withPast(office);
+    await move(anna, moved, "anna/private/moved.txt");
+    const assertWithdrawn = async () => {
+      for (const [name, version] of [...old, [moved, cid]]) {
+        const queries = [`version=${version}`, `at=${at}`];
+        for (
+          const path of [...queries.map((one) => `api/files/${name}?${one}`), `ipfs/${version}`]
+        ) {
+          assert.equal((await carl(`GET /${path}`)).status, 404, path);
+        }
+      }
+      for (const path of ["api/trash", `api/files?prefix=${folder}&at=${at}`, "ui/recent"]) {
+        assert.doesNotMatch((await carl(`GET /${path}`)).text, /private\.txt|moved\.txt/, path);
+      }
+      assert.equal(await versionCount(carl, redacted), 0);
+    };
+    await assertWithdrawn();
+    assert.equal(await textOf(carl, redacted), "redacted");
+    assert.deepEqual(await names(anna, "trash"), [deleted], "the move leaves no copy");
+
+    // Write access elsewhere does not show the versions that a file brings along.
+    await put(anna, { "anna/open/readme": "hello", "anna/trip/plan": "first" });
+    await share(anna, "anna/open/", "carl");
+    await put(anna, { "anna/trip/plan": "second" });
+    await move(anna, "anna/trip/plan", "anna/open/plan");
+    assert.equal(await versionCount(carl, "anna/open/plan"), 0);
+
+    await share(anna, folder, "carl");
+    await assertWithdrawn();
+    await put(anna, { [redacted]: "final" });
+    assert.equal(await versionCount(carl, redacted), 1);
+  }));
+
+Deno.test("a reader keeps fixed links after an edit, and the versions that a bucket keeps", () =>
+  withOffice(async ({ anna, carl, order, link, stranger }) => {
+    await put(anna, { [redacted]: "first" });
+    await share(anna, "anna/trip/", "carl", "read");
+    const { url } = await link(carl, { names: [redacted] });
+    await put(anna, { [redacted]: "second" });
+    assert.equal((await stranger(`GET ${url}`)).text, "first");
+    await order("PATCH /api/buckets/anna", { versioning: "Enabled" });
+    await put(anna, { [redacted]: "third" });
+    assert.equal((await carl(`GET /api/versions?name=${redacted}`)).json.items.length, 2);
+  }));
+
+Deno.test("sharing as before shows nothing that ended during the pause", () =>
+  withOffice(async (office) => {
+    const { anna, carl } = office;
+    await put(anna, { "anna/trip/plan": "plan" });
+    await share(anna, "anna/trip/", "carl");
+    await withCommandLine({ ...office, person: anna }, async ({ run }) => {
+      await run("rm", "-r", "anna/trip");
+      await withPast(office);
+      await run("share", "--resume", "anna/trip");
+    });
+    assert.equal(await textOf(carl, redacted), "redacted");
+    assert.equal(await versionCount(carl, redacted), 0);
+    assert.deepEqual(await names(carl, "trash"), []);
+  }));
+
 Deno.test("a group's permission counts from its own time, and one of 0.10.0 shows all", () =>
   withOffice(async (office) => {
     const { bob, carl, order } = office;
@@ -100,7 +171,7 @@ Deno.test("a group's permission counts from its own time, and one of 0.10.0 show
     await order("PATCH /api/groups/office", { add: ["carl"] });
     assert.deepEqual(await names(carl, "trash"), ["team/offers/a.txt"]);
     await withPast(office);
-    const grants = [{ folder: "anna/trip", access: "read" }];
+    const grants = [{ folder: "anna/trip", access: "write" }];
     await order("PATCH /api/groups/office", { grants });
     await order("PATCH /api/users/bob", { grants });
     for (const ask of [bob, carl]) {
@@ -181,7 +252,7 @@ Deno.test("a hidden version of a bucket stays hidden when it moves to the trash"
     const { anna, carl, order } = office;
     await order("PATCH /api/buckets/anna", { versioning: "Enabled" });
     const { old } = await withPast(office);
-    await order("PATCH /api/users/carl", { grants: [{ folder: "anna", access: "read" }] });
+    await order("PATCH /api/users/carl", { grants: [{ folder: "anna", access: "write" }] });
     const { items } = await order("GET /api/versions?prefix=anna/trip/");
     for (const [name, cid] of old) {
       const { id } = items.find((one) => one.cid === cid);

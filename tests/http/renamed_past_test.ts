@@ -363,18 +363,6 @@ Deno.test("a purged file is reported under its own name after another folder pas
     ]);
   }));
 
-Deno.test("a move says so if it shows a folder's trash to more people", () =>
-  withOffice(async ({ bob }) => {
-    await put(bob, { "team/private/a": "a", "team/private/gone": "gone" });
-    await bob("DELETE /api/files/team/private/gone");
-    const carried = async (from: string, to: string) =>
-      (await rename(bob, { from, to })).json.carried;
-    assert.equal(await carried("team/private/", "team/other/"), undefined);
-    assert.deepEqual(await carried("team/other/", "team/offers/other/"), [
-      "the folder's trash, which more people can now read (team/offers/other/)",
-    ]);
-  }));
-
 Deno.test("a past view tells a subfolder from the folder that later took its name", () =>
   withOffice(async ({ bob }) => {
     await put(bob, { "bob/work/draft/a": "a", "bob/other/b": "b" });

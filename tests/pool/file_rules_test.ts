@@ -82,16 +82,18 @@ const cases: Record<string, (team: ReturnType<typeof teamOf>) => Promise<void>> 
     assert.deepEqual(await trash("two/"), claims.map((_, at) => `two/${at}`));
   },
 
-  async "a file that leaves its readers stays in their trash"(team) {
+  async "a file that leaves its writers stays in their trash"(team) {
     const { admin, put, move, ok, trash } = team;
     const anna = await team.member("anna3", { three: "write" });
-    await team.member("rita3", { "three/open": "read" });
+    await team.member("rita3", { "three/open": "write" });
+    await team.member("rolf3", { "three/staff": "read" });
     for (const name of ["open/a", "open/b", "open/in/c", "d", "e"]) {
       await put(admin, `three/${name}`, name);
     }
     await ok(move(anna, "three/open/a", "three/staff/a"));
     await ok(move(anna, "three/open/b", "three/open/sub/b"));
     await ok(move(anna, "three/open/in/", "three/staff/in/"));
+    await ok(move(anna, "three/staff/a", "three/only-read"));
     await ok(move(anna, "three/d", "anna3/d"));
     await ok(move(anna, "three/e", "three/open/e"));
     await ok(move(anna, "anna3/d", "three/back"));
@@ -263,14 +265,14 @@ const cases: Record<string, (team: ReturnType<typeof teamOf>) => Promise<void>> 
       const { text } = await ask(`PROPFIND /dav/${path}`, { body, headers: { depth: "0" } });
       return [...text.matchAll(/bytes>(\d+)</g)].map(([, bytes]) => Number(bytes));
     };
-    assert.deepEqual([await room(anna, "anna12/"), await room(anna, "")], [[4_700, 300], [
-      4_700,
-      300,
-    ]]);
-    assert.deepEqual([await room(ben, `${office}/offers/`), await room(ben, "")], [[400, 600], [
-      400,
-      600,
-    ]]);
+    assert.deepEqual(
+      [await room(anna, "anna12/"), await room(anna, "")],
+      [[4_700, 300], [4_700, 300]],
+    );
+    assert.deepEqual(
+      [await room(ben, `${office}/offers/`), await room(ben, "")],
+      [[400, 600], [400, 600]],
+    );
     assert.ok((await room(admin, ""))[0] > 1e6);
     const cem = await team.member("cem12", {});
     assert.equal((await room(cem, ""))[1], 0, "not the bytes of the others");

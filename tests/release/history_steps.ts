@@ -46,7 +46,7 @@ export async function renameDuringHold({ admin, bob }: People): Promise<number> 
     return items.some(({ folder, files }) => folder === "held/" && files === names.length);
   });
   await move(bob, "held/old/", "held/new/");
-  await grantCarl(admin, { folder: "held/old/", access: "read" });
+  await grantCarl(admin, { folder: "held/old/", access: "write" });
   return at;
 }
 

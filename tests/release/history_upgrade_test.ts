@@ -63,7 +63,7 @@ if (repetitions({ gate: false, exhaustive: true })) {
 
 /**
  * Reuses the name team/draft/ for three successive folders. The first two are filled and renamed,
- * and carl gets read access to the third.
+ * and carl gets access to the third.
  * @returns a time before each of the two renames
  */
 async function reuseNames({ admin, bob }: People, round: number): Promise<number[]> {
@@ -81,7 +81,7 @@ async function reuseNames({ admin, bob }: People, round: number): Promise<number
     await moment();
   }
   await put(bob, { "team/draft/edited": `new ${round}` });
-  await grantCarl(admin, { folder: "team/draft/", access: "read" });
+  await grantCarl(admin, { folder: "team/draft/", access: "write" });
   return times;
 }
 

@@ -132,7 +132,7 @@ async function fillPool(people: People, story: Story): Promise<Survey> {
   for (const from of ["work/a/d/", "work/a/e/"]) await rename({ from, to: "work/a/" });
   const heldAt = await renameDuringHold(people);
   for (const folder of ["work/a/", "work/b/a/", "bob/b/"]) {
-    await grantCarl(admin, { folder, access: "read" });
+    await grantCarl(admin, { folder, access: "write" });
   }
   files.add("held/old/edited").add("held/new/edited");
   const paths = [...new Set([...files].flatMap(foldersOf))].flatMap((folder) => {
@@ -201,7 +201,7 @@ async function fillFolder({ admin, bob }: People, parent: string): Promise<Surve
   const at = await moment();
   await put(bob, { [`${old}edited`]: "second" });
   await bob(`DELETE /api/files/${old}deleted`);
-  await grantCarl(admin, { folder: old, access: "read" });
+  await grantCarl(admin, { folder: old, access: "write" });
   const paths = [parent, old, `${parent}new/`].flatMap((folder) => [
     `/api/files?prefix=${folder}`,
     `/api/files?prefix=${folder}&at=${at}`,

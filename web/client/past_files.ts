@@ -20,13 +20,15 @@ const fields = [
   "mtime",
   "mode",
 ] as const;
-const { items, writtenAt, operations, purgedUntil, movedOperations } = versionsShape.entries;
+const { items, writtenAt, isWithheld, operations, purgedUntil, movedOperations } =
+  versionsShape.entries;
 const version = v.object({ ...v.pick(items.item, fields).entries, cid: checkedCid });
 const pastShape = v.object({
   cid: v.nullable(checkedCid),
   writtenAt,
   items: v.array(version),
   deleted: v.optional(v.array(version)),
+  isWithheld,
   operations,
   purgedUntil,
   movedOperations,

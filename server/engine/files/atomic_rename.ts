@@ -159,7 +159,7 @@ async function newMark(ports: FilePorts, request: RenameRequest): Promise<Rename
   const leavesHold = ports.holds.since(from) !== undefined;
   return {
     ...common,
-    leavesTrace: changesOwner || leavesHold || await ports.losesReaders?.(from, to),
+    leavesTrace: changesOwner || leavesHold || await ports.losesWriters?.(from, to),
     isColleague,
     isVersioned: settings.versioning !== undefined,
     versionId: newVersionId(settings, { ...request, what: `delete ${from}` }),

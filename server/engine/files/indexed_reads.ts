@@ -52,7 +52,7 @@ export interface IndexedReads {
   filesByContent(
     prefixes: readonly string[],
     key: Cid | typeof deepFilesKey,
-  ): AsyncIterable<FileRecord>;
+  ): AsyncIterable<FileRecord & { readonly name: string }>;
 }
 
 /** Creates the file index queries of a Pool. They throw the same errors as its other methods. */
@@ -100,7 +100,9 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
       await assertReadable();
       for await (const { name, deleted, body } of recordsByContent(index, { prefixes, key })) {
         const file = deleted || isOwnName(name) ? undefined : decodeCurrent(body);
-        if (file !== undefined && (key === deepFilesKey || file.cid === key)) yield file;
+        if (file !== undefined && (key === deepFilesKey || file.cid === key)) {
+          yield { ...file, name };
+        }
       }
     },
   };

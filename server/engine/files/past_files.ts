@@ -67,12 +67,15 @@ export function createPastFiles(
         kept: file ? [file, ...kept] : kept,
         isOwn,
       });
-      if (value === undefined && items.length === 0) throw notFound(name, { ...fates });
+      const withheld = mayRead?.(name, { replacedAt: Infinity }) === false && { isWithheld: true };
+      if (value === undefined && items.length === 0) {
+        throw notFound(name, { ...fates, ...withheld });
+      }
       const writtenAt = file?.writtenAt ?? value?.stamp[0] ?? null;
       const operations = operationsOf(entry, [...file ? [file] : [], ...items, ...deleted]);
       const cid = file?.cid ?? null;
       const more = { ...deleted.length > 0 && { deleted }, ...operations && { operations } };
-      return { cid, writtenAt, items, stale, ...more, ...fates };
+      return { cid, writtenAt, items, stale, ...more, ...fates, ...withheld };
     },
 
     async deleted(query): Promise<TrashPage> {

@@ -273,6 +273,8 @@ export interface PastVersions extends UploadFates {
   readonly deleted?: readonly EarlierVersion[];
   /** Which of these versions each operation has stored, by its ID. */
   readonly operations?: Readonly<Record<string, Cid>>;
+  /** True if the caller's read permission shows no earlier versions. */
+  readonly isWithheld?: boolean;
   readonly stale: boolean;
 }
 

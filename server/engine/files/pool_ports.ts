@@ -43,6 +43,8 @@ export interface PoolPorts extends PullPorts, ChangePorts {
   readonly leaseContent?: (content: Content, signal?: AbortSignal) => Promise<boolean>;
   /** Whether some user may read the first name, but not the second. Absent without users. */
   readonly losesReaders?: ((from: string, to: string) => Promise<boolean>) | undefined;
+  /** Like losesReaders(), but only for users who see the first name's trash. */
+  readonly losesWriters?: ((from: string, to: string) => Promise<boolean>) | undefined;
   /** Whether some member owns the second name, but not the first. Absent without users. */
   readonly gainsOwner?: ((from: string, to: string) => Promise<boolean>) | undefined;
   /** Compares who would see the versions of one name under another. Absent without users. */

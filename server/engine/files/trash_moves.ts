@@ -105,7 +105,7 @@ export class TrashMoves {
       readonly departing: readonly ExpiringVersion[];
     },
   ): Promise<void> {
-    const { histories, holds, losesReaders, gainsOwner, now } = this.#ports;
+    const { histories, holds, losesWriters, gainsOwner, now } = this.#ports;
     await holds.check(name);
     const to = movedName(name, move);
     // An upward move can lead back into the old folder, where a version would move a second time.
@@ -138,7 +138,7 @@ export class TrashMoves {
       }
     }
     // Otherwise a member could take a folder home, and purge what others had deleted in it.
-    const changesAccess = await losesReaders?.(move.from.replace(/[^/]*\/$/, ""), to) === true ||
+    const changesAccess = await losesWriters?.(move.from.replace(/[^/]*\/$/, ""), to) === true ||
       await gainsOwner?.(name, to) === true;
     const leavesTrace = (one: ExpiringVersion) => changesAccess || isHeld(one, holds.since(name));
     const edit = (entry: FileEntry) =>

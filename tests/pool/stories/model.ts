@@ -152,11 +152,13 @@ export type Grants = Map<string, Access>;
 
 /** What a user or group has witnessed (model_sight.ts). */
 export interface Sight {
-  /** The IDs of all contents that their permissions may show. */
+  /** The IDs of all contents that were current where they could read. */
+  readonly known: Set<string>;
+  /** The IDs of all contents that their permissions may show once they are no longer current. */
   readonly possible: Set<string>;
   /** The contents that they must see, by name. */
   readonly sure: Map<string, Set<string>>;
-  /** Their folders after the last step. */
+  /** The folders that they could write after the last step. */
   folders: string[];
 }
 

@@ -54,7 +54,7 @@ export function moveAttachments(
       const isInherited = holder.inherited?.delete(old) && access === "write";
       if (present === "write" || yields) continue;
       // A permission keeps its time, and the rename was confirmed if its new name has a past.
-      revealPast(model, holder, folder);
+      revealPast(model, holder, { folder, access });
       setRight(holder, { folder, access, isShare });
       if (isInherited) holder.inherited?.add(folder);
     }

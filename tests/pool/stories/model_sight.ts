@@ -1,9 +1,10 @@
 // Which earlier versions and deleted files a user's permissions show: those that were current where
-// the user, or one of their groups, could read them. Source: docs/people.md
+// the user, or one of their groups, could write. Source: docs/people.md
 //
 // The model has no clock for permissions. It notes what each holder has witnessed instead.
 
 import {
+  type Access,
   type Credential,
   type Holder,
   may,
@@ -15,10 +16,12 @@ import {
 
 /** Records that a name has, or may have, a current content. */
 export function witness(model: Model, name: string, id: string, { isSure = true } = {}): void {
-  for (const holder of allHolders(model).filter((one) => covers(one, name))) {
-    const { possible, sure } = sightOf(holder);
-    possible.add(id);
-    if (isSure) sure.set(name, (sure.get(name) ?? new Set<string>()).add(id));
+  for (const [holderName, holder] of [...model.users, ...model.groups]) {
+    const { known, possible, sure } = sightOf(holder);
+    if (holder.grants.keys().some((folder) => name.startsWith(folder))) known.add(id);
+    if (writes(holder, name) || owns(model, holderName, name)) possible.add(id);
+    if (!isSure || !writes(holder, name)) continue;
+    sure.set(name, (sure.get(name) ?? new Set<string>()).add(id));
   }
 }
 
@@ -29,10 +32,18 @@ export function carrySight(model: Model, { from, to }: Pair): void {
   }
 }
 
-/** Lets a holder see whatever a folder has had. */
-export function revealPast({ files }: Model, holder: Holder, folder: string): void {
+/** Treats whatever a folder has had as known to a holder, who sees it only with write access. */
+export function revealPast(
+  { files }: Model,
+  holder: Holder,
+  { folder, access }: { readonly folder: string; readonly access: Access },
+): void {
+  const { known, possible } = sightOf(holder);
   for (const [name, { placed }] of files) {
-    if (name.startsWith(folder)) placed.forEach(({ id }) => sightOf(holder).possible.add(id));
+    for (const id of name.startsWith(folder) ? placed.keys() : []) {
+      known.add(id);
+      if (access === "write") possible.add(id);
+    }
   }
 }
 
@@ -40,19 +51,19 @@ export function revealPast({ files }: Model, holder: Holder, folder: string): vo
 export function updateSight(model: Model): void {
   for (const [name, holder] of [...model.users, ...model.groups]) {
     const sight = sightOf(holder);
-    const ended = sight.folders.filter((folder) => !holder.grants.has(folder));
+    const ended = sight.folders.filter((folder) => holder.grants.get(folder) !== "write");
     for (const file of sight.sure.keys()) {
-      if (!covers(holder, file) || ended.some((one) => file.startsWith(one))) {
+      if (!writes(holder, file) || ended.some((one) => file.startsWith(one))) {
         sight.sure.delete(file);
       }
     }
-    sight.folders = [...holder.grants.keys()];
+    sight.folders = [...holder.grants.keys()].filter((one) => holder.grants.get(one) === "write");
     // An owner sees the whole past, but what a move brings keeps its own readers.
-    for (const folder of sight.folders.filter((one) => owns(model, name, one))) {
+    for (const folder of holder.grants.keys().filter((one) => owns(model, name, one))) {
       const key = `owns ${folder}`;
       if (sight.possible.has(key)) continue;
       sight.possible.add(key);
-      revealPast(model, holder, folder);
+      revealPast(model, holder, { folder, access: "write" });
       for (const [file, { placed, hasArrival, departed }] of model.files) {
         if (!file.startsWith(folder) || hasArrival || departed.size > 0) continue;
         sight.sure.set(file, new Set(placed.keys()));
@@ -67,7 +78,14 @@ export function updateSight(model: Model): void {
 /** Whether a credential may be shown a content of a name that it can read. */
 export function maySee(model: Model, who: Credential, id: string): boolean {
   if (who.user === undefined || who.kind === "link") return true;
-  return holdersOf(model, who.user).some(({ sight }) => sight?.possible.has(id));
+  const sights = holdersOf(model, who.user).map(sightOf);
+  if (sights.some(({ possible }) => possible.has(id))) return true;
+  // A reader has the current files, and the versions that a bucket may keep.
+  return sights.some(({ known }) => known.has(id)) &&
+    [...model.files].some(([name, { present, kept, hasMarker, placed }]) =>
+      (present?.content.id === id || (hasMarker || kept.length > 0) && placed.has(id)) &&
+      may(model, who, "read", name)
+    );
 }
 
 /** The ids of the contents that were put in a place which a credential may read now. */
@@ -103,11 +121,11 @@ export function mayGainReaders(model: Model, { from, to }: Pair): boolean {
 }
 
 function sightOf(holder: Holder): Sight {
-  return holder.sight ??= { possible: new Set(), sure: new Map(), folders: [] };
+  return holder.sight ??= { known: new Set(), possible: new Set(), sure: new Map(), folders: [] };
 }
 
-function covers({ grants }: Holder, name: string): boolean {
-  return grants.keys().some((folder) => name.startsWith(folder));
+function writes({ grants }: Holder, name: string): boolean {
+  return [...grants].some(([folder, access]) => access === "write" && name.startsWith(folder));
 }
 
 function allHolders({ users, groups }: Model): Holder[] {

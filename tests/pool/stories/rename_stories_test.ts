@@ -70,7 +70,7 @@ async function missRename({ stage, carl }: PoolVenue): Promise<void> {
   await stage.settled();
   await move(fast, "team/draft/", "team/final/");
   await fast("PATCH /api/users/carl", {
-    body: { grants: [{ folder: "team/draft/", access: "read" }] },
+    body: { grants: [{ folder: "team/draft/", access: "write" }] },
   });
   {
     using _lag = withholdRenames();

@@ -131,7 +131,7 @@ async function checkPresent({ venue: { bob }, model }: Story): Promise<void> {
 async function checkNewReader(story: Story, dice: Dice): Promise<void> {
   const { venue, model } = story;
   const folder = choose(dice, "granted", folders);
-  await grant(venue, "carl", { folder, access: "read" });
+  await grant(venue, "carl", { folder, access: "write" });
   const pastOf = (name: string): number[] => {
     const { earlier, deleted, uncertain } = model.slot(name);
     return [...earlier, ...deleted, ...uncertain, ...model.tracesFor(name, folder)];

@@ -77,7 +77,8 @@ export async function openOffice(
     if (!ledger.counts["ignored file"]) return;
     ledger.check("ignored", !text.startsWith("ignored"), `${text} was uploaded as ${name}`);
   });
-  const guest = userWith(await addUser("guest", { folder: `${poolFolder}a`, access: "read" }));
+  // The guest changes nothing, but only a write permission shows the trash and earlier versions.
+  const guest = userWith(await addUser("guest", { folder: `${poolFolder}a`, access: "write" }));
   void guest.watch((text, name) => {
     if (text === "") return;
     ledger.check("audience", !text.startsWith("secret"), `${text} is readable as ${name}`);

@@ -157,8 +157,7 @@ export function PausedNotice(
     <Notice sign="leaving">
       <div>
         <p>
-          <b>A deleted folder with this name was shared. That access is paused.</b>{" "}
-          Sharing as before also gives users access to this folder's trash.
+          <b>A deleted folder with this name was shared. That access is paused.</b>
         </p>
         <Lines lines={items.map(({ text }) => text)} />
         <Form {...buttonForm(pausedForm, { folder })} look="tools block-s">

@@ -192,9 +192,6 @@ async function giveRight(
 async function resume({ client, terminal }: Command, [folder]: [string]): Promise<void> {
   const resumed = await client.folders.resumeAccess(folder);
   for (const item of resumed) terminal.say(`resumed: ${attachmentLine(item)}`);
-  if (resumed.some(({ kind }) => kind !== "link" && kind !== "setting")) {
-    terminal.warn("these users can also read the folder's trash");
-  }
   terminal.give({ resumed });
   const { name, paused = [] } = await client.folders.info(folder);
   const left = paused.filter((item) => item.folder === name).map(({ text }) => text);

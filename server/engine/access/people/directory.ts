@@ -63,12 +63,14 @@ export interface Directory {
 /** Compares who reaches two names, for the pool's moves (files/pool_ports.ts). */
 export function accessRules(
   accounts: { directory(): Promise<Directory> },
-): Pick<PoolPorts, "losesReaders" | "gainsOwner" | "compareReaders"> {
+): Pick<PoolPorts, "losesReaders" | "losesWriters" | "gainsOwner" | "compareReaders"> {
   const someUser = async (test: (caller: Caller) => boolean) =>
     (await accounts.directory()).users.values().some(({ caller }) => test(caller));
   return {
     losesReaders: (from, to) =>
       someUser((user) => may(user, "read", from) && !may(user, "read", to)),
+    losesWriters: (from, to) =>
+      someUser((user) => (may(user, "write", from) || owns(user, from)) && !may(user, "read", to)),
     gainsOwner: (from, to) => someUser((user) => controls(user, to) && !controls(user, from)),
     async compareReaders({ folder, ...move }) {
       const directory = await accounts.directory();
@@ -112,7 +114,9 @@ function permissionsOf({ id, grants }: Pick<StoredGroup, "id" | "grants">): Perm
   // File records name holders, so only a part of the ID is used.
   const holder = id.slice(-12);
   return grants.filter(({ pause }) => !pause)
-    .map(({ folder, givenAt = 0 }) => ({ folder, holder, givenAt }));
+    .map(({ folder, access, givenAt = 0 }) => (
+      { folder, holder, givenAt, isReadOnly: access === "read" }
+    ));
 }
 
 /**
@@ -233,7 +237,9 @@ export async function readDirectory(own: OwnRecords): Promise<Directory> {
     ).map(({ folder }) => folder);
     const heir = inherited.length > 0 && { inherited };
     const permissions = role === "admin" ? undefined : [stored, ...joined].flatMap(permissionsOf)
-      .map((one) => owns({ name, inherited }, one.folder) ? { ...one, givenAt: 0 } : one);
+      .map((one) =>
+        owns({ name, inherited }, one.folder) ? { ...one, givenAt: 0, isReadOnly: false } : one
+      );
     const caller: Caller = { kind: "user", name, id, ...rights, ...heir, permissions };
     return [{ name, stored, caller, isUnreadable }];
   });

@@ -52,7 +52,11 @@ export function guardedPool(whole: Pool, caller: Caller): Guarded {
   if (caller.role === "admin") return { pool, content: undefined };
   const lists = guardedLists(pool, caller, "list");
   const { filesByContent } = guardedLists(pool, caller, "read");
-  const content = new ReadableContent({ filesByContent, block: pool.block });
+  const onlyReadsSome = caller.permissions?.some(({ isReadOnly }) => isReadOnly) === true;
+  const seesPast = (name: string): boolean =>
+    !onlyReadsSome || showsVersion(caller.permissions, { name, version: { replacedAt: Infinity } });
+  const { block, peek, stat } = pool;
+  const content = new ReadableContent({ filesByContent, block, peek, stat, seesPast });
   const reads = guardedReads({ ...pool, ...lists, filesByContent }, { caller, content });
   const changes = guardedChanges(pool, { caller, content, reads });
   const kept = { ...guardedVersions(pool.kept, caller), list: lists.keptList };
@@ -178,7 +182,8 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
   return {
     async open(name, options) {
       const file = await pool.open(readable(name), options);
-      content.note([file.info]);
+      // A version that a bucket keeps is readable although it is not current.
+      content.note([options?.versionId === undefined ? file.info : { cid: file.info.cid }]);
       return file;
     },
     async stat(name, options) {
@@ -219,11 +224,11 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
       return await pool.openCid(cid, signal, check);
     },
     block: (cid, signal) => content.block(cid, signal),
-    smallBlocks: (cids, bytesMax) =>
-      pool.smallBlocks(
-        cids.filter((cid) => codecOf(cid) === "raw" && content.knows(cid)),
-        bytesMax,
-      ),
+    async smallBlocks(cids, bytesMax) {
+      const raw = cids.filter((cid) => codecOf(cid) === "raw");
+      const verdicts = await Promise.all(raw.map((cid) => content.allows(cid)));
+      return await pool.smallBlocks(raw.filter((_, at) => verdicts[at]), bytesMax);
+    },
   };
 }
 

@@ -3,7 +3,8 @@
 // as content that the pool does not have.
 //
 // Mostly a CID comes from an answer that this member got a moment ago, and those are remembered.
-// All others are looked up in the file index, so a download can continue on another node.
+// All others are looked up in the file index, so a download can continue on another node. A member
+// who can only read a file may use its remembered CID only while that content is current.
 
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
@@ -18,43 +19,62 @@ import { deepFilesKey } from "../../names/index/record_facts.ts";
 /** A few pages of a list, or the links of a few inner blocks. */
 const rememberedMax = 4_096;
 
+interface ContentPorts extends Pick<Pool, "filesByContent" | "block" | "peek" | "stat"> {
+  /** Whether the member may still read a content of this name after it is replaced or deleted. */
+  readonly seesPast: (name: string) => boolean;
+}
+
 /** The content of one member. */
 export class ReadableContent {
-  readonly #pool: Pick<Pool, "filesByContent" | "block">;
-  readonly #known = new RecentMap<string, true>(rememberedMax);
+  readonly #pool: ContentPorts;
+  /** Each CID with the name whose current content it must be, or true if it has no such limit. */
+  readonly #known = new RecentMap<string, string | true>(rememberedMax);
 
   /**
    * @param pool `pool.filesByContent` must return only files that the user may read, whereas
    * `pool.block` must read any block without checking permissions
    */
-  constructor(pool: Pick<Pool, "filesByContent" | "block">) {
+  constructor(pool: ContentPorts) {
     this.#pool = pool;
   }
 
   /** Remembers the CIDs in an answer that the member was given. */
   note(items: readonly object[]): void {
     for (const item of items) {
-      const cid: unknown = Reflect.get(item, "cid");
-      if (typeof cid === "string") this.#known.set(cid, true);
+      const [cid, name]: unknown[] = [Reflect.get(item, "cid"), Reflect.get(item, "name")];
+      if (typeof cid === "string") this.#remember(cid, name);
     }
   }
 
-  /** Whether it is known without a search that the member may have this. */
+  /** Whether the member has been told this CID. Its file may have been withdrawn since. */
   knows(cid: Cid): boolean {
-    return this.#known.get(cid) === true;
+    return this.#known.get(cid) !== undefined;
+  }
+
+  /** Whether it is known without a search that the member may have this. @throws as Pool.stat() */
+  async allows(cid: Cid): Promise<boolean> {
+    const name = this.#known.get(cid);
+    if (typeof name !== "string") return name === true;
+    if ((await this.#pool.peek(name))?.cid === cid) return true;
+    // This node's catalog may lag behind the answer that named the CID.
+    if ((await undefinedIf("not_found", this.#pool.stat(name)))?.cid === cid) return true;
+    this.#known.delete(cid);
+    return false;
   }
 
   /** Returns the CIDs that belong to files which the member may read. @throws as Pool */
   async among(cids: readonly Cid[]): Promise<ReadonlySet<Cid>> {
     const missing = new Set(cids.filter((cid) => !this.knows(cid)));
-    const found = (cid: Cid) => missing.delete(cid) && this.#known.set(cid, true);
+    const found = (cid: Cid, name?: string) => missing.delete(cid) && this.#remember(cid, name);
     await Promise.all([...missing].map(async (cid) => {
-      for await (const _ of this.#pool.filesByContent([""], cid)) return found(cid);
+      for await (const { name } of this.#pool.filesByContent([""], cid)) return found(cid, name);
       return false;
     }));
     const wantsInner = () => [...missing].some((cid) => codecOf(cid) === "dag-pb");
     for await (const file of wantsInner() ? this.#pool.filesByContent([""], deepFilesKey) : []) {
-      (await this.#innerOf(file)).forEach(found);
+      (await this.#innerOf(file)).forEach((cid) =>
+        found(cid, cid === file.cid ? file.name : undefined)
+      );
       if (!wantsInner()) break;
     }
     return new Set(cids.filter((cid) => !missing.has(cid)));
@@ -65,7 +85,7 @@ export class ReadableContent {
    * @throws {SkyringError} not_found
    */
   async require(cid: Cid, look?: () => Promise<{ readonly cid: Cid | null }>): Promise<void> {
-    if (this.knows(cid)) return;
+    if (await this.allows(cid)) return;
     const present = look && await undefinedIf("not_found", look());
     if (present?.cid === cid || (await this.among([cid])).has(cid)) return;
     throw new SkyringError("not_found", `Cannot find ${cid} in your folders`, { data: { cid } });
@@ -78,6 +98,12 @@ export class ReadableContent {
     const links = codecOf(cid) === "dag-pb" ? readDagNode(bytes)?.hashes ?? [] : [];
     this.note(links.map(parseCidBytes));
     return bytes;
+  }
+
+  #remember(cid: string, name: unknown): void {
+    const isLasting = typeof name !== "string" || this.#known.get(cid) === true ||
+      this.#pool.seesPast(name);
+    this.#known.set(cid, isLasting || name);
   }
 
   /** The inner blocks of a file that has more of them than its root. */

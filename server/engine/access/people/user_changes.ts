@@ -137,22 +137,25 @@ export function ownGroups({ groups, sso }: StoredUser): string[] {
   return groups.filter((id) => !sso?.groups.includes(id));
 }
 
-/**
- * Returns the time for the permissions that `changes` give. It is later than every deletion that
- * any node has confirmed.
- */
+/** The time for the permissions that `changes` give; undefined if they only revoke. */
 export async function timeOfGrants(
-  { own, pool }: PeoplePorts,
+  ports: PeoplePorts,
   changes: readonly GrantChange[] = [],
 ): Promise<number | undefined> {
-  if (changes.every(({ access }) => access === "none")) return undefined;
+  return changes.every(({ access }) => access === "none")
+    ? undefined
+    : await timeOfNewAccess(ports);
+}
+
+/** Returns a time that is later than every deletion that any node has confirmed. */
+export async function timeOfNewAccess({ own, pool }: PeoplePorts): Promise<number> {
   await own.useFeature(privatePastFeature);
   await pool.find([]);
   return own.clock.tick();
 }
 
 /**
- * Permissions after changes. New ones get the time `givenAt`, and a changed one keeps its own.
+ * Permissions after changes. New ones, and those raised to write access, get the time `givenAt`.
  * @throws {SkyringError} bad_name, forbidden, too_large
  */
 export function withGrants(
@@ -167,7 +170,8 @@ export function withGrants(
     else if (access !== "write" || !next.get(folder)?.isInherited) {
       // A paused permission belongs to a deleted folder.
       const known = next.get(folder);
-      const time = known && !known.pause ? known.givenAt : givenAt;
+      const isRaised = known?.access === "read" && access === "write";
+      const time = known && !known.pause && !isRaised ? known.givenAt : givenAt;
       next.set(folder, {
         folder,
         access,

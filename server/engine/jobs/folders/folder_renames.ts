@@ -10,7 +10,6 @@ import {
   type Attachment,
   attachmentLine,
   isKnownTo,
-  isRight,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import {
   attachmentHash,
@@ -100,29 +99,11 @@ export async function checkRename(
     obstacles,
     planned: attachedWithin(facts.source, from).map((item) => attachmentHash(item, from)),
     hasAttachments,
-    carried: [
-      ...lines(moves, (name) => movedName(name, pair)),
-      ...await exposedTrash(ports, facts),
-    ],
+    carried: lines(moves, (name) => movedName(name, pair)),
     ended: lines(ends, (name) => name),
     audit: hasAttachments && !hasBegun ? newAuditEntry(ports, deed) : undefined,
     resumesFrom: begun?.begunAt,
   };
-}
-
-/** Whoever moves a folder sees its files, but may not think of those that were deleted in it. */
-async function exposedTrash(
-  { own }: FolderPorts,
-  { from, to, source, target }: RenameFacts,
-): Promise<string[]> {
-  const readersOf = (items: readonly Attachment[], folder: string) =>
-    new Set(
-      items.filter((item) => isRight(item) || item.kind === "own-folder")
-        .flatMap((item) => folder.startsWith(item.folder) ? item.users ?? [] : []),
-    );
-  const isExposed = !readersOf(target, to).isSubsetOf(readersOf(source, from)) &&
-    await own.facts.lastDeletedAt(from) !== undefined;
-  return isExposed ? [`the folder's trash, which more people can now read (${to})`] : [];
 }
 
 /** The steps of a rename that concern attachments. Each can be repeated. */

@@ -27,6 +27,7 @@ import {
 import { linkRecords } from "../../access/links/link_records.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { withAudit } from "../../access/people/pending_commands.ts";
+import { timeOfNewAccess } from "../../access/people/user_changes.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import type { Pair } from "../bulk/work.ts";
@@ -145,9 +146,16 @@ export async function shareAsBefore(ports: FolderPorts, folder: string): Promise
   const { membersShare } = await accounts.directory();
   const isAllowed = (item: Attachment): boolean => mayShareAgain(caller, { item, membersShare });
   const items = await requirePaused(ports, { folder, verb: "resume", isAllowed });
-  // Links and public access never showed the files that were deleted during the pause. With a new
-  // start time, restoring those files needs a confirmation.
-  const movedAt = own.clock.tick();
+  // Nobody saw the files that were deleted or replaced during the pause. A new start time keeps
+  // them hidden, and makes their restore ask for a confirmation.
+  const movedAt = await timeOfNewAccess(ports);
+  for (const item of items.filter(isRight)) {
+    await editGrants(
+      ports,
+      item,
+      (grants) => grants.map((one) => one.folder === folder ? { ...one, givenAt: movedAt } : one),
+    );
+  }
   for (const { id } of items.filter(({ kind }) => kind === "link")) {
     await own.changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, movedAt }) });
   }

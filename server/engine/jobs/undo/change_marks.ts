@@ -14,7 +14,7 @@ import {
 } from "../../../../shared/jobs/undo/mass_change.ts";
 import { PastFolder, type PastPorts } from "./past_folder.ts";
 import { viewpointOf } from "./past_pool.ts";
-import { earliestBelow } from "../../../../shared/access/people/past_rights.ts";
+import { earliestBelow, never } from "../../../../shared/access/people/past_rights.ts";
 
 /** A run of many changes without a pause. */
 export interface Mark extends MassChange {
@@ -127,6 +127,7 @@ export class ChangeMarks {
     for (const prefix of prefixes) {
       // The caller cannot restore what was lost before their permission was given.
       const from = Math.max(query.from, earliestBelow(caller.permissions, prefix));
+      if (from === never) continue;
       // Read the changes through PastFolder, which also finds those made before a folder rename.
       const past = await PastFolder.open(
         this.#ports,

@@ -45,7 +45,12 @@ const orderShape = v.object({
   at: v.number(),
   readable: v.array(v.string()),
   permissions: v.optional(
-    v.array(v.object({ folder: v.string(), holder: v.string(), givenAt: v.number() })),
+    v.array(v.object({
+      folder: v.string(),
+      holder: v.string(),
+      givenAt: v.number(),
+      isReadOnly: v.optional(v.boolean()),
+    })),
   ),
   owned: v.optional(v.array(v.string())),
   trashesNewer: v.boolean(),

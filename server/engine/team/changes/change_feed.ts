@@ -17,7 +17,7 @@ import {
 } from "../../../../shared/names/own_names.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { allowedBelow, type Caller, may } from "../../../../shared/access/people/rights.ts";
-import { earliestBelow } from "../../../../shared/access/people/past_rights.ts";
+import { accessSince } from "../../../../shared/access/people/past_rights.ts";
 import type { CursorKeys } from "../../cluster/membership/cursor_keys.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { ReadPeerChanges } from "./change_channel.ts";
@@ -295,7 +295,7 @@ function visiblePart(
   // A permission hides names that were deleted before it was given. Omitting such a name would not
   // do, since the client may have the file from an earlier permission, or from a node that lagged.
   const isHidden = ({ name, deletedAt }: SourcePage["items"][number]): boolean =>
-    deletedAt !== undefined && deletedAt < earliestBelow(permissions, name);
+    deletedAt !== undefined && deletedAt < accessSince(permissions, name);
   const listable = items.filter((item) =>
     may(caller, "list", item.name) && !(item.wasNeverListed && isHidden(item))
   );
