@@ -1,100 +1,154 @@
-// Pauses the access to a folder that was deleted locally, once it has been absent for a
-// while. The delay spares the folders that build tools and scripts delete and refill.
+// Keeps a shared folder's access in step with its local copy. Deleting the local folder pauses the
+// access, so that a new folder with its name is private. If the folder was only emptied in the
+// pool, its access remains, so the local folder must remain too.
 
+import { loginApi } from "../../shared/api/endpoints/login_endpoints.ts";
+import { may } from "../../shared/access/people/rights.ts";
 import { isRefusal, messageOf } from "../../shared/base/errors.ts";
-import { attachedWithin, attachmentLine } from "../../shared/jobs/folders/attachment.ts";
-import { foldersAbove, foldersOfAll, outermostIn } from "../../shared/base/paths.ts";
+import {
+  attachedWithin,
+  attachmentLine,
+  opensFolder,
+} from "../../shared/jobs/folders/attachment.ts";
+import { foldersAbove, foldersOfAll, isFolder, outermostIn } from "../../shared/base/paths.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
+import type { Step } from "../../shared/sync/sides.ts";
+import { callApi } from "../../web/client/api_call.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { someOf } from "../command/question.ts";
+import { rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { Survey } from "./sync_survey.ts";
 
 type AbsentFolder = SyncState["absentFolders"][number];
 
-const graceMinutes = 10;
-const graceMs = graceMinutes * 60_000;
-/** File systems round creation times down by up to this much. */
-const clockTickMs = 2_000;
+/** A job that has deleted a folder's last file pauses its access, or keeps the folder, soon after. */
+const jobEndWaitsMs = [250, 750, 2_000];
 
-/** Records the locally deleted folders that have attachments, before sync deletes their files. */
+/** Records the locally deleted folders that give access, before sync deletes their files. */
 export async function recordAbsentFolders(
   pass: Pass,
   { here, there, common, held }: Survey,
 ): Promise<void> {
-  const { context, state, remarks } = pass;
+  const { state } = pass;
   const gone = [...foldersOfAll([...common.keys()].filter((name) => there.has(name)))]
     .filter((name) => !here.has(name) && foldersAbove(name).every((above) => here.has(above)))
     .filter((name) => outermostIn(name, held) === undefined);
   if (gone.length === 0) return;
-  const root = `${pass.folder}/`;
-  const asked = gone.length === 1 ? root + gone[0] : root;
-  // The attachments of encrypted names cannot be looked up, so any folder may have some.
-  const { attached = [], hasHidden } = state.hidesNames
-    ? { hasHidden: true }
-    : await ifKnown(context.client.folders.info(asked)) ?? {};
-  const names = new Set<string>();
-  for (const name of gone) {
-    const items = attachedWithin(attached, root + name).filter(({ kind }) => kind !== "file-link");
-    if (items.length > 0 || hasHidden) names.add(name);
-    // A shared subfolder can stay absent although its parent is created again.
-    for (const { folder } of items) names.add(folder.slice(root.length));
-    if (items.length === 0) continue;
-    remarks.add(
-      `${root}${name} was deleted locally, but its access and settings remain: ` +
-        `${someOf(items.map(({ text }) => text))}. Sync pauses the access once it has ` +
-        `been absent for ${graceMinutes} minutes`,
-    );
-  }
+  const { shared, hasHidden } = await findShared(pass, gone);
+  // A shared subfolder can stay absent although its parent is created again.
+  const names = new Set([
+    ...gone.filter((name) => hasHidden || shared.some((one) => one.startsWith(name))),
+    ...shared,
+  ]).difference(new Set(state.absentFolders.map(({ name }) => name)));
   const since = Date.now();
-  state.absentFolders = [
-    ...state.absentFolders.filter(({ name }) => !names.has(name)),
-    ...[...names].map((name) => ({ name, since })),
-  ];
+  state.absentFolders = [...state.absentFolders, ...[...names].map((name) => ({ name, since }))];
 }
 
 /**
- * Pauses access to the folders that have been absent for long enough. Call it after a scan and
- * before any upload, since a new folder may have taken the name while sync was not running.
+ * Pauses access to the absent folders whose deletion these steps begin. Otherwise an interrupted
+ * deletion would leave it open to a new folder.
+ */
+export async function pauseBeforeDeleting(pass: Pass, steps: readonly Step[]): Promise<void> {
+  const { absentFolders, database } = pass.state;
+  for (const absent of absentFolders.filter(({ name }) => !database.local.has(name))) {
+    const begins = steps.some(({ deed, name }) =>
+      deed === "delete there" && name.startsWith(absent.name)
+    );
+    // A file that this computer has not synced keeps the folder in the pool.
+    const survives = database.number(
+      `SELECT 1 FROM remote LEFT JOIN synced USING (name) WHERE name >= ? AND name < ?
+      AND (synced.cid IS NOT remote.cid OR synced.wasIgnored) LIMIT 1`,
+      ...rangeOf(absent.name),
+    ) > 0;
+    if (begins && !survives) await pauseInPool(pass, absent, { early: true });
+  }
+}
+
+/**
+ * Pauses access to the absent folders that are now absent from the pool too. Call it after a scan
+ * and before any upload, since a new folder may have taken the name.
  */
 export async function pauseAbsentFolders(pass: Pass): Promise<void> {
-  const { state } = pass;
+  const { state, state: { database: { local, remote } } } = pass;
   for (const absent of state.absentFolders) {
-    // The clock may have been set back.
-    absent.since = Math.min(absent.since, Date.now());
-    const local = state.database.local.get(absent.name);
-    // A folder that was moved here keeps its creation time, but the move updates its change time.
-    const absentUntil = [local?.born ?? 0, local?.ctime ?? 0]
-      .find((at) => at >= absent.since - clockTickMs) ?? Date.now();
-    if (absentUntil - absent.since >= graceMs) await pauseInPool(pass, absent);
-    else if (local === undefined) continue;
-    else if (!state.hidesNames) {
-      pass.remarks.add(
-        `${pass.folder}/${absent.name} was created again within ${graceMinutes} minutes, so its ` +
-          "access applies to the new files",
-      );
-    }
+    if (remote.hasWithin(absent.name) && !local.has(absent.name)) continue;
+    await pauseInPool(pass, absent, { early: false });
     state.absentFolders = state.absentFolders.filter((other) => other !== absent);
   }
 }
 
-/** When the next folder is due to be paused, in ms since the epoch; Infinity if none is absent. */
-export function nextPauseAt({ absentFolders }: SyncState): number {
-  return absentFolders.reduce((first, { since }) => Math.min(first, since + graceMs), Infinity);
+/** Changes the steps that would remove a folder which is still shared, so that they upload it. */
+export async function keepingSharedFolders(pass: Pass, steps: readonly Step[]): Promise<Step[]> {
+  const isRemoval = ({ deed, name }: Step) => deed === "delete here" && isFolder(name);
+  const removed = steps.filter(isRemoval).map(({ name }) => name);
+  const kept = removed.length === 0 ? [] : await findEmptied(pass, removed);
+  return steps.flatMap((step): Step[] => {
+    if (!isRemoval(step) || !kept.some((name) => name.startsWith(step.name))) return [step];
+    return kept.includes(step.name) ? [{ deed: "push", name: step.name }] : [];
+  });
 }
 
-async function pauseInPool(pass: Pass, { name, since }: AbsentFolder): Promise<void> {
-  const { context: { client: { folders } }, remarks, state } = pass;
+/** Of the folders that have no files in the pool, those that are shared and that the user may keep. */
+async function findEmptied(pass: Pass, names: readonly string[]): Promise<string[]> {
+  const { context: { client, signal }, folder } = pass;
+  for (const waitMs of [...jobEndWaitsMs, undefined]) {
+    const { shared, hasHidden } = await findShared(pass, names);
+    const candidates = names.filter((name) => hasHidden || shared.includes(name));
+    if (candidates.length === 0) return [];
+    // The pool keeps an emptied folder with a marker that listings omit.
+    const kept: string[] = [];
+    for (const name of candidates) {
+      if (await ifKnown(client.files.info(`${folder}/${name}`, { copies: false }))) kept.push(name);
+    }
+    const undecided = candidates.filter((name) => shared.includes(name) && !kept.includes(name));
+    if (undecided.length > 0 && waitMs !== undefined) {
+      await waitFor(waitMs, signal);
+      continue;
+    }
+    const { kind = "user", ...caller } = await callApi(client, loginApi.getCaller);
+    return [...kept, ...undecided].filter((name) =>
+      may({ ...caller, kind }, "create", `${folder}/${name}`)
+    );
+  }
+  return [];
+}
+
+/** The folders among or below `names` that give access. `hasHidden` says that any other may too. */
+async function findShared(
+  { context, folder }: Pass,
+  names: readonly string[],
+): Promise<{ readonly shared: string[]; readonly hasHidden: boolean }> {
+  const root = `${folder}/`;
+  const all = new Set(names);
+  const tops = names.filter((name) => !foldersAbove(name).some((above) => all.has(above)));
+  const asked = tops.length === 1 ? root + tops[0] : root;
+  const { attached = [], hasHidden = false } = await ifKnown(context.client.folders.info(asked)) ??
+    {};
+  const shared = tops.flatMap((name) => attachedWithin(attached, root + name)).filter(opensFolder)
+    .map((item) => item.folder.slice(root.length));
+  return { shared, hasHidden };
+}
+
+async function pauseInPool(
+  pass: Pass,
+  { name, since }: AbsentFolder,
+  { early }: { readonly early: boolean },
+): Promise<void> {
+  const { context: { client: { folders } }, remarks } = pass;
   const folder = `${pass.folder}/${name}`;
   try {
     // If a parent folder was renamed in the meantime, the access has moved with it.
-    const to = state.hidesNames ? null : (await folders.movedSince(folder, since)).to;
-    const paused = await folders.pauseAccess(to ?? folder);
+    const to = early ? null : (await folders.movedSince(folder, since)).to;
+    const paused = await folders.pauseAccess(to ?? folder, { early });
     if (paused.length === 0) return;
     remarks.add(`paused until ${to ?? folder} is restored: ${someOf(paused.map(attachmentLine))}`);
   } catch (error) {
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
+    // A node of 0.11.0 pauses only after the deletion, and that request reports any other refusal.
+    if (early) return;
     pass.context.emit({
       kind: "warning",
       text: `access to the deleted folder ${folder} remains, and applies to any new folder with ` +

@@ -183,13 +183,12 @@ async function awaitResume({ signal, emit }: SyncContext, session: SyncSession):
 
 /** Returns how long to wait before the next sync pass if no change is detected. */
 function pauseAfter(
-  { failed, awaitsRename, nextPauseAt }: RunResult,
+  { failed, awaitsRename }: RunResult,
   { session, now }: { readonly session: SyncSession; readonly now: number },
 ): number {
   if (awaitsRename || failed.some(({ error }) => isFailureOfPool(error))) return retryMs;
   const failingMs = session.store.isUnsaved ? scanEveryMsMin : scanEveryMsMax;
-  const untilPauseMs = Math.max(retryMs, nextPauseAt - Date.now());
-  const idleMs = Math.min(untilPauseMs, failed.length > 0 ? failingMs : passEveryMsMax);
+  const idleMs = failed.length > 0 ? failingMs : passEveryMsMax;
   return session.failures.values().filter(({ error }) => !(error instanceof OutwardLink))
     .reduce((ms, { retryAt }) => Math.min(ms, Math.max(retryMs, retryAt - now)), idleMs);
 }

@@ -43,7 +43,7 @@ export async function forgetForeignFiles(
   const watched = [...common].filter(([name]) => outermostIn(name, held) === undefined);
   for (const [name] of state.isCopy ? watched : []) if (!here.has(name)) common.delete(name);
   state.isCopy = false;
-  // The pool's folder may have been renamed, or --hide-names has got another passphrase.
+  // The pool's folder may have been renamed.
   const isAllGone = !state.wereRefused &&
     state.database.number(
       `SELECT 1 FROM synced CROSS JOIN remote USING (name) WHERE ${conditions.isTracked} LIMIT 1`,
@@ -54,7 +54,7 @@ export async function forgetForeignFiles(
     there.get(name)?.cid !== cid && wasIgnored !== true
   );
   // In the same folder, files without proof may instead have been deleted and purged.
-  const mayBeDeleted = !state.isUnbound && !state.hidesNames;
+  const mayBeDeleted = !state.isUnbound;
   const asked = new Set([...state.vanished, ...state.discarded ?? []]);
   const isMostlySame = doubted.length < common.size / 2;
   // Any two folders may have an empty file in common.

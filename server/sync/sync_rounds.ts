@@ -52,7 +52,7 @@ import { bringsPatterns, holdUnsent, withoutUnfiltered } from "./sync_unsent.ts"
 import { remarksOnDeselected, withoutDeselected } from "./deselected_folders.ts";
 import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
 import { withSpaceConsent } from "./space_question.ts";
-import { nextPauseAt, pauseAbsentFolders } from "./absent_folders.ts";
+import { keepingSharedFolders, pauseAbsentFolders, pauseBeforeDeleting } from "./absent_folders.ts";
 import { removeTransferLog } from "./transfer_log.ts";
 import { readShareAccess } from "./replaced_folders.ts";
 import { askAboutUploads, holdUnconfirmedUploads, withoutUnapproved } from "./upload_question.ts";
@@ -79,8 +79,6 @@ export interface RunResult {
   readonly cursor: string | undefined;
   /** Whether some names were skipped because the pool is still renaming their folder. */
   readonly awaitsRename: boolean;
-  /** When a pass must run to pause a deleted folder's links and shares, in ms since the epoch. */
-  readonly nextPauseAt: number;
 }
 
 interface Rounds extends Pass {
@@ -346,7 +344,8 @@ async function runPlan(
   if (open.length > 0) {
     // Download changed ignore files first, so that nothing that they exclude is uploaded.
     const patterns = open.filter((step) => bringsPatterns(step, survey));
-    const steps = patterns.length > 0 ? patterns : open;
+    const steps = await keepingSharedFolders(rounds, patterns.length > 0 ? patterns : open);
+    await pauseBeforeDeleting(rounds, steps);
     const runRound = (round: LaneRound) => storeResults().then(() => runLaneRound(rounds, round));
     const openLane = rounds.scheduleScan && patterns.length === 0
       ? (unfinished: ReadonlySet<string>) => rounds.lane.open({ survey, unfinished, runRound })
@@ -485,7 +484,6 @@ function resultOf(rounds: Rounds): RunResult {
     refusal,
     cursor,
     count: Math.max(count, failed.length),
-    nextPauseAt: nextPauseAt(rounds.state),
     awaitsRename: renames.length > 0 && !renames.some(({ isBlocked }) => isBlocked),
     remarks: [...stopped, ...rounds.remarks],
     hasStoppedFiles: stopped.length > 0,

@@ -92,13 +92,13 @@ officeTest(
 );
 
 officeTest(
-  "a drive revokes a bucket's shares, and pauses its keys and public access",
+  "a drive pauses a bucket's shares, keys and public access",
   async (office) => {
     const readers = await openSite(office);
     assert.equal((await office.admin("DELETE /dav/site/")).status, 204);
     assert.deepEqual(await office.attached("site/"), []);
     await office.order("POST /api/trash?prefix=site/");
-    assert.deepEqual(await readers("a"), ["public", "derived", "stored"]);
+    assert.deepEqual(await readers("a"), everyone);
   },
 );
 

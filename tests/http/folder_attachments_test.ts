@@ -98,7 +98,7 @@ Deno.test("`rm -r` says what it pauses and what stays attached, and --detach end
     })
   ));
 
-Deno.test("a deletion on the drive ends what its caller may end, and pauses the rest", () =>
+Deno.test("a deletion on the drive pauses all access, and a restore resumes it", () =>
   withOffice(async (office) => {
     const { admin, anna, bob, stranger, order, attached } = office;
     const own = await office.link(bob, { kind: "folder", names: ["team/offers/"] });
@@ -106,12 +106,11 @@ Deno.test("a deletion on the drive ends what its caller may end, and pauses the 
       (await admin("PROPFIND /dav/team/offers/", { headers: { depth: "0" } })).status === 207;
     assert.equal((await bob("DELETE /dav/team/offers/")).status, 204);
     assert.equal((await stranger(`GET ${own.url}`)).status, 403);
-    assert.deepEqual((await bob("DELETE /api/attachments?folder=team/offers")).json.ended, []);
     assert.deepEqual([await attached("team/offers/"), await isThere()], [[], false]);
     await bob("POST /api/trash?prefix=team/");
-    assert.deepEqual(await attached("team/offers/"), ["team/offers/ group office may write"]);
+    assert.equal((await stranger(`GET ${own.url}`)).status, 200);
+    assert.equal(await statusFor(anna, "team/offers/a.txt"), 200);
     assert.equal((await admin("DELETE /dav/team/offers/")).status, 204);
-    assert.equal((await admin("GET /api/folders?name=team/offers")).status, 404);
     await order("PUT /api/files/team/offers/later", "private");
     assert.equal(await statusFor(anna, "team/offers/later"), 403);
   }));

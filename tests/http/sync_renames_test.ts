@@ -113,8 +113,60 @@ Deno.test("a share does not follow files that are moved into another folder", ()
     Deno.mkdirSync(join(here, "mine"));
     mv(["offers/a.txt", "mine/a.txt"], ["offers/sub", "mine/sub"]);
     Deno.removeSync(join(here, "offers"));
-    assert.match((await sync()).complaints, /team\/offers\/ was deleted locally.*office may write/);
+    assert.match(
+      (await sync()).complaints,
+      /paused until team\/offers\/ is restored.*office may write/,
+    );
     assert.equal(await statusFor(anna, "team/mine/a.txt"), 403);
+  }));
+
+Deno.test("a shared folder that is emptied in the pool stays on disk", () =>
+  withSyncedTeam(async (scene) => {
+    const { here, sync, anna, attached, folder, order } = scene;
+    await anna("DELETE /api/folders?name=team/offers");
+    await order("DELETE /api/folders?name=team/private");
+    await sync();
+    await assertInSync(scene);
+    for (const root of [here, join(folder, "fresh")]) {
+      assert.deepEqual([...Deno.readDirSync(join(root, "offers"))], []);
+      assert.throws(() => Deno.statSync(join(root, "private")), Deno.errors.NotFound);
+    }
+    assert.deepEqual(await attached("team/offers/"), [`team/offers/ ${share}`]);
+    Deno.removeSync(join(here, "offers"));
+    await sync();
+    assert.deepEqual(await attached("team/offers/"), []);
+  }));
+
+Deno.test("sync pauses a deleted folder's share before it deletes the files", () =>
+  withSyncedTeam(async ({ here, sync, anna, order }) => {
+    Deno.removeSync(join(here, "offers"), { recursive: true });
+    await sync();
+    const [pause] = (await order("GET /api/audit")).items;
+    const deleted = (await order("GET /api/trash")).items.map(({ deletedAt }) => deletedAt);
+    assert.equal(pause.action, "folder.pause");
+    assert.ok(pause.at <= Math.min(...deleted), JSON.stringify(pause));
+    change(here, "offers/a.txt", "private");
+    await sync();
+    assert.equal(await statusFor(anna, "team/offers/a.txt"), 403);
+    Deno.removeSync(join(here, "offers"), { recursive: true });
+    await sync();
+    await order("POST /api/trash?prefix=team/offers/");
+    assert.equal(await statusFor(anna, "team/offers/a.txt"), 403);
+  }));
+
+Deno.test("a reader's sync follows deletions, although it sees no trash", () =>
+  withOffice(async (office) => {
+    const { order, carl } = office;
+    await order("PATCH /api/users/carl", { grants: [{ folder: "team/offers", access: "read" }] });
+    await withCommandLine({ ...office, person: carl }, async ({ run, folder }) => {
+      const sync = () => run("sync", "--once", "here", "team/offers");
+      await sync();
+      for (const name of ["a.txt", "sub/b.txt"]) {
+        await order(`DELETE /api/files/team/offers/${name}`);
+      }
+      await sync();
+      assert.throws(() => Deno.statSync(join(folder, "here/a.txt")), Deno.errors.NotFound);
+    });
   }));
 
 Deno.test("a rename that needs a confirmation waits for it, and the rest is synced", () =>

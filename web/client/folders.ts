@@ -106,12 +106,15 @@ export class Folders {
   }
 
   /**
-   * Pauses the access to a folder whose files were deleted one by one.
-   * @returns the paused items; none if the folder exists
+   * Pauses the access to a folder whose files were deleted one by one, or with `early`, will be.
+   * @returns the paused items; none if the folder exists and `early` is not set
    */
-  async pauseAccess(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
+  async pauseAccess(
+    folder: string,
+    { early, ...call }: CallOptions & { readonly early?: boolean } = {},
+  ): Promise<readonly FolderAttachment[]> {
     const stored = await this.#hideName?.(folder.replace(/\/+$/, "")) ?? folder;
-    const asked = { ...call, query: { folder: stored } };
+    const asked = { ...call, query: { folder: stored, early } };
     return (await callApi(this.#connection, folderApi.pauseFolderAccess, asked)).changed;
   }
 

@@ -28,8 +28,7 @@ export async function deleteResource(request: DavRequest, ports: DavPorts): Prom
   if (resource.kind === "folder") {
     const locked = await lockedBelow(name, access, ports);
     if (locked.length > 0) return { status: 204, failures: locked };
-    // A drive revokes what its user may revoke. The rest, such as access keys, is paused.
-    const deletion = { kind: "delete", names: [`${name}/`], detaches: "access" } as const;
+    const deletion = { kind: "delete", names: [`${name}/`] } as const;
     const failures = await runOperation(ports, { ...deletion, lockTokens: access.tokens });
     return { status: 204, failures };
   }

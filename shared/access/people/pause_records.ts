@@ -5,7 +5,7 @@ import * as v from "valibot";
 
 /** The mark that a deletion leaves on whatever gave access to its folder. */
 export const pauseShape = v.object({
-  /** A logical time after the deletion of the folder's last file, in ms. */
+  /** A logical time in ms: after the deletion of the folder's last file, unless `isEarly`. */
   at: v.number(),
   /** The levels from the deleted folder down to the item's. Unlike a name, this survives moves. */
   depth: v.number(),
@@ -13,7 +13,9 @@ export const pauseShape = v.object({
   operation: v.optional(v.string()),
   /** Whether a rename has brought in another folder's files, which a restore must not expose. */
   hasForeignFiles: v.optional(v.boolean()),
-  /** Of a group's permission: the ID of the one member who keeps it, to undo their deletion. */
+  /** Whether `sync` paused the access before it deleted the files. */
+  isEarly: v.optional(v.boolean()),
+  /** Only 0.11.0 stores it: the ID of the one member who keeps a group's paused permission. */
   keptFor: v.optional(v.string()),
 });
 

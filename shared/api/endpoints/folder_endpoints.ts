@@ -91,7 +91,7 @@ export const folderApi = declareApi("Folders", {
     at: "POST /api/attachments/pause",
     summary: "Pauses all access to a deleted folder; does nothing if it exists",
     access: "member",
-    query: { folder },
+    query: { folder, early: onOff("Pauses even if it exists, because its files are deleted next") },
     gives: changedAccessAnswer,
   },
   resumeFolderAccess: {

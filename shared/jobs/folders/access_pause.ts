@@ -1,7 +1,7 @@
 // The rules for access that is paused because its folder was deleted. A paused item stays in its
 // record but grants nothing, so a new folder with the same name starts private.
 
-import { type Caller, may, whyNotShare } from "../../access/people/rights.ts";
+import { type Caller, may, owns, whyNotShare } from "../../access/people/rights.ts";
 import { emptyCid, hasFile, type NameState, noFile } from "../../files/timeline.ts";
 import { parentOf, topOf } from "../../base/paths.ts";
 import { type Attachment, isKey, isRight, mayEnd, opensFolder } from "./attachment.ts";
@@ -12,41 +12,33 @@ export interface PausedAttachment extends Attachment {
   readonly pause: Pause;
 }
 
-/** An item that a deletion pauses. */
-export type PausableAttachment = Attachment & Pick<Pause, "keptFor">;
-
 /** Whether an attachment is in effect, rather than paused. */
 export function isActive(item: Attachment): boolean {
   return !("pause" in item);
 }
 
+/** Whether an attachment was already paused at a time in ms. */
+export function wasPausedAt(item: Attachment & { readonly pause?: Pause }, time: number): boolean {
+  return item.pause !== undefined && item.pause.at < time;
+}
+
 /**
- * The items that the caller pauses by deleting their folders: all access, except ownership, and the
- * key and permission that the caller needs to undo the deletion. If that is a group's permission,
- * it is paused for the other members.
+ * The items that the caller pauses by deleting their folders: all access, except ownership and the
+ * key in use. Whoever has access only to a folder itself just empties it, which pauses nothing.
  * @param user the caller without the limits of their key
  */
 export function pausedByDeletion(
   items: readonly Attachment[],
   { caller, user }: { readonly caller: Caller; readonly user: Caller },
-): PausableAttachment[] {
-  const isOwnership = ({ kind, isInherited }: Attachment) => kind === "own-folder" || isInherited;
-  const letsUserWrite = (item: Attachment): boolean =>
-    item.users?.includes(user.name ?? "") === true &&
-    (isOwnership(item) || isRight(item) && item.access === "write");
-  const held = items.filter(letsUserWrite);
-  const isNeeded = (item: Attachment): boolean => {
-    if (isKey(item)) return item.id === caller.keyId;
-    if (!held.includes(item) || may(user, "write", parentOf(item.folder))) return false;
-    // One permission is enough. A group's is the last choice, since that needs an exception.
-    const alike = held.filter(({ folder }) => folder === item.folder);
-    return item === (alike.find(({ kind }) => kind !== "group-right") ?? alike[0]);
-  };
-  return items.flatMap((item) => {
-    if (!opensFolder(item) || isOwnership(item) || !may(caller, "delete", item.folder)) return [];
-    if (!isNeeded(item)) return item;
-    return item.kind === "group-right" ? { ...item, keptFor: user.id } : [];
-  });
+): Attachment[] {
+  // Nobody but an admin has access above a home folder or a bucket.
+  const mayDelete = (folder: string): boolean =>
+    may(caller, "delete", folder) && (may(user, "delete", parentOf(folder)) ||
+      owns(user, folder) || caller.kind === "access-key" && parentOf(folder) === "");
+  return items.filter((item) =>
+    opensFolder(item) && item.kind !== "own-folder" && !item.isInherited &&
+    !(isKey(item) && item.id === caller.keyId) && mayDelete(item.folder)
+  );
 }
 
 /** Whether the caller may apply a paused item to a new folder, which amounts to sharing it. */

@@ -5,7 +5,6 @@ import {
   allGrants,
   copyOf,
   type Credential,
-  endCredentials,
   isAdmin,
   may,
   type Model,
@@ -160,8 +159,6 @@ const remove: Step = {
     if (actor === undefined) return;
     const { who, way } = actor;
     const keepAccess = (way === "api" || way === "cli") && dice.chance("keeps access", 0.4);
-    // `sync` pauses nothing for ten minutes.
-    const pauses = !keepAccess && way !== "sync";
     const isOpen = isAllowed(who) && removePaused(copyOf(model), { folder, who });
     return {
       ...actor,
@@ -174,13 +171,15 @@ const remove: Step = {
       },
       async perform(visitor) {
         const answer = await sendDeletion(visitor, { folder, way, keepAccess });
-        if (pauses) await settlePaused(visitor, { folder, choice: "revoke" });
+        if (!keepAccess) await settlePaused(visitor, { folder, choice: "revoke" });
         return answer;
       },
       apply(model) {
+        const names = [...filesBelow(model, folder).keys()];
         deleteFiles(model, folder);
-        if (pauses) removePaused(model, { folder, who });
-        if (way === "dav") endByDrive(model, { folder, who });
+        const isExact = way === "cli" || way === "dashboard";
+        for (const name of names) Object.assign(entryOf(model, name).deletion ?? {}, { isExact });
+        if (!keepAccess) removePaused(model, { folder, who });
       },
     };
   },
@@ -380,23 +379,4 @@ function mayMemberMove(model: Model, { from, to, who }: Pair & Pick<Actor, "who"
     [...model.users.values(), ...model.groups.values()].every(({ grants, shares }) =>
       grants.keys().every((one) => !one.startsWith(from) || shares?.has(one) && isOwner(one))
     );
-}
-
-/** A drive cannot ask, so its delete ends the rights, keys and links that the caller may end. */
-function endByDrive(model: Model, { folder, who }: { folder: string; who: Credential }): void {
-  // A key for one folder learns nothing of its user's other keys, and so ends none.
-  const isOwner = (name: string) => owns(model, who.user, name) && who.folder === undefined;
-  const mayEnd = ({ user, kind, folder = "" }: Credential) =>
-    isAdmin(model, who) || user === who.user && who.folder === undefined ||
-    kind === "link" && isOwner(folder);
-  const meant = credentialsOn(model, folder).filter((one) => one.kind !== "access" && mayEnd(one));
-  endCredentials(model, (one) => meant.includes(one));
-  for (const [name, holder] of [...model.users, ...model.groups]) {
-    const ended = isAdmin(model, who)
-      ? [...holder.grants.keys()]
-      : sharesOf(holder).filter(isOwner);
-    for (const given of ended) {
-      if (given.startsWith(folder) && given !== `${name}/`) holder.grants.delete(given);
-    }
-  }
 }

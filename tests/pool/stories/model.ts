@@ -83,7 +83,12 @@ export interface Entry {
   /** The user who deleted it; "" for an admin. */
   deletedBy?: string | undefined;
   /** The step that deleted it under this name, and its audience then (see `audienceOf()`). */
-  deletion?: { readonly step: number; readonly audience: string[] } | undefined;
+  deletion?: {
+    readonly step: number;
+    readonly audience: string[];
+    /** One command deleted it together with its folder. */
+    readonly isExact?: boolean;
+  } | undefined;
   /** Identifies its file, from that file's first rename. */
   fileId?: string | undefined;
   isEmptied?: boolean;

@@ -8,6 +8,7 @@ import {
   inheritedBy,
   may,
   type Model,
+  owns,
   parentOf,
   token,
   topOf,
@@ -24,13 +25,17 @@ export function removePaused(
   model: Model,
   { folder, who }: { readonly folder: string; readonly who: Credential },
 ): boolean {
-  const isGone = (name = "") => name.startsWith(folder) && !survivors.get(model)?.startsWith(name);
+  // Whoever has access only to a folder itself can only empty it.
+  const isGone = (name = "") =>
+    name.startsWith(folder) && !survivors.get(model)?.startsWith(name) &&
+    (may(model, { ...who, folder: undefined }, "write", parentOf(name)) ||
+      owns(model, who.user, name));
   const credentials = credentialsOn(model, folder)
     .filter((one) => one.id !== who.id && isGone(one.folder));
   const permissions = [...model.users, ...model.groups].flatMap(([holder, { grants }]) =>
     [...grants.keys()].filter((name) =>
       isGone(name) && !(name === `${holder}/` && model.users.has(holder)) &&
-      !inheritedBy(model, holder).includes(name) && holder !== holderForUndo(model, { name, who })
+      !inheritedBy(model, holder).includes(name)
     ).map((name) => ({ grants, name }))
   );
   const bucket = model.buckets.get(topOf(folder)) ?? {};
@@ -40,23 +45,6 @@ export function removePaused(
   for (const { grants, name } of permissions) grants.delete(name);
   if (closesBucket) Object.assign(bucket, { isPublic: false, publicPrefix: undefined });
   return credentials.length + permissions.length > 0 || closesBucket;
-}
-
-/** Whether `who` needs a permission on a folder itself in order to restore that folder. */
-export function needsPermission(
-  model: Model,
-  { name, who }: { readonly name: string; readonly who: Credential },
-): boolean {
-  return !may(model, { ...who, folder: undefined }, "write", parentOf(name));
-}
-
-/** The user who keeps their permission. That of a group is paused, except for that user. */
-function holderForUndo(
-  model: Model,
-  { name, who }: { readonly name: string; readonly who: Credential },
-): string | undefined {
-  const isOwn = model.users.get(who.user ?? "")?.grants.get(name) === "write";
-  return isOwn && needsPermission(model, { name, who }) ? who.user : undefined;
 }
 
 /** Applies a deletion that a new file survives. Its folders remain, and keep their access. */

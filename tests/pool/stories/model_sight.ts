@@ -47,6 +47,21 @@ export function revealPast(
   }
 }
 
+/** "Share as before" gives the permissions in a folder anew, so they need not show its past. */
+export function shareAgain(model: Model, folder: string): void {
+  model.lastExposure = model.step;
+  for (const holder of allHolders(model)) {
+    if (!holder.grants.keys().some((one) => one.startsWith(folder))) continue;
+    const { sure } = sightOf(holder);
+    for (const name of sure.keys()) if (name.startsWith(folder)) sure.delete(name);
+  }
+}
+
+/** Whether a content was ever current where a user, or one of their groups, could read. */
+export function hasKnown(model: Model, user: string, id: string): boolean {
+  return holdersOf(model, user).some((holder) => sightOf(holder).known.has(id));
+}
+
 /** Applies the permissions that a step has given or ended. */
 export function updateSight(model: Model): void {
   for (const [name, holder] of [...model.users, ...model.groups]) {
@@ -78,10 +93,9 @@ export function updateSight(model: Model): void {
 /** Whether a credential may be shown a content of a name that it can read. */
 export function maySee(model: Model, who: Credential, id: string): boolean {
   if (who.user === undefined || who.kind === "link") return true;
-  const sights = holdersOf(model, who.user).map(sightOf);
-  if (sights.some(({ possible }) => possible.has(id))) return true;
+  if (holdersOf(model, who.user).some(({ sight }) => sight?.possible.has(id))) return true;
   // A reader has the current files, and the versions that a bucket may keep.
-  return sights.some(({ known }) => known.has(id)) &&
+  return hasKnown(model, who.user, id) &&
     [...model.files].some(([name, { present, kept, hasMarker, placed }]) =>
       (present?.content.id === id || (hasMarker || kept.length > 0) && placed.has(id)) &&
       may(model, who, "read", name)

@@ -5,7 +5,8 @@ import { checkSettings } from "./checks.ts";
 import { deleteFiles, pickFilled, sendDeletion } from "./folder_steps.ts";
 import { copyOf, type Model, token } from "./model.ts";
 import { filesBelow, putFileAsAdmin, restoreFile } from "./model_files.ts";
-import { needsPermission, removePaused, settlePaused } from "./model_pauses.ts";
+import { removePaused, settlePaused } from "./model_pauses.ts";
+import { shareAgain } from "./model_sight.ts";
 import { readAs } from "./reads.ts";
 import { pickLogin, pressUndo } from "./revert_steps.ts";
 import { filePath, newContent, type Step } from "./step.ts";
@@ -22,9 +23,6 @@ export const pauseSteps: Step[] = [{
     if (!folder || !actor || model.stoppedNode !== undefined) return;
     const deletion = { folder, who: actor.who };
     if (!removePaused(copyOf(model), deletion)) return;
-    // The model has no permission that only one member of its group keeps.
-    const isOfGroup = model.users.get(actor.who.user ?? "")?.grants.get(folder) !== "write";
-    if (isOfGroup && needsPermission(model, { name: folder, who: actor.who })) return;
     const files = [...filesBelow(model, folder)];
     const name = `${folder}new-${model.step}.txt`;
     const content = newContent(model, dice);
@@ -64,7 +62,7 @@ export const pauseSteps: Step[] = [{
       apply(model) {
         changeFiles(model);
         if (choice === "revoke") removePaused(model, deletion);
-        else if (choice === "resume") model.lastExposure = model.step;
+        else if (choice === "resume") shareAgain(model, folder);
         else for (const [name, old] of files) restoreFile(model, name, old);
       },
     };

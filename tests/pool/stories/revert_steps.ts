@@ -49,6 +49,7 @@ import { contentsIn, earlierOf, surveyFiles } from "./survey.ts";
 import { isCalm } from "./undo_steps.ts";
 import { type Answer, Visitor, wordsOf } from "./visitor.ts";
 import { removePaused, settlePaused } from "./model_pauses.ts";
+import { shareAgain } from "./model_sight.ts";
 
 const undoDeletion: Step = {
   name: "delete, and press Undo",
@@ -97,7 +98,7 @@ const undoDeletion: Step = {
           if (name === rewritten) putFileAsAdmin(model, name, content);
           else restoreFile(model, name, old);
         }
-        if (staysPaused) model.lastExposure = model.step;
+        if (staysPaused) shareAgain(model, pick);
         if (rewritten) Object.assign(entryOf(model, rewritten).present ?? {}, { author: "" });
       },
     };

@@ -11,7 +11,7 @@ import { jsonResponse } from "../../http/responses.ts";
 import { progressFields, runOrFollow } from "./operation_answers.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { pauseIfAbsent, shareAsBefore } from "../../../engine/jobs/folders/paused_access.ts";
+import { pauseForClient, shareAsBefore } from "../../../engine/jobs/folders/paused_access.ts";
 import { remainingAccess } from "../../../engine/team/shares/sharing.ts";
 import { isKnownTo } from "../../../../shared/jobs/folders/attachment.ts";
 
@@ -63,7 +63,8 @@ export function routeFolders(app: App, services: Services): void {
 
 function routePausedAccess(app: App, services: Services): void {
   serve(app, folderApi.pauseFolderAccess, async ({ query }) => {
-    const paused = await pauseIfAbsent(services, checkedFolder(query.folder));
+    const deletion = { folder: checkedFolder(query.folder), isEarly: query.early };
+    const paused = await pauseForClient(services, deletion);
     const known = paused.filter((item) => isKnownTo(services.caller, item));
     return jsonResponse({ changed: known.map(attachmentRow) });
   });

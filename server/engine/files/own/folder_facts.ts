@@ -11,7 +11,8 @@ import { isLocked } from "../../../../shared/files/object_lock.ts";
 import type { NameState } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { systemClock } from "../../../platform/work/clock.ts";
-import type { FileInfo, Pool } from "../pool.ts";
+import { allPages } from "../../../../shared/base/paging.ts";
+import type { FileInfo, Pool, TrashCursor } from "../pool.ts";
 import { entryPages, filePages, openIfThere, requireWhole } from "../pool_reads.ts";
 import { versionPages } from "../version_lists.ts";
 import type { Catalog } from "../../names/catalog.ts";
@@ -164,6 +165,17 @@ export class FolderFacts {
   async lastDeletedAt(folder: string): Promise<number | undefined> {
     const { items: [last] } = await this.#pool.deleted({ prefix: folder, limit: 1 });
     return last?.deletedAt;
+  }
+
+  /** Whether the folder's trash has a file that was stored after a time in ms. */
+  async hasTrashWrittenAfter(prefix: string, time: number): Promise<boolean> {
+    const read = (after: TrashCursor | undefined) =>
+      this.#pool.deleted({ prefix, limit: 1_000, after, fresh: true });
+    for await (const { items } of allPages(read)) {
+      if (items.some(({ writtenAt }) => writtenAt > time)) return true;
+      if (items.some(({ deletedAt }) => deletedAt <= time)) break;
+    }
+    return false;
   }
 
   /** Whether a user who can read only this folder sees any of its trash; true if unknown. */

@@ -8,7 +8,6 @@ import {
   attachedWithin,
   type Attachment,
   isKnownTo,
-  isOfBucket,
   mayEnd,
   opensFolder,
 } from "../../../../shared/jobs/folders/attachment.ts";
@@ -34,11 +33,8 @@ import { isActive } from "../../../../shared/jobs/folders/access_pause.ts";
 /** What to put into the trash. */
 export interface DeleteRequest extends Deletion {
   readonly kind: "delete";
-  /**
-   * Which attachments of the folders to remove. "access" leaves what belongs to a bucket, and
-   * "settings" leaves all that grants access.
-   */
-  readonly detaches?: "access" | "settings" | "all" | undefined;
+  /** Which attachments of the folders to remove. "settings" leaves all that grants access. */
+  readonly detaches?: "settings" | "all" | undefined;
   /** Pauses nothing, so that the folders can be refilled for the same people and programs. */
   readonly keepsAccess?: boolean | undefined;
   /** When the command began that this deletion finishes, in ms. Newer files are kept. */
@@ -67,7 +63,6 @@ export interface DeletePlan extends Plan, Deletion {
 type Choice = (item: Attachment, all: readonly Attachment[]) => boolean;
 
 const choices: Record<NonNullable<DeleteRequest["detaches"]>, Choice> = {
-  access: (item) => opensFolder(item) && !isOfBucket(item),
   // The pool can only remove all settings of a bucket at once, so a public bucket keeps them all.
   settings: (item, all) =>
     !opensFolder(item) && !all.some((one) => one.kind === item.kind && opensFolder(one)),

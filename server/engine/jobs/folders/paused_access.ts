@@ -10,7 +10,6 @@ import { isImplied } from "../../../../shared/files/file_labels.ts";
 import {
   followsRename,
   mayShareAgain,
-  type PausableAttachment,
   type PausedAttachment,
   pausedByDeletion,
 } from "../../../../shared/jobs/folders/access_pause.ts";
@@ -43,6 +42,8 @@ export interface FolderDeletion {
   readonly operation?: string | undefined;
   /** True if there was no such folder. An access key for a future bucket is then left alone. */
   readonly wasMissing?: boolean | undefined;
+  /** True if the caller is about to delete the files, so that the folder still exists. */
+  readonly isEarly?: boolean | undefined;
   /** Whether the deletion revokes an item, which therefore needs no pause. */
   readonly revokes?: (item: Attachment) => boolean;
 }
@@ -51,7 +52,7 @@ export interface FolderDeletion {
 export async function findPausable(
   ports: FolderPorts,
   { folder, wasMissing, revokes }: FolderDeletion,
-): Promise<{ readonly attached: Attachment[]; readonly pausable: PausableAttachment[] }> {
+): Promise<{ readonly attached: Attachment[]; readonly pausable: Attachment[] }> {
   const { caller, accounts } = ports;
   if (!wasMissing && may(caller, "delete", folder)) await recordUsedKeys(ports, folder);
   const attached = attachedWithin(await attachmentsOf(ports, { folder, isSure: true }), folder);
@@ -74,11 +75,10 @@ export async function pauseAccess(
   const { attached, pausable } = await findPausable(ports, deletion);
   const absent = new Set<string>();
   for (const name of new Set(pausable.map((item) => item.folder))) {
-    if (await isAbsent(ports, name)) absent.add(name);
+    if (deletion.isEarly || await isAbsent(ports, name)) absent.add(name);
   }
   const items = pausable.filter((item) => absent.has(item.folder));
   await pauseItems(ports, items, deletion);
-  // An item that stays open to the caller is a copy, so it counts as open here.
   const stillOpen = attached.filter((item) => opensFolder(item) && !pausable.includes(item));
   for (const name of absent.difference(new Set(stillOpen.map((item) => item.folder)))) {
     await removePlaceholder(ports, name);
@@ -89,8 +89,8 @@ export async function pauseAccess(
 /** Pauses items in a folder that is being deleted. */
 export async function pauseItems(
   ports: FolderPorts,
-  items: readonly PausableAttachment[],
-  { folder, operation }: FolderDeletion,
+  items: readonly Attachment[],
+  { folder, operation, isEarly }: FolderDeletion,
 ): Promise<void> {
   if (items.length === 0) return;
   const { own } = ports;
@@ -98,12 +98,11 @@ export async function pauseItems(
   const at = Math.max(own.clock.cutoff(), await own.facts.lastDeletedAt(folder) ?? 0);
   const depthOf = (item: Attachment): number =>
     item.folder.slice(folder.length).split("/").length - 1;
-  // Only the exception changes if a permission is paused already, since that belongs to the folder
-  // that was deleted first.
-  const pauseOf = (item: PausableAttachment, old: Pause | undefined): Pause => ({
-    ...old?.keptFor === undefined ? { at, depth: depthOf(item), operation } : old,
-    keptFor: item.keptFor,
-  });
+  // A pause that only loses its exception still belongs to the folder that was deleted first.
+  const pauseOf = (item: Attachment, old: Pause | undefined): Pause =>
+    old?.keptFor === undefined
+      ? { at, depth: depthOf(item), operation, ...isEarly && { isEarly } }
+      : { ...old, keptFor: undefined };
   await withAudit(
     ports,
     { action: "folder.pause", subject: folder, detail: auditWords("paused", items) },
@@ -112,13 +111,18 @@ export async function pauseItems(
 }
 
 /**
- * Pauses access to a folder that a client has deleted file by file, unless it exists again.
- * @throws {SkyringError} forbidden, no_quorum, and as pauseAccess()
+ * Pauses access to a folder that a client deletes file by file: before it begins with `isEarly`,
+ * and otherwise only if the folder is absent. @throws {SkyringError} forbidden, no_quorum
  */
-export async function pauseIfAbsent(ports: FolderPorts, folder: string): Promise<Attachment[]> {
+export async function pauseForClient(
+  ports: FolderPorts,
+  { folder, isEarly }: Pick<FolderDeletion, "folder" | "isEarly">,
+): Promise<Attachment[]> {
   assertMay(ports.caller, "write", folder);
   requireWhole(await ports.pool.find([]));
-  if (!await isAbsent(ports, folder)) return [];
+  if (!await isAbsent(ports, folder)) {
+    return isEarly ? await pauseAccess(ports, { folder, isEarly }) : [];
+  }
   const wasMissing = await ports.own.facts.lastDeletedAt(folder) === undefined;
   return await pauseAccess(ports, { folder, wasMissing });
 }

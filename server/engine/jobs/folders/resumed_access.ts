@@ -115,13 +115,21 @@ async function isReused(
 ): Promise<boolean> {
   // Access applies to both Unicode forms of a name.
   for (const prefix of new Set([folder, folder.normalize("NFD")])) {
-    if ((await ports.own.facts.lastDeletedAt(prefix) ?? 0) > pause.at) return true;
+    if (await hasLaterTrash(ports, { prefix, pause })) return true;
     for await (const page of filePages(ports.pool, { prefix })) {
       const timelines = page.filter(isCounted).map(({ name }) => timelineOf(entryOf(names, name)));
       if (!timelines.every((timeline) => isRestoredSince(timeline, pause))) return true;
     }
   }
   return false;
+}
+
+async function hasLaterTrash(
+  { own }: FolderPorts,
+  { prefix, pause }: { readonly prefix: string; readonly pause: Pause },
+): Promise<boolean> {
+  if ((await own.facts.lastDeletedAt(prefix) ?? 0) <= pause.at) return false;
+  return !pause.isEarly || await own.facts.hasTrashWrittenAfter(prefix, pause.at);
 }
 
 async function exists({ own }: FolderPorts, folder: string): Promise<boolean> {
