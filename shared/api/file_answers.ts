@@ -132,6 +132,13 @@ export const trashDoneAnswer = answer(
     ),
     unconfirmed: v.optional(v.pipe(texts, v.description("Files that need `confirm`"))),
     obstacles: v.optional(v.pipe(texts, v.description("Why those files need confirmation"))),
+    older: v.optional(
+      v.pipe(
+        count,
+        v.description("Files left in the trash: they were deleted before their folder"),
+      ),
+    ),
+    since: v.optional(v.pipe(time, v.description("With `older`: when the folder was deleted"))),
     held: v.optional(v.pipe(count, v.description("Files that are kept because of a hold"))),
     foreign: v.optional(
       v.pipe(count, v.description("Files kept because the caller does not own their folder")),

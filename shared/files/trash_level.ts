@@ -152,14 +152,14 @@ const deletionGapMs = 60_000;
 
 /** When the last deletion among some files began: that of one operation, or one unbroken series. */
 export function lastDeletionStart(files: readonly Deleted[]): number {
-  const sorted = files.filter(({ name }) => !name.endsWith("/"))
-    .sort((one, other) => other.deletedAt - one.deletedAt);
-  const [last] = sorted;
+  const sorted = files.toSorted((one, other) => other.deletedAt - one.deletedAt);
+  const last = sorted.find(({ name }) => !name.endsWith("/"));
   if (last === undefined) return 0;
   let start = last.deletedAt;
   for (const { operation, deletedBy, deletedAt } of sorted) {
     const isNear = deletedBy === last.deletedBy && start - deletedAt <= deletionGapMs;
-    if (operation === last.operation && (operation !== undefined || isNear)) start = deletedAt;
+    const isPart = operation === last.operation && (operation !== undefined || isNear);
+    if (isPart) start = Math.min(start, deletedAt);
   }
   return start;
 }

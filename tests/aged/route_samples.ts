@@ -101,6 +101,7 @@ const folders: readonly Sample[] = [
   ["POST /api/attachments/pause?folder=$dir/linked/"],
   ["POST /ui/forms/files/paused", { folder: "$dir/linked/", choice: "revoke" }],
   ["POST /ui/forms/files/delete", picked("into/")],
+  ["POST /ui/forms/trash/restore-as", { prefix: "$dir/into/g/", as: "again" }],
   ["POST /ui/forms/trash/restore", { prefix: "$dir/into/", pick: "$dir/into/g/" }],
   ["POST /ui/forms/trash/restore-all", { prefix: "$dir/into/" }],
   ["DELETE /api/folders?name=$dir/into/"],

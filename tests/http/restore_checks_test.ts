@@ -55,7 +55,8 @@ Deno.test("the API keeps files in the trash that a newer link would show, until 
     await linkedAfterDeletion(office);
     const { files, taken, unconfirmed, obstacles } = (await bob("POST /api/trash")).json;
     assert.deepEqual([files, taken.sort(), unconfirmed.sort()], [1, ["bob/d/a", "bob/d/b"], taken]);
-    assert.match(obstacles.join("\n"), /^the restored .* of bob shows the folder \(bob\/d\/\)$/);
+    assert.match(obstacles[0], /^the restored .*: user carl may write \(bob\/d\/\)$/);
+    assert.match(obstacles[1], /^the restored .* of bob shows the folder \(bob\/d\/\)$/);
     assert.equal((await anna("GET /api/trash/obstacles?name=bob/d/a&at=0")).status, 403);
     assert.equal((await bob("POST /api/trash?confirm=1")).json.files, 2);
   }));
@@ -265,9 +266,13 @@ Deno.test("a restore merges no folder into a newer one, and names the shares tha
     await move(bob, "bob/draft/", "bob/final/");
     await put(bob, { "bob/final/k": "of final", "bob/draft/k": "of the new draft" });
     const { json } = await bob(`GET /api/undo?folder=bob/&at=${at}`);
-    assert.deepEqual([json.folders, json.warnings], [[], [
-      "this would not move back with the files to bob/draft/: user carl may write (bob/final/)",
-    ]]);
+    assert.deepEqual(
+      [json.folders, json.warnings],
+      [
+        [],
+        ["this would not move back with the files to bob/draft/: user carl may write (bob/final/)"],
+      ],
+    );
     const kept = { from: "bob/final/", to: "bob/draft/", reason: "its old name is in use" };
     assert.deepEqual(json.keptFolders, [kept]);
     await restore(bob, { folder: "bob", at, confirm: true });

@@ -39,9 +39,12 @@ export const routeDetails: Readonly<Record<Endpoint["at"], string>> = {
   "PUT /api/policies/*": `{"need": 4, "replicas": 3} selects the code 4+2; for copies, "need" is 1.
     With ?dry-run=1, the response has only the plan. A plan with warnings fails with 409 unless you
     add ?force=1. A code that needs more nodes than the pool has cannot be forced.`,
-  "POST /api/trash": `Files that a newer link or public access would expose are skipped, and listed
-    in "unconfirmed", unless you add ?confirm=1. "taken" lists them too, along with the files whose
-    names are in use.
+  "POST /api/trash": `Files that would be shown to new people are skipped, and listed in
+    "unconfirmed", unless you add ?confirm=1. "taken" lists them too, along with the files whose
+    names are in use. With ?to, such a file refuses the whole request with 409.
+
+    A deleted folder returns as it was. If that leaves out files, "older" counts them, and "since"
+    is the time to send when you repeat the request. ?since=0 restores them too.
 
     Without ?wait=MS, a request handles one page. With it, the node may handle all pages as a job:
     while the response has a "job", repeat the request with ?job=ID. Disconnecting before the first

@@ -14,10 +14,10 @@ import { isOwnName } from "../../../shared/names/own_names.ts";
 import { type Formed, nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
 import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { type CopyCount, type HoldersPorts, weakest } from "../blocks/holders.ts";
-import type { FileInfo, KnownFile, WriteCondition } from "./pool.ts";
+import type { CopySource, FileInfo, KnownFile, WriteCondition } from "./pool.ts";
 
 /** The form in which a file is stored. */
-export function formOfFile({ need, replicas }: Pick<FileInfo, "need" | "replicas">): Formed {
+export function formOfFile({ need, replicas }: Pick<CopySource, "need" | "replicas">): Formed {
   return { need, replicas: replicas.wanted };
 }
 

@@ -199,6 +199,14 @@ export type RenameSource = Pick<PushOptions, "name" | "condition">;
 /** What the catalog knows about a name. Nobody counts copies for it. */
 export type KnownFile = Omit<FileInfo, "replicas" | "stale">;
 
+/** What a copy needs to know of its source. */
+export interface CopySource
+  extends FileLabels, FileAttributes, Pick<FileInfo, "name" | "cid" | "modifiedAt"> {
+  readonly writtenAt?: number | undefined;
+  readonly need?: number | undefined;
+  readonly replicas: { readonly wanted: number };
+}
+
 export interface PushResult {
   readonly created: boolean;
   readonly info: FileInfo;
@@ -490,7 +498,7 @@ export interface Pool extends IndexedReads, TrashViews {
     },
   ): Promise<void>;
   /** Gives an opened or listed file a second name, with its labels, date and mode. */
-  copy(source: FileInfo, options: NameOptions): Promise<PushResult>;
+  copy(source: CopySource, options: NameOptions): Promise<PushResult>;
   /**
    * Renames a file atomically, with its ID, labels, date, mode and earlier versions. With
    * `keepsCopy`, the old name keeps a copy with a new ID, until remove() with `renamed` deletes it.

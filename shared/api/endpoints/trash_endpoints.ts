@@ -20,7 +20,8 @@ const listQuery = {
 };
 const restoreQuery = {
   ...listQuery,
-  confirm: onOff("Also restores files that a newer link or public access would expose"),
+  confirm: onOff("Also restores files that would be shown to people who could not see them"),
+  to: optional(text, "Restores a copy of the folder `prefix` under this new name"),
   ...waitParameters,
 };
 const deletedBy = "Selects the files that the operation with this ID deleted";
@@ -38,7 +39,15 @@ export const trashApi = declareApi("Trash", {
     at: "POST /api/trash",
     summary: "Restores files from the trash, by page or as a job",
     access: "member",
-    query: { ...restoreQuery, operation: optional(operationId, deletedBy) },
+    query: {
+      ...restoreQuery,
+      operation: optional(operationId, deletedBy),
+      since: optional(
+        timeInput,
+        "Leaves out the files that were deleted before this time, in ms. For a deleted folder, " +
+          "the default is when its deletion began",
+      ),
+    },
     gives: trashDoneAnswer,
   },
   undoDeletion: {

@@ -109,7 +109,7 @@ export const scenes: readonly Scene[] = [{
       admin: [
         ...filePages,
         ...["/", "/ui/person?name=anna", "/ui/person?name=dave", "/ui/key?key=key", "/ui/revoke"],
-        ...["/ui/set?id=set", "/ui/policies/plan?folder=team&form=2"],
+        ...["/ui/trash?prefix=anna/", "/ui/set?id=set", "/ui/policies/plan?folder=team&form=2"],
         "/ui/network?way=proxy&name=files.example.org",
       ],
     }),

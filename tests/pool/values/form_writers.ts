@@ -32,6 +32,7 @@ const exemptions: Exemptions = {
   "uploadWriters() covers it": /\/sets\/create$/,
   "dav_writers.ts covers it": /^\/dav\//,
   "it does the same as /ui/forms/file/share": /\/files\/share \(days\)$/,
+  "it checks its name as /ui/forms/files/folder does": /\/trash\/restore-as$/,
   "it is a button of a selection, or follows one":
     /\/files\/(pick-target|move|copy|archive|delete)$|\/trash\/delete$/,
   "it only refers to something that exists": /\/links\/revoke-address$/,

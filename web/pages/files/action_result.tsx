@@ -20,6 +20,7 @@ import {
   emptyTrashForm,
   purgePickedForm,
   restoreAllForm,
+  restoreAsForm,
   restorePickedForm,
 } from "./past_forms.ts";
 import { PausedLink, ShareAddress } from "./share_box.tsx";
@@ -34,6 +35,7 @@ const specs = [
   shareForm,
   undoForm,
   restoreAllForm,
+  restoreAsForm,
   emptyTrashForm,
   restorePickedForm,
   purgePickedForm,

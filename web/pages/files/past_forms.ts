@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { ticked, wholeNumber } from "../base/field_shapes.ts";
 import type { FormSpec } from "../base/form_spec.ts";
-import { actionResult, picksBytesMax } from "./list_forms.ts";
+import { actionResult, picksBytesMax, renameForm } from "./list_forms.ts";
 
 const trash = { subject: ["prefix"], bytesMax: picksBytesMax, result: actionResult } as const;
 /** A purge keeps what was deleted or replaced after this time, since its page did not show that. */
@@ -15,6 +15,13 @@ export const restoreAllForm = {
   ...trash,
   action: "/ui/forms/trash/restore-all",
   fields: {},
+} as const satisfies FormSpec;
+
+/** "Restore to…": a copy of the folder, under another name in the same parent. */
+export const restoreAsForm = {
+  ...trash,
+  action: "/ui/forms/trash/restore-as",
+  fields: { as: renameForm.fields.as },
 } as const satisfies FormSpec;
 
 /** "Empty…". */

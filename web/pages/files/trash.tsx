@@ -1,11 +1,11 @@
 // The trash by folder: who deleted what, and the forms that restore or purge a selection or all.
 
-import { folderOf, foldersOf } from "../../../shared/base/paths.ts";
+import { baseOf, folderOf, foldersOf } from "../../../shared/base/paths.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { pickOf, type TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
 import { purgeHoldWords } from "../../../shared/jobs/undo/hold.ts";
-import { Checkbox, SearchField } from "../base/fields.tsx";
+import { Checkbox, InputField, SearchField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { When } from "../base/picture.tsx";
 import type { DeletedRow } from "../base/pool_view.ts";
@@ -22,6 +22,7 @@ import {
   emptyTrashForm,
   purgePickedForm,
   restoreAllForm,
+  restoreAsForm,
   restorePickedForm,
 } from "./past_forms.ts";
 
@@ -53,6 +54,8 @@ export interface TrashView
   /** Whether the visitor may restore a file, or some files of a folder. */
   readonly mayRestore: (name: string) => boolean;
   readonly mayRestoreAll: boolean;
+  /** Whether the visitor may restore this folder under another name in its parent. */
+  readonly mayRestoreAs: boolean;
   /** False if the visitor can only read all of these files. */
   readonly mayChange: boolean;
 }
@@ -92,6 +95,7 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
           </div>
         )
         : <Contents view={{ ...view, picked: refusedPicks(frame) }} frame={frame} />}
+      {query === "" && view.mayRestoreAs && <RestoreAsSheet view={view} frame={frame} />}
       {query === "" && view.mayChange && (
         <FormSheet
           id="empty"
@@ -106,6 +110,28 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
         </FormSheet>
       )}
     </Page>
+  );
+}
+
+function RestoreAsSheet({ view: { prefix }, frame }: PageProps<TrashView>) {
+  const given = { as: `${baseOf(prefix)} (restored)` };
+  const form = bindForm(frame, restoreAsForm, { subject: { prefix }, shown: given });
+  return (
+    <FormSheet
+      id="restore-as"
+      form={form.props}
+      title={`Restore ${baseOf(prefix)} under another name?`}
+      says="The files are copied to a new folder, without this folder's shares and links."
+      deed="Restore"
+    >
+      <InputField
+        label="New name"
+        {...form.text("as")}
+        required
+        maxlength={1024}
+        autocomplete="off"
+      />
+    </FormSheet>
   );
 }
 
@@ -132,6 +158,9 @@ function Contents({ view, frame }: PageProps<TrashView>) {
         {q === "" && mayChange && (
           <Form {...buttonForm(restoreAllForm, { prefix })} look="acts">
             {view.mayRestoreAll && <button type="submit" class="btn">Restore all</button>}
+            {view.mayRestoreAs && (
+              <a class="btn" href="#restore-as" data-sheet="restore-as">Restore to…</a>
+            )}
             {total.files > 0 && view.foreign.files === total.files
               ? <span class="soft">Only the owner or an admin can empty it.</span>
               : <a class="btn btn-risk" href="#empty" data-sheet="empty">Empty…</a>}

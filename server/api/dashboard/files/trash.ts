@@ -1,7 +1,7 @@
 // The page of the trash, and its forms that restore or purge files.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { folderOf } from "../../../../shared/base/paths.ts";
+import { folderOf, parentOf } from "../../../../shared/base/paths.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { heldWords } from "../../../../shared/jobs/undo/hold.ts";
 import { foreignWords } from "../../../../shared/files/purge_rights.ts";
@@ -28,6 +28,7 @@ import {
   emptyTrashForm,
   purgePickedForm,
   restoreAllForm,
+  restoreAsForm,
   restorePickedForm,
 } from "../../../../web/pages/files/past_forms.ts";
 import { serveForm } from "../base/serve_form.ts";
@@ -40,6 +41,8 @@ interface TrashOrder {
     readonly pick?: readonly string[];
     readonly until?: number | undefined;
     readonly held?: boolean;
+    /** The new name of a restored folder, within the same parent. */
+    readonly as?: string;
   };
   readonly force: boolean;
 }
@@ -59,7 +62,7 @@ export function routeTrashPages(app: App, ui: Ui): void {
     const view = await trashView(services, req.url);
     return await page(ui, req.raw, (frame) => TrashPage({ view, frame }));
   });
-  for (const spec of [restoreAllForm, restorePickedForm]) {
+  for (const spec of [restoreAllForm, restoreAsForm, restorePickedForm]) {
     serveForm(app, { ui, spec, access: "member", run: (input) => change(ui, input, "restore") });
   }
   for (const spec of [emptyTrashForm, purgePickedForm]) {
@@ -69,7 +72,7 @@ export function routeTrashPages(app: App, ui: Ui): void {
 
 function change(
   ui: Ui,
-  { subject: { prefix }, values: { pick: picks, until, held = false }, force }: TrashOrder,
+  { subject: { prefix }, values: { pick: picks, until, held = false, as }, force }: TrashOrder,
   kind: "restore" | "purge",
 ): Promise<OrderDone> {
   const { services } = ui;
@@ -77,19 +80,21 @@ function change(
   if (picks?.length === 0) throw new SkyringError("bad_request", "No file is selected");
   const scope = picks?.length === 1 ? pickedName(picks[0] ?? prefix) : prefix;
   const isRestore = kind === "restore";
-  const options = { until: until || undefined, includesHeld: held, skipsOlderTrash: isRestore };
+  const to = as === undefined ? undefined : `${parentOf(prefix)}${as}/`;
+  const options = { until: until || undefined, includesHeld: held, to };
   const operation = { kind, prefix: scope, picks, isConfirmed: force, ...options };
   const answer = async (done: Outcome): Promise<OrderDone> => {
     const stayed = done.stayed.filter(({ code }) => code !== "exists");
     if (done.files === 0) assertNoFailure(stayed);
     if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
-    const older = isRestore ? await olderWords(services, { picks, taken: done.failed }) : "";
     const rest = stayed.length === 0
       ? takenWords(done.failed)
       : restWords({ ...done, stayed }, isRestore ? "restored" : "deleted");
     const told = `${isRestore ? "Restored" : "Deleted"} ${counted(done.files, "file")}, ${
       formatSize(done.bytes)
-    }.${rest}${keptWords(done)}${older}${stillPausedWords(done)}`;
+    }${to === undefined ? "" : `, to ${to}`}.${rest}${keptWords(done)}${olderWords(done)}${
+      stillPausedWords(done)
+    }`;
     return { result: { told, isIncomplete: done.failed > 0 || done.files === 0 } };
   };
   const work = runOrShowJob(ui, operation, { folder: folderOf(prefix), answer });
@@ -116,6 +121,8 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
     name.endsWith("/") && allowedBelow(caller, { action: "create", prefix: name }).length > 0;
   return {
     mayRestore,
+    mayRestoreAs: level.rowCount > 0 && prefix.endsWith("/") &&
+      may(caller, "create", parentOf(prefix)),
     mayPurgeHeld: caller.role === "admin",
     lastDeletedAt: (await pool.deleted({ prefix, limit: 1 })).items[0]?.deletedAt ?? 0,
     ...from === asked ? level : await pool.trashLevel([prefix], { ...place, from }),
@@ -134,16 +141,9 @@ function keptWords({ held, foreign = 0 }: Outcome): string {
   return kept(held, heldWords) + kept(foreign, foreignWords);
 }
 
-/** Says how many files of the restored folders are still in the trash, beside those `taken`. */
-async function olderWords(
-  { pool }: Services,
-  { picks = [], taken }: { readonly picks: readonly string[] | undefined; readonly taken: number },
-): Promise<string> {
-  let files = -taken;
-  for (const folder of picks.filter((pick) => pick.endsWith("/"))) {
-    files += (await pool.trashSize(folder, { skipsMarkers: true })).files;
-  }
-  return files > 0 ? ` The trash keeps ${counted(files, "file")} from earlier deletions.` : "";
+function olderWords({ olderTrash }: Outcome): string {
+  if (olderTrash === undefined) return "";
+  return ` The trash keeps ${counted(olderTrash.older, "file")} from earlier deletions.`;
 }
 
 function takenWords(taken: number): string {

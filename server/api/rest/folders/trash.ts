@@ -11,6 +11,7 @@ import {
   trashCursorText,
 } from "../../../engine/jobs/bulk/trash_pages.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
+import { findOlderTrash } from "../../../engine/jobs/folders/last_deletion.ts";
 import { RestoreAccess, WithheldFiles } from "../../../engine/jobs/folders/restore_access.ts";
 import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
 import { serve } from "../../app/serve.ts";
@@ -33,9 +34,10 @@ export function routeTrash(app: App, services: Services): void {
     const files = items.map(({ sharesName: _sharesName, isSuperseded: _isSuperseded, ...file }) =>
       file
     );
-    return jsonResponse({ items: files.map(undo.withPurgeState), next: wireCursor(next) }, {
-      headers: staleHeader({ stale }),
-    });
+    return jsonResponse(
+      { items: files.map(undo.withPurgeState), next: wireCursor(next) },
+      { headers: staleHeader({ stale }) },
+    );
   });
   serve(app, trashApi.restoreTrash, (asked) => changeTrash(services, asked));
   serve(app, trashApi.undoDeletion, (asked) => changeTrash(services, asked));
@@ -51,7 +53,9 @@ export function routeTrash(app: App, services: Services): void {
 /** @throws {SkyringError} bad_request */
 function trashPage(query: Parsed<typeof trashApi.listTrash>["query"]) {
   const { limit, after } = pageIn(query);
-  return { prefix: query.prefix.normalize("NFC"), limit, after: parseTrashCursor(after) };
+  const [, since, rest = after] = /^(\d{1,15})\/(.*)$/s.exec(after ?? "") ?? [];
+  const page = { prefix: query.prefix.normalize("NFC"), limit, after: parseTrashCursor(rest) };
+  return { ...page, since: since === undefined ? undefined : Number(since) };
 }
 
 /** Restores (POST) or purges (DELETE) deleted files. */
@@ -60,14 +64,15 @@ async function changeTrash(
   { query, request }: { readonly query: ChangeQuery; readonly request: Request },
 ) {
   const { method, signal } = request;
-  const page = trashPage(query);
   const isRestore = method === "POST";
   const change = {
     kind: isRestore ? "restore" : "purge",
-    prefix: page.prefix,
+    prefix: query.prefix.normalize("NFC"),
     operation: query.operation,
+    since: query.since,
+    to: query.to,
     isConfirmed: query.confirm,
-    listsSkipped: isRestore,
+    listsSkipped: isRestore && query.to === undefined,
     includesHeld: query.held,
     until: query.until,
   } as const;
@@ -75,34 +80,43 @@ async function changeTrash(
     const outcome = await runOrFollow(services, { query, operation: change, signal });
     return jsonResponse(jobFields(outcome));
   }
+  const page = trashPage(query);
+  const isOpen = isRestore && (query.since ?? query.operation ?? query.cursor) === undefined;
+  const olderTrash = isOpen ? await findOlderTrash(services.pool, page.prefix) : undefined;
+  const since = query.since ?? olderTrash?.since ?? page.since;
   const withheld = new WithheldFiles(services, change);
   const done = await changeOnePage(services.pool, {
     ...page,
     ...change,
+    since,
     signal,
     purger: services,
     withResumedAccess: (restore) =>
       services.operations.withResumedAccess(services.caller, change, restore),
     isWithheld: withheld.check,
   });
-  return jsonResponse({ ...done, ...withheld.addTo(done.taken), next: wireCursor(done.next) });
+  const next = wireCursor(done.next, since);
+  return jsonResponse({ ...done, ...withheld.addTo(done.taken), ...olderTrash, next });
 }
 
 async function usesJob({ pool }: Services, query: ChangeQuery): Promise<boolean> {
-  if (query.job !== undefined) return true;
+  if ((query.job ?? query.to) !== undefined) return true;
   if (query.wait === undefined || query.cursor !== undefined) return false;
   // A single page is not worth a job's record.
   return (await pool.deleted({ ...trashPage(query), fresh: true })).next !== null;
 }
 
 /** Clients add up the counts, so only the last response has them. */
-function jobFields({ isDone, job, stayed, files, bytes, held, foreign = 0, skipped }: Outcome) {
+function jobFields(outcome: Outcome) {
+  const { isDone, job, stayed, files, bytes, held, foreign = 0, skipped, olderTrash } = outcome;
   if (!isDone) return { files: 0, bytes: 0, taken: [], next: null, job };
   assertNoFailure(stayed);
   const kept = { ...held > 0 && { held }, ...foreign > 0 && { foreign } };
-  return { files, bytes, taken: [], ...skipped, ...kept, next: null };
+  return { files, bytes, taken: [], ...skipped, ...olderTrash, ...kept, next: null };
 }
 
-function wireCursor(next: TrashCursor | null): string | null {
-  return encodeCursor(trashCursorText(next));
+/** A restored folder exists after the first page, so the cursor must keep its time of deletion. */
+function wireCursor(next: TrashCursor | null, since?: number): string | null {
+  const text = trashCursorText(next);
+  return encodeCursor(text !== null && since ? `${since}/${text}` : text);
 }

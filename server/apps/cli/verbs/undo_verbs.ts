@@ -123,6 +123,7 @@ function localIsoTime(ms: number): string {
 export const restoreFlags = {
   "--id ID": "version ID in a versioned bucket, from `versions`",
   "--undo CODE": "restores only what one `rm` deleted; `rm` prints the code",
+  "--to NEW": "restores a copy of a deleted folder under this name, without its access",
   "--by USER|KEY": "undoes only the changes made by this user or key ID, and keeps all others",
   "--dry-run": "shows the plan for a folder and changes nothing",
   "--force": "skips the confirmation, unless the restore would expose or expire files",
@@ -130,7 +131,7 @@ export const restoreFlags = {
   "--yes": "also accepts warnings, such as a change in who can read a file",
 };
 /** The flags of `restore FOLDER/@TIME`. */
-export type RestoreFlags = Omit<FlagsOf<typeof restoreFlags>, "id" | "undo">;
+export type RestoreFlags = Omit<FlagsOf<typeof restoreFlags>, "id" | "undo" | "to">;
 
 /** Runs `restore FOLDER/@TIME`. @throws {CliFailure} also for a hole in the history */
 export async function restoreFolder(

@@ -9,11 +9,11 @@ import { pickOf, trashFilter, type TrashSelection } from "../../../../shared/fil
 import { mayPurge } from "../../../../shared/files/purge_rights.ts";
 import { allowedBelow, type Caller } from "../../../../shared/access/people/rights.ts";
 import { assertNoFailure, newTally } from "../../../../shared/files/tally.ts";
-import type { DeletedFile, Pool, TrashCursor, TrashPage } from "../../files/pool.ts";
+import type { CopySource, DeletedFile, Pool, TrashCursor, TrashPage } from "../../files/pool.ts";
 import { nameTaken } from "./file_transfer.ts";
 import { assertMay, forAdmins } from "../../access/people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";
-import { isFolder } from "../../../../shared/base/paths.ts";
+import { isFolder, movedName } from "../../../../shared/base/paths.ts";
 import { changeEach, isCounted, type Work } from "./work.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 
@@ -21,6 +21,8 @@ import { requireWhole } from "../../files/pool_reads.ts";
 export interface TrashPageChange extends TrashSelection {
   readonly kind: "restore" | "purge";
   readonly prefix: string;
+  /** Makes a restore copy the files of the folder `prefix` to this one, and keep the trash. */
+  readonly to?: string | undefined;
   /** Needed for a purge. */
   readonly purger?: Purger;
   /** Whether a purge also takes the files that a hold protects. Only admins may ask for that. */
@@ -62,9 +64,12 @@ export async function changeTrashPage(
   const { items, next, stale = false } = await pool.deleted({ prefix, limit, after, fresh: true });
   const isUndo = (change.by ?? change.operation) !== undefined;
   const restore = async (file: DeletedFile, allowsClash = false): Promise<boolean> => {
-    const { name, cid } = file;
+    const { cid } = file;
+    const name = movedName(file.name, { from: prefix, to: change.to ?? prefix });
+    const options = { name, condition: { kind: "absent" }, signal } as const;
     try {
-      await pool.restore(name, { cid, allowsClash }, { condition: { kind: "absent" }, signal });
+      if (name === file.name) await pool.restore(name, { cid, allowsClash }, options);
+      else await pool.copy(asSource(file), options);
       return true;
     } catch (error) {
       if (!hasCode(error, "exists", "precondition_failed")) throw error;
@@ -104,6 +109,10 @@ export async function changeTrashPage(
   const restorePage = (): Promise<void> => changeEach(work, due, restoreAndCount);
   await (change.withResumedAccess?.(restorePage) ?? restorePage());
   return next;
+}
+
+function asSource({ replicas: wanted, ...file }: DeletedFile): CopySource {
+  return { ...file, modifiedAt: file.writtenAt, replicas: { wanted } };
 }
 
 /** Whether a clashing name existed when `file` was deleted. An undo recreates such a pair. */

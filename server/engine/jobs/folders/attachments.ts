@@ -146,12 +146,15 @@ function* ofPeople(
     if (isNear(`${name}/`)) {
       yield { ...user, kind: "own-folder", folder: `${name}/`, text: `home folder of ${name}` };
     }
-    for (const { folder, access, isShared, pause } of stored.grants) {
+    for (const { folder, access, isShared, pause, givenAt = 0 } of stored.grants) {
       // The right on one's own folder is a part of it, and does not end by itself.
       if (folder === `${name}/` || !isNear(folder)) continue;
       const isHeir = caller.inherited?.includes(folder) === true;
       const text = `user ${name} may ${access}${isHeir ? " as its owner" : ""}`;
-      const state = { ...isHeir && { isInherited: true }, ...pause && { pause } };
+      const state = {
+        ...isHeir ? { isInherited: true } : { showsSince: givenAt },
+        ...pause && { pause },
+      };
       yield { ...user, kind: "user-right", folder, access, isShared, text, ...state };
     }
     for (const key of stored.keys) {
@@ -169,8 +172,8 @@ function* ofPeople(
     if (!group.grants.some(({ folder }) => isNear(folder))) continue;
     const members = [...users.values()].filter(({ stored }) => stored.groups.includes(group.id));
     const names = members.map(({ name }) => name);
-    for (const { folder, access, isShared, pause } of group.grants) {
-      const right = { kind: "group-right", id, folder, access, isShared } as const;
+    for (const { folder, access, isShared, pause, givenAt: showsSince = 0 } of group.grants) {
+      const right = { kind: "group-right", id, folder, access, isShared, showsSince } as const;
       yield { ...right, users: names, text: `group ${id} may ${access}`, ...pause && { pause } };
       const { name } = members.find(({ stored }) => stored.id === pause?.keptFor) ?? {};
       if (name === undefined) continue;

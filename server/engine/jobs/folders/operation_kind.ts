@@ -5,6 +5,7 @@ import type { Attachment } from "../../../../shared/jobs/folders/attachment.ts";
 import type { Pass } from "../bulk/runner.ts";
 import type { NamePorts, Work } from "../bulk/work.ts";
 import type { Pool } from "../../files/pool.ts";
+import type { OlderTrash } from "./last_deletion.ts";
 import type { FolderPorts } from "./attachments.ts";
 
 /** What the checks of an operation have found. It is stored as JSON in the job's record. */
@@ -55,6 +56,8 @@ export interface Remarks {
   readonly paused?: readonly Attachment[];
   /** The files that a restore left in the trash. */
   readonly skipped?: SkippedFiles;
+  /** What a restore left out because it had been deleted before its folder. */
+  readonly olderTrash?: OlderTrash;
 }
 
 /** One kind of operation. */

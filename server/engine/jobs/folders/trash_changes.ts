@@ -1,10 +1,6 @@
 // Restores or purges the trash below a prefix, or a selection of it.
 
-import {
-  lastDeletionStart,
-  pickedName,
-  type TrashSelection,
-} from "../../../../shared/files/trash_level.ts";
+import { pickedName, type TrashSelection } from "../../../../shared/files/trash_level.ts";
 import {
   assertMayPurgeHeld,
   changeFilter,
@@ -26,6 +22,11 @@ import {
   type SkippedFiles,
 } from "./operation_kind.ts";
 import { assertNoObstacles, WithheldFiles } from "./restore_access.ts";
+import { findOlderTrash, type OlderTrash } from "./last_deletion.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { allowed, checkMark } from "../../../../shared/base/name.ts";
+import { isFolder, overlaps } from "../../../../shared/base/paths.ts";
+import { assertMay } from "../../access/people/guarded_pool.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { entryOf } from "../../files/file_records.ts";
 import { stillPaused, withResumedAccess } from "./resumed_access.ts";
@@ -39,10 +40,10 @@ export interface TrashRequest extends TrashSelection {
   readonly includesVersions?: boolean | undefined;
   /** As TrashPageChange.includesHeld. */
   readonly includesHeld?: boolean | undefined;
-  /** Of a restore: whether to continue although a newer link or public access would show files. */
+  /** Of a restore: whether to continue although it shows files to new people. */
   readonly isConfirmed?: boolean | undefined;
-  /** Of a restore: a picked folder that was deleted returns as it was, without its older trash. */
-  readonly skipsOlderTrash?: boolean | undefined;
+  /** As TrashPageChange.to. */
+  readonly to?: string | undefined;
   /** Makes a restore skip and list files that need a confirmation or whose names are in use. */
   readonly listsSkipped?: boolean | undefined;
 }
@@ -52,25 +53,23 @@ const countedMax = 20_000;
 const skippedText =
   "Some files stay in the trash: their names are in use, or they need a confirmation";
 
-type TrashPlan = Plan & TrashRequest;
+type TrashPlan = Plan & TrashRequest & Partial<Pick<OlderTrash, "older">>;
 
 /** Restores deleted files whose names are free, or purges deleted files, as a request says. */
 export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> {
   return {
     verb,
     async plan({ ports, ports: { pool }, names }, given) {
-      const { kind, prefix, picks, since, operation } = given;
+      const { kind, prefix, picks, operation } = given;
       assertMayPurgeHeld(ports.caller, given);
       const { stale = false } = await pool.deleted({ prefix, limit: 1, fresh: true });
       if (kind === "restore") requireWhole({ stale });
-      const request = given.skipsOlderTrash && picks
-        ? { ...given, pickedSince: await deletionStarts(ports, picks) }
-        : given;
+      const request = kind === "restore" ? await planRestore(ports, given) : given;
       if (kind === "restore" && !request.isConfirmed && !request.listsSkipped) {
         const { obstacles = [] } = await listSelected(ports, request);
         assertNoObstacles("these files", obstacles);
       }
-      const total = (picks ?? since ?? operation) === undefined
+      const total = (picks ?? request.since ?? operation) === undefined
         ? (await pool.trashSize(prefix, { skipsMarkers: true })).files
         : (await readTrash(pool, { prefix, limit: countedMax })).files
           .filter(changeFilter(request)).filter(isCounted).length;
@@ -90,25 +89,46 @@ export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> 
     // A job's record has no space for all skipped names, but the trash still lists them.
     remarks: async (ports, { plan, shortfall }) => ({
       ...shortfall && { skipped: await listSelected(ports, plan) },
-      ...plan.kind === "restore" && { paused: await stillPaused(ports, plan) },
+      ...plan.kind === "restore" && plan.to === undefined &&
+        { paused: await stillPaused(ports, plan) },
+      ...plan.older && { olderTrash: { since: plan.since ?? 0, older: plan.older } },
     }),
   };
 }
 
-/** For each pick that is a deleted folder, when its deletion began; otherwise 0. */
-async function deletionStarts({ pool }: FolderPorts, picks: readonly string[]): Promise<number[]> {
-  const starts: number[] = [];
-  for (const pick of picks) {
-    const isDeleted = pick.endsWith("/") && (await pool.totals(pick)).files === 0;
-    const files: Parameters<typeof lastDeletionStart>[0][number][] = [];
-    for await (const { items } of isDeleted ? trashPages(pool, pick) : []) {
-      for (const { name, size, deletedAt, deletedBy, operation } of items) {
-        files.push({ name, size, deletedAt, deletedBy, operation });
-      }
-    }
-    starts.push(lastDeletionStart(files));
-  }
-  return starts;
+/** Leaves out the older trash of deleted folders, unless the request selects files by itself. */
+async function planRestore(
+  ports: FolderPorts,
+  given: TrashRequest,
+): Promise<TrashRequest & Partial<TrashPlan>> {
+  const request = { ...given, to: await checkedTarget(ports, given) };
+  const { prefix, picks, since, operation } = request;
+  if ((since ?? operation) !== undefined) return request;
+  if (picks === undefined) return { ...request, ...await findOlderTrash(ports.pool, prefix) };
+  const found: (OlderTrash | undefined)[] = [];
+  for (const pick of picks) found.push(await findOlderTrash(ports.pool, pick));
+  return {
+    ...request,
+    pickedSince: found.map((one) => one?.since ?? 0),
+    older: found.reduce((sum, one) => sum + (one?.older ?? 0), 0),
+  };
+}
+
+/** @throws {SkyringError} bad_name, bad_request, forbidden, not_found, exists */
+async function checkedTarget(
+  { caller, pool }: FolderPorts,
+  { prefix, to: given }: TrashRequest,
+): Promise<string | undefined> {
+  if (given === undefined) return undefined;
+  const to = allowed(checkMark(given));
+  const refusal = (code: SkyringError["code"], why: string) =>
+    new SkyringError(code, `Cannot restore ${prefix} to ${to}: ${why}`, { data: { name: to } });
+  if (!isFolder(prefix)) throw refusal("bad_request", "only a folder can get another name");
+  if (overlaps(prefix, to)) throw refusal("bad_request", "choose a name outside of that folder");
+  assertMay(caller, "create", to);
+  if ((await pool.trashSize(prefix)).files === 0) throw refusal("not_found", "its trash is empty");
+  if ((await pool.entries({ prefix: to, limit: 1, fresh: true })).items.length === 0) return to;
+  throw refusal("exists", "that folder already exists");
 }
 
 function trashPass(work: FolderWork, plan: TrashPlan): Pass {
@@ -120,7 +140,8 @@ function trashPass(work: FolderWork, plan: TrashPlan): Pass {
         ...plan,
         ...plan.listsSkipped && { isWithheld: withheld.check, onTaken: (name) => taken.push(name) },
         purger: work.ports,
-        withResumedAccess: (restore) => withResumedAccess(work, plan, restore),
+        ...plan.to === undefined &&
+          { withResumedAccess: (restore) => withResumedAccess(work, plan, restore) },
         after: parseTrashCursor(after),
         isLater({ name, cid }) {
           const entry = entryOf(work.names, name);

@@ -180,7 +180,6 @@ export class RestoreChecks {
     const departure = entry.current === undefined ? present?.other : undefined;
     const place = file.keptBy?.name ?? departure ?? past.currentName(name);
     (await this.#gained({ from: place, to: name })).forEach(note);
-    // Whoever has a permission can read the trash and earlier versions, but a link cannot.
     const attached = await this.#attachedTo(name, this.#renames);
     (await this.#access.newTo(attached, { name, leftAt: past.at })).forEach(note);
   }
