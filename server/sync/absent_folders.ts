@@ -24,7 +24,7 @@ import type { Survey } from "./sync_survey.ts";
 
 type AbsentFolder = SyncState["absentFolders"][number];
 
-/** A job that has deleted a folder's last file pauses its access, or keeps the folder, soon after. */
+/** Soon after a job deletes a folder's last file, it pauses the access or keeps the folder. */
 const jobEndWaitsMs = [250, 750, 2_000];
 
 /** Records the locally deleted folders that give access, before sync deletes their files. */
@@ -91,7 +91,7 @@ export async function keepingSharedFolders(pass: Pass, steps: readonly Step[]): 
   });
 }
 
-/** Of the folders that have no files in the pool, those that are shared and that the user may keep. */
+/** Selects the emptied folders that are still shared, and whose markers the user may upload. */
 async function findEmptied(pass: Pass, names: readonly string[]): Promise<string[]> {
   const { context: { client, signal }, folder } = pass;
   for (const waitMs of [...jobEndWaitsMs, undefined]) {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { fileKey } from "../../shared/files/file_record.ts";
 import { keepFolder } from "../../server/engine/files/folder_marks.ts";
-import { type Office, rename, statusFor, withOffice } from "./office.ts";
+import { type Office, statusFor, withOffice } from "./office.ts";
 import {
   dropPermissionTimes,
   moment,

@@ -41,7 +41,7 @@ export interface Attachment {
   readonly picks?: readonly string[];
   /** The ID of the file that a link follows. */
   readonly fileId?: string | undefined;
-  /** Of a permission, folder link or public access: the latest time at which it may have begun, in ms. */
+  /** Of a permission, folder link or public access: when it began at the latest, in ms. */
   readonly showsSince?: number | undefined;
   /** Of a right: the owner of the folder gave it, and no admin. */
   readonly isShared?: boolean | undefined;

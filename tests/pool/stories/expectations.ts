@@ -11,7 +11,7 @@ import { readPastAs } from "./reads.ts";
 import { type Act, knownFolders, queryOf, Violation } from "./step.ts";
 import { contentsIn, surveyAudit } from "./survey.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
-import { mayGainReaders, maySee, mustSee, readableContents } from "./model_sight.ts";
+import { hasKnown, mayGainReaders, maySee, mustSee, readableContents } from "./model_sight.ts";
 
 /** For each user, the names that had a file, trash or versions while the user could list them. */
 export type SeenNames = Map<string, Set<string>>;
@@ -19,8 +19,6 @@ export type SeenNames = Map<string, Set<string>>;
 /** The pool and the model after a step, and what that step was. */
 interface Aftermath extends Scene {
   readonly before: Model;
-  /** The IDs of the contents stored under each name before this step. Set only for a restore. */
-  readonly stored: ReadonlyMap<string, readonly string[]> | undefined;
   /** The newest audit entries before this step. Set only if the step must add one. */
   readonly logged: readonly object[] | undefined;
   /** undefined if the pool refused the step. */
@@ -294,7 +292,7 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
       may(model, reader.who, "read", name) && !earlier.includes(reader.id) &&
       !couldRead(step, { reader, id });
     const reader = readersIn(model).find((one) =>
-      gains(one) && !(isConfirmed && isNamed(step, one))
+      gains(one) && !(isConfirmed && (isNamed(step, one) || isInNamedGroup(step, one)))
     );
     step.countJudgment();
     if (reader !== undefined) return `${reader.who.title} can now read ${id} as ${name}`;
@@ -302,15 +300,11 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
 }
 
 /** Whether `reader` had access to the content with this `id` before the restore. */
-function couldRead(
-  { before, stored }: Aftermath,
-  { reader, id }: { reader: Reader; id: string },
-): boolean {
+function couldRead({ before }: Aftermath, { reader, id }: { reader: Reader; id: string }): boolean {
+  if (reader.who.kind !== "link") return hasKnown(before, reader.id, id);
   const who = readersIn(before).find((one) => one.id === reader.id)?.who ?? reader.who;
-  return [...before.files].some(([name, { present, departed }]) =>
-    // A restore warns only of links and moved access, and not of those who read the name already.
-    (who.kind === "link" ? present?.content.id === id : stored?.get(name)?.includes(id)) &&
-    may(before, who, "read", departed.get(id) ?? name)
+  return [...before.files].some(([name, { present }]) =>
+    present?.content.id === id && may(before, who, "read", name)
   );
 }
 
@@ -401,6 +395,12 @@ function listsAsUser(model: Model, who: Credential): boolean {
 /** All strings in a JSON response. */
 function namesIn(json: string): string[] {
   return [...json.matchAll(/"([^"]*)"/g)].map(([, text = ""]) => text);
+}
+
+function isInNamedGroup({ model, heard }: Aftermath, { id }: Reader): boolean {
+  return [...model.groups].some(([name, { members }]) =>
+    members.has(id) && heard.includes(`group ${name} may`)
+  );
 }
 
 /** A user is named by their name, other than as a folder, and a link by its id. */

@@ -72,6 +72,8 @@ export const invariants = {
   past: "8. An earlier time shows the files of that time",
   expected: "9. The pool does what people expect",
   identity: "10. A file has exactly one name, and a rename keeps its ID",
+  access: "11. Nobody gains or keeps access without being given it",
+  reports: "12. A step that reports success did all that was asked, or says what it left out",
 } as const;
 
 export class Violation extends Error {

@@ -20,9 +20,10 @@ import { copyOf, emptyModel, isLive, type Model, token, topOf } from "./model.ts
 import { hasExactTime } from "./model_past.ts";
 import { prologue } from "./office.ts";
 import { advance, type Command, commandsOf, situationsOf, stepsOnFiles } from "./plot.ts";
+import { checkReported, checkWithdrawn } from "./safety_checks.ts";
 import { Stage } from "./stage.ts";
 import { type Act, invariants, Violation } from "./step.ts";
-import { type Survey, surveyAudit, surveyContents, surveyFiles } from "./survey.ts";
+import { type Survey, surveyAudit, surveyFiles } from "./survey.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
 import { checkFeeds, type Mirrors } from "./feeds.ts";
 import { realNow } from "../../sim/world/clock.ts";
@@ -160,7 +161,6 @@ export class Storyteller {
     told.push(`${act.who.title} ${act.says} (${act.way}${variant})`);
     this.#stage.script.push("", `# ${told.length}. ${told.at(-1)}`);
     this.steps++;
-    const stored = act.restores && await surveyContents(adminOf(turn), model);
     const logged = act.logs && await surveyAudit(adminOf(turn));
     const top = topOf(act.names[0] ?? "");
     const spares = step.name === "write" &&
@@ -185,13 +185,13 @@ export class Storyteller {
     } else await checkFiles(scene);
     if (dice.chance("link mark", 0.2)) await checkLinkMark(scene);
     if (ok && spares) await checkEvictions(scene, { top, before: spares });
+    await checkWithdrawn(scene, { before, dice });
     const done = ok ? act : undefined;
     noteNames(telling.seen, { ...scene, renames: done?.renames });
     await checkExpectations({
       ...scene,
       dice,
       before,
-      stored,
       logged,
       done,
       heard,
@@ -213,6 +213,7 @@ async function perform(act: Act, turn: Turn) {
   const visitor = new Visitor(stage, { who: act.who, url, lines: stage.script });
   const { ok, isMissed } = await act.perform(visitor);
   const found = ok && act.allows ? await findResults(adminOf(turn), act.allows()) : undefined;
+  if (found) checkReported(visitor, { act, found });
   const expired = advance(model, { act, ok, found });
   if (expired.length > 0) {
     await until(`the expiry of ${expired}`, async () => {

@@ -1,7 +1,5 @@
 // What the admin sees of the real pool: its files, their versions, and all rights and settings.
 
-import type { Model } from "./model.ts";
-import { contentsOf } from "./model_files.ts";
 import { filePath } from "./step.ts";
 import type { Visitor } from "./visitor.ts";
 
@@ -68,21 +66,6 @@ export async function earlierOf(
 ): Promise<(Row & { readonly size: number; readonly replacedAt: number })[]> {
   const { items = [], deleted = [] } = await admin.get(filePath(name, { view: "versions" })) ?? {};
   return [...items, ...deleted];
-}
-
-/**
- * Returns the content IDs of each file's stored versions, by file name. This includes old versions
- * that the pool still has, although the model would allow it to purge them.
- */
-export async function surveyContents(admin: Visitor, model: Model): Promise<Map<string, string[]>> {
-  const stored = new Map<string, string[]>();
-  for (const [name, entry] of model.files) {
-    const ids = contentsOf(model, entry).map(({ id }) => id);
-    const mayHaveMore = entry.placed.keys().some((id) => !ids.includes(id));
-    if (mayHaveMore) ids.push(...await contentsIn(admin, await earlierOf(admin, name)));
-    stored.set(name, ids);
-  }
-  return stored;
 }
 
 /** The newest entries of the audit log. */

@@ -16,6 +16,7 @@ import { contentsOf, entryOf, expire, putFile, restoreFile } from "./model_files
 import { linkSituations } from "./model_links.ts";
 import { heldSince, isHeld, mayBeHeld, notePurge } from "./model_past.ts";
 import { isAllOrNothing } from "./folder_steps.ts";
+import { restoreInStages } from "./safety_checks.ts";
 import { contentIn, earlierOf } from "./survey.ts";
 import {
   allOf,
@@ -64,7 +65,17 @@ const undelete: Step = {
     if (actor === undefined || fits !== "done" && folders.includes(prefix)) return;
     const isConfirmed = folders.includes(prefix) || dice.chance("confirm", 0.4);
     const byAudience = isConfirmed ? "done" : withoutConfirmation(model, prefix);
-    const confirm = isConfirmed ? { confirm: "1" } : {};
+    const send = async (visitor: Visitor, confirms: boolean) => {
+      if (actor.way === "cli") return await visitor.cli("restore", confirms && "--yes", prefix);
+      const query = queryOf({ prefix, ...confirms && { confirm: "1" } });
+      return actor.way === "api"
+        ? withFiles(await visitor.api("POST", `/api/trash${query}`))
+        : await visitor.form(
+          "/ui/forms/trash/restore-all",
+          { prefix, _consent: confirms ? "yes" : undefined },
+          /Restored [1-9]/,
+        );
+    };
     return {
       ...actor,
       says: `restores ${prefix} from the trash`,
@@ -80,18 +91,10 @@ const undelete: Step = {
         "a restore from the trash needs a confirmation": isAllowed(actor.who) &&
           byAudience === "refused",
       },
-      async perform(visitor) {
-        if (actor.way === "cli") {
-          return await visitor.cli("restore", isConfirmed && "--yes", prefix);
-        }
-        return actor.way === "api"
-          ? withFiles(await visitor.api("POST", `/api/trash${queryOf({ prefix, ...confirm })}`))
-          : await visitor.form(
-            "/ui/forms/trash/restore-all",
-            { prefix, _consent: isConfirmed ? "yes" : undefined },
-            /Restored [1-9]/,
-          );
-      },
+      perform: (visitor) =>
+        folders.includes(prefix) && isAllowed(actor.who)
+          ? restoreInStages(visitor, { model, folder: prefix, files, send })
+          : send(visitor, isConfirmed),
       apply,
     };
   },
