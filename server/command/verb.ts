@@ -2,7 +2,7 @@
 // only that mode's flags and operands, so it cannot read one that the parser would refuse.
 
 import { commonFlags, type VerbUsage } from "./cli_arguments.ts";
-import type { ExitCode } from "./cli_failure.ts";
+import { type ExitCode, misuse } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 import type { NamesIn } from "./flag_rules.ts";
 import { chooseMode, type ModeSyntax, type OperandsOf, termAt } from "./modes.ts";
@@ -28,6 +28,8 @@ interface ModeAction<Values = unknown, Operands = readonly string[]> {
   readonly isLocal?: true;
   /** Whether it runs until it is stopped, and so waits for a node that is not running yet. */
   readonly keepsRunning?: (flags: GivenFlags<Values>) => boolean;
+  /** Whether it writes raw content to standard output, and so refuses --json. */
+  readonly printsContent?: (operands: Operands) => boolean;
   /** @returns the exit code, if it is not that of success @throws {CliFailure} */
   readonly run: (
     command: Command<Values>,
@@ -83,6 +85,9 @@ export function defineVerb<Table extends FlagTable = Record<never, string>>(
     async run(command) {
       const { mode, operands } = chooseMode(verb, command.args);
       const read = operands.map((text, index) => readOperand(text, termAt(mode, index) ?? ""));
+      if (command.args.texts.has("json") && mode.printsContent?.(read)) {
+        throw misuse("Cannot use --json: the content goes to standard output; name a file for it");
+      }
       return await mode.run(command, read);
     },
   };

@@ -152,7 +152,7 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
         run("connect", url, "--no-sync", "--no-browser", ...flags);
       await assert.rejects(connect(), /runs 0\.7\.0; upgrade all nodes/);
       await assert.rejects(connect("--ca=12"), /64 hex digits/);
-      await assert.rejects(connect("--folder=~anna/Work"), /only ~\/ is expanded/);
+      await assert.rejects(run("connect", url, "--folder=~anna/Work"), /only ~\/ is expanded/);
       mode = "expire";
       await assert.rejects(connect(), /has expired/);
       mode = "deny";

@@ -66,6 +66,7 @@ export function planCluster(args: readonly string[], dataRoot: string): ClusterP
     (_, index) => plannedNode(index, { basePort, dataRoot }),
   );
   const [wipe, force] = [flags.has("wipe"), flags.has("force")];
+  if (force && !wipe) throw new SkyringError("bad_setting", "Cannot use --force without --wipe");
   const plan = { nodes, basePort, gatewayPort, wipe, force, nodeArgs };
   refuseTwice(plan);
   return plan;

@@ -45,6 +45,7 @@ export const exportVerb: Verb = defineVerb({
     mode({
       operands: "NAME [FILE]",
       flags: ["--stale", "--hide-names"],
+      printsContent: ([, target]) => target === "-",
       run: withStaleFlag(exportCar),
     }),
   ],

@@ -26,7 +26,13 @@ export const kvVerb: Verb = defineVerb({
   takesTexts: true,
   modes: (mode) => [
     mode({ selector: "ls", operands: "[PREFIX]", flags: ["--stale"], run: withStaleFlag(list) }),
-    mode({ selector: "get", operands: "KEY [FILE]", flags: ["--stale"], run: withStaleFlag(get) }),
+    mode({
+      selector: "get",
+      operands: "KEY [FILE]",
+      flags: ["--stale"],
+      printsContent: ([, target = "-"]) => target === "-",
+      run: withStaleFlag(get),
+    }),
     mode({ selector: "set", operands: "KEY VALUE", run: put }),
     mode({ selector: "rm", operands: "KEY", run: remove }),
   ],
@@ -54,8 +60,10 @@ async function get(
     throw new CliFailure(exitCodes.notFound, `Cannot find key ${printable(key)}: no such key`);
   }
   if (value.stale) terminal.warn(olderVersion);
-  if (target === "-") await terminal.writeBytes(value.bytes);
-  else await createFile(resolve(userFolder, target), { pieces: [value.bytes] });
+  if (target === "-") return await terminal.writeBytes(value.bytes);
+  const path = resolve(userFolder, target);
+  await createFile(path, { pieces: [value.bytes] });
+  terminal.give({ key, path });
 }
 
 /** `-` reads the value from standard input. The node refuses one that is too large. */

@@ -61,6 +61,7 @@ export const pullVerb: Verb = defineVerb({
       operands: "NAME -",
       when: ([, target]) => target === "-",
       flags: readingFlags,
+      printsContent: () => true,
       run: withStaleFlag(pullToStdout),
     }),
   ],

@@ -26,7 +26,13 @@ export const setVerb: Verb = defineVerb({
   modes: (mode) => [
     mode({ selector: "ls", operands: "[PREFIX]", run: list }),
     mode({ selector: "put", operands: "ID FILE...", run: put }),
-    mode({ selector: "get", operands: "ID INDEX [FILE]", flags: ["--root"], run: get }),
+    mode({
+      selector: "get",
+      operands: "ID INDEX [FILE]",
+      flags: ["--root"],
+      printsContent: ([, , target = "-"]) => target === "-",
+      run: get,
+    }),
     mode({ selector: "rm", operands: "ID", run: remove }),
   ],
 });
@@ -52,7 +58,7 @@ async function put(
 
 async function get(
   { args, client, terminal, userFolder, signal }: Command<SetFlags>,
-  [id, text, target]: [string, string, string?],
+  [id, text, target = "-"]: [string, string, string?],
 ): Promise<void> {
   const index = /^\d{1,15}$/.test(text) ? Number(text) : NaN;
   if (Number.isNaN(index)) {
@@ -69,8 +75,10 @@ async function get(
   // Without a given root, the node's own is all that there is to check against.
   await client.sets.trust(id, { size, root: args.flags.get("root") ?? root });
   const bytes = await client.sets.get(id, index, { signal });
-  if (target === undefined || target === "-") await terminal.writeBytes(bytes);
-  else await createFile(resolve(userFolder, target), { pieces: [bytes] });
+  if (target === "-") return await terminal.writeBytes(bytes);
+  const path = resolve(userFolder, target);
+  await createFile(path, { pieces: [bytes] });
+  terminal.give({ id, index, path });
 }
 
 async function remove({ client, terminal }: Command, [id]: [string]): Promise<void> {

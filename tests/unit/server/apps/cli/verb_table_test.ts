@@ -101,6 +101,13 @@ Deno.test("a refusal says what is wrong with the line", () => {
   }
 });
 
+Deno.test("--json is refused where the content goes to standard output", async () => {
+  for (const line of ["download a -", "export a -", "kv get a", "kv get a -", "set get a 0"]) {
+    const args = parseCliArguments([...line.split(" "), "--json"], verbs);
+    await assert.rejects(verbs[args.verb].run({ args }), /Cannot use --json/, line);
+  }
+});
+
 Deno.test("the services that earlier releases have installed still start", () => {
   const login = "--node=a:1 --quiet";
   const sync = "--reset --limit-rate=1MB/s --part-size=8MiB --exclude=a --exclude=b";
