@@ -46,8 +46,8 @@ export function linkIn(
 
 /**
  * Like linkIn(), for a URL that other people open. A terminal gets the URL that the node chose, and
- * a remark if its reach is limited. Scripts keep the client's address: they may not resolve the
- * pool's mDNS name, and would not see a page's warning about plain HTTP.
+ * a remark if its reach is limited. Scripts get the node's address: they may not resolve the pool's
+ * mDNS name, and would not see a page's warning about plain HTTP.
  */
 export function sharedLinkIn(
   answer: Shaped<typeof loginAnswer>,
@@ -62,9 +62,7 @@ export function sharedLinkIn(
     terminal.remark(`if a device cannot find ${new URL(link).host}, use ${fallback}`);
   }
   const reach = reachOf(link);
-  const remedy = poolAddress !== undefined && reach === "machine" && reachOf(poolAddress) !== reach
-    ? `for other devices, begin it with ${new URL(poolAddress).origin}`
-    : "an admin can change that in the dashboard, under Settings > Network access";
+  const remedy = "an admin can change that in the dashboard, under Settings > Network access";
   if (reach !== "anyone") terminal.remark(`this link works on this ${reach} only; ${remedy}`);
   return link;
 }

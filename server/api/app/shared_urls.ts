@@ -54,12 +54,12 @@ export function linkFields(
   request: Request,
   config: HttpConfig,
 ): { url: string; address?: string; poolAddress?: string } {
-  const { link, script } = originsFor(request, config);
+  const { link, script, outside } = originsFor(request, config);
   const hasPoolAddress = poolOriginFor(request, config) !== undefined;
   // Other choices depend on Host, which a proxy may have replaced. The client's own URL is safer.
   const replacesVisited = link.url === script && script !== visitedOrigin(request, config);
   return {
-    ...placeOf(path, { publicUrl: script }),
+    ...placeOf(path, { publicUrl: script ?? outside }),
     ...(hasPoolAddress || replacesVisited) && { poolAddress: new URL(path, link.url).href },
   };
 }

@@ -49,6 +49,8 @@ export interface Origins {
   readonly server: ChosenOrigin;
   /** The API's `address`, which never needs mDNS. Undefined if a script should keep its own URL. */
   readonly script: string | undefined;
+  /** How other machines reach this server, if the visit has used a loopback address. */
+  readonly outside: string | undefined;
 }
 
 /** Chooses all origins for one visit. */
@@ -77,6 +79,9 @@ export function chooseOrigins(facts: OriginFacts): Origins {
     device,
     server,
     script: custom ?? advertised ?? guest ?? (facts.hasLanHttps ? node : undefined),
+    outside: reachOf(facts.visited) === "machine" && reachOf(entry) !== "machine"
+      ? entry
+      : undefined,
   };
 }
 

@@ -113,13 +113,21 @@ Deno.test("people get the pool's mDNS name and a fallback, and scripts get the n
   const pipe = { ...terminal, outputIsTerminal: false };
   assert.equal(sharedLinkIn(invitation, { client, terminal: pipe }), client.url + invitation.url);
   assert.deepEqual(remarks.slice(2), [remarks[1]]);
-  sharedLinkIn(invitation, { client: { url: "http://127.0.0.1:8080" }, terminal: pipe });
-  assert.match(
-    remarks[3],
-    RegExp(`this machine only; for other devices, begin it with ${poolUrl}$`),
-  );
   const proxied = await start({ ...lan, poolOrigin }, { host, "x-forwarded-for": "192.168.1.9" });
   assert.equal((await proxied.post("/api/users/anna/invitation")).poolAddress, undefined);
+});
+
+Deno.test("a script on the node's machine gets a link that other machines can open", async () => {
+  const [local, terminal] = ["127.0.0.1:8080", { outputIsTerminal: false, remark() {} }];
+  const { post } = await start(
+    { loopback: false, poolOrigin, nodeUrl: () => `http://${host}` },
+    { host: local },
+  );
+  const invitation = await post("/api/users/anna/invitation");
+  const printed = (url: string) => sharedLinkIn(invitation, { client: { url }, terminal });
+  assert.equal(printed(`http://${local}`), `http://${host}${invitation.url}`);
+  // A proxy may have replaced the Host header.
+  assert.equal(printed("https://files.example.org"), `https://files.example.org${invitation.url}`);
 });
 
 Deno.test("a drive gets the mDNS name only with HTTPS, and never loses HTTPS", () => {
