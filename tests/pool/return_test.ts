@@ -35,7 +35,7 @@ async function requireAll(pool: LocalPool, node: LocalNode, what: string): Promi
 }
 
 simulatedTest(
-  "a node returns with everything after it was expelled, forgotten or emptied",
+  "an expelled or emptied node returns with everything, and a forgotten one only if asked",
   async () => {
     await using pool = await LocalPool.start({ nodes: 3, flags: [`--grace=${graceMs / 1_000}s`] });
     const [first, third] = [pool.node(0), pool.node(2)];
@@ -53,7 +53,18 @@ simulatedTest(
     await expel(pool, third);
     await first.json(`/api/nodes/${third.name}/forget`, { method: "POST" });
     await third.start(join);
-    await within(reactionMs, third.restartOnRequest(join));
+    assert.equal(await within(reactionMs, third.running.exited), "again");
+    await third.stop();
+    const entries = () => [...Deno.readDirSync(third.folder)].map(({ name }) => name).sort();
+    const kept = entries();
+    assert.ok(["blocks", "identity", "secret", "skyring.db"].every((name) => kept.includes(name)));
+    for (const flags of [[], join]) {
+      await assert.rejects(third.start(flags), /with forget\.[^]* again: rm \S+\/left$/);
+    }
+    assert.deepEqual(entries(), kept, "a refused start deletes nothing");
+    assert.equal((await first.json("/api/status")).roster.members, 2);
+    await Deno.remove(`${third.folder}/left`);
+    await third.start();
     await requireAll(pool, third, "a forgotten node");
 
     await expel(pool, third);

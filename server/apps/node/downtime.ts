@@ -3,7 +3,7 @@
 
 import { existsSync } from "node:fs";
 import { spellDuration } from "../../../shared/base/duration_words.ts";
-import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
+import { hasDeparted, isForgotten } from "../../engine/cluster/membership/departed.ts";
 import { readPoolToken } from "../../engine/upkeep/admin/admin_tokens.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -77,7 +77,10 @@ function publishDown({ seat, log }: Seated): Promise<void> {
 
 /** Waits for a signal instead of exiting. */
 export async function stayDown(folder: string, log: Log): Promise<0> {
-  const help = await hasDeparted(folder)
+  // A forgotten node's volume may have the last copies of files.
+  const help = await isForgotten(folder)
+    ? "an admin has removed this node from its pool: its volume still has its files"
+    : await hasDeparted(folder)
     ? "this node has left its pool: remove its container and its volume"
     : "this node was stopped: restart its container to start it again";
   await idle(log, { help });

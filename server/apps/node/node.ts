@@ -22,7 +22,7 @@ import { startHttps } from "./admin/node_https.ts";
 import { SavedSettings } from "./admin/saved_settings.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import { makeLiveSettings } from "./admin/node_settings.ts";
-import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
+import { hasDeparted, markForgotten } from "../../engine/cluster/membership/departed.ts";
 import { eraseAndReport } from "./admin/node_erasure.ts";
 import { adopt, connect, refresh, refreshDelay, watchClock } from "./node_events.ts";
 import { collectGarbage, releaseWhenIdle } from "../../platform/work/idle_memory.ts";
@@ -68,18 +68,19 @@ export async function startNode(
       .then(() => exit.resolve(0), fail);
   };
   let isForgotten = false;
-  const again = () => {
+  const stayOut = () => {
     if (isForgotten) return;
     isForgotten = true;
-    options.log.warn("forgotten", {
-      why: "an operator ran forget for this node",
-      next: "a new identity",
-    });
-    disownDatabase(options.seat.lock.folder).then(() => exit.resolve("again"), fail);
+    const { folder } = options.seat.lock;
+    options.log.warn("forgotten", { why: "an admin ran forget for this node" });
+    // The mark comes first: with only the new identity, a crash would let the node rejoin unasked.
+    markForgotten(folder, disk.identity.id)
+      .then(() => disownDatabase(folder))
+      .then(() => exit.resolve("again"), fail);
   };
   const restart = () => exit.resolve("again");
   const kill = (downtimeMs?: number) => exit.resolve(downtimeMs ? { downtimeMs } : "killed");
-  const parts = await makeParts(options, { disk, fail, end, kill, again, restart }).catch(
+  const parts = await makeParts(options, { disk, fail, end, kill, stayOut, restart }).catch(
     async (error) => {
       await disk.stop();
       throw error;

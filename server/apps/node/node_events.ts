@@ -110,11 +110,11 @@ export async function adopt(
 
 /** Updates the phase and the profile that other nodes see. */
 export function refresh(parts: NodeParts): void {
-  const { view, network, engines, events, log, again, address } = parts;
+  const { view, network, engines, events, log, stayOut, address } = parts;
   parts.workers.reviewTasks(parts.disk.awake.now());
   void network.trustedClock.review();
   engines.repair.profilesChanged();
-  if (network.consensus.status().forgotten) again();
+  if (network.consensus.status().forgotten) stayOut();
   if (view.update()) {
     const { phase, because } = view.profile().phase;
     log.info("phase", { phase, because });

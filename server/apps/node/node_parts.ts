@@ -62,14 +62,16 @@ interface NodeRun {
   readonly fail: (error: unknown) => void;
   readonly end: () => void;
   readonly kill: (downtimeMs?: number) => void;
-  /** Ends this start. The process then starts again as a new node with the same blocks. */
-  readonly again: () => void;
+  /** Ends a node that an admin has forgotten. Its next start refuses, and says how to rejoin. */
+  readonly stayOut: () => void;
   readonly restart: () => void;
 }
 
 /** All parts, made and not started. */
 export interface NodeParts
-  extends Omit<NodeFacesOptions, "http" | "callNode" | "timings">, Pick<NodeRun, "fail" | "again"> {
+  extends
+    Omit<NodeFacesOptions, "http" | "callNode" | "timings">,
+    Pick<NodeRun, "fail" | "stayOut"> {
   readonly conditions: Conditions;
   readonly workers: Workers;
   readonly clock: ClockWatch;
@@ -87,7 +89,7 @@ export interface NodeParts
 /** Makes the parts. @throws {SkyringError} corrupt, disk_failed, bad_setting */
 export async function makeParts(
   { config, live, seat, log, settings, speaks, transports }: StartOptions,
-  { disk, fail, end, kill, again, restart }: NodeRun,
+  { disk, fail, end, kill, stayOut, restart }: NodeRun,
 ): Promise<NodeParts> {
   const { database, check, runs } = disk;
   const { folder } = seat.lock;
@@ -316,7 +318,7 @@ export async function makeParts(
     services,
     reach,
     fail,
-    again,
+    stayOut,
   };
 }
 

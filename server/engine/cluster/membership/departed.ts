@@ -9,9 +9,13 @@
 // After a plain leave, a second file says that the remaining data is outdated. If the admin deletes
 // the mark, the folder is emptied before it joins a pool, so deleted files cannot come back.
 //
+// A node that an admin has removed with `forget` gets the same mark when it learns of that. Its
+// folder may have the last copies of blocks, so nothing in it is deleted, even without the mark.
+//
 // Only known names are deleted, because a data folder may contain unrelated files.
 
 import { dirname, join } from "node:path";
+import * as v from "valibot";
 import {
   namesIn,
   readIfThere,
@@ -37,6 +41,7 @@ import {
 
 const markFile = "left";
 const outdatedFile = "outdated";
+const forgottenMark = v.looseObject({ isForgotten: v.literal(true) });
 
 const dataNames = [
   "thumbnails",
@@ -111,6 +116,16 @@ export async function markDeparted(
   return outcome;
 }
 
+/** Durably records that an admin has removed the folder's node `id`. @throws {SkyringError} */
+export function markForgotten(folder: string, id: string): Promise<void> {
+  return writeMark(folder, { version: 1, left: id, isForgotten: true });
+}
+
+/** Whether an admin has removed the folder's node with `forget`. @throws {SkyringError} */
+export async function isForgotten(folder: string): Promise<boolean> {
+  return parseJsonAs(forgottenMark, await readIfThere(join(folder, markFile))) !== undefined;
+}
+
 /** Whether the folder's node left with `--erase`. @throws {SkyringError} disk_failed */
 export async function isMarkedForErasure(folder: string): Promise<boolean> {
   return await readErasureMark(folder) !== undefined;
@@ -122,7 +137,7 @@ export async function isMarkedForErasure(folder: string): Promise<boolean> {
  */
 export async function eraseIfMarked(folder: string, log: Log): Promise<boolean> {
   if (!await isMarkedForErasure(folder)) {
-    if (await hasDeparted(folder)) await deleteCredentials(folder);
+    if (await hasDeparted(folder) && !await isForgotten(folder)) await deleteCredentials(folder);
     return false;
   }
   log.warn("erasing_folder", { folder, help: "if this is interrupted, start the node to finish" });
@@ -138,6 +153,18 @@ export async function eraseIfMarked(folder: string, log: Log): Promise<boolean> 
 export async function refuseDepartedFolder(folder: string): Promise<void> {
   if (!await hasDeparted(folder)) return;
   const [isErased, mark] = [await isMarkedForErasure(folder), join(folder, markFile)];
+  const data = { departedFolder: folder };
+  if (await isForgotten(folder)) {
+    const lines = [
+      `Cannot start: an admin has removed the node of ${folder} from its pool with forget.`,
+      "The folder still has its files and credentials: wipe the disk before you give it away.",
+      `To copy files out of it, run: ${rescueCommand(folder)}`,
+      `To rejoin with its blocks, run this, and start the node again: ${
+        shellCommand("rm", [mark])
+      }`,
+    ];
+    throw new SkyringError("bad_setting", lines.join("\n  "), { data });
+  }
   await (isErased ? eraseFolder(folder) : deleteCredentials(folder));
   const lines = isErased
     ? [
@@ -152,7 +179,7 @@ export async function refuseDepartedFolder(folder: string): Promise<void> {
       `To empty the folder and join as a new node, delete the file ${mark}, and start with an ` +
       "invitation, or beside a running node of the pool",
     ];
-  throw new SkyringError("bad_setting", lines.join("\n  "), { data: { departedFolder: folder } });
+  throw new SkyringError("bad_setting", lines.join("\n  "), { data });
 }
 
 /** Whether a folder is marked. @throws {SkyringError} disk_failed */
