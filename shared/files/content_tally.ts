@@ -1,18 +1,21 @@
 // Totals the space that purging earlier versions and deleted files could free. Equal content is
 // stored once, so a version counts only if no current file or object version has its content, and
-// only under the name that needs that content longest.
+// only under the name that needs that content longest. The trash outlasts earlier versions.
 
 import type { Cid } from "../base/ids.ts";
 import { topFolderOf } from "../base/paths.ts";
+import { displacedFiles, ownVersions } from "./displaced_files.ts";
 import type { FileEntry } from "./file_entry.ts";
-import type { FileContent } from "./file_record.ts";
-import { spareVersions } from "./file_versions.ts";
+import type { ExpiringVersion, FileContent } from "./file_record.ts";
+import { deletedVersionOf, spareVersions } from "./file_versions.ts";
 import { retainedFrom } from "./linked_versions.ts";
 
 /** Which versions count, and with how many bytes. */
 export interface VersionMeasure {
   /** Records still list expired versions: those whose retention began at or before this time. */
   readonly cutoff: number;
+  /** The time up to which deleted files have left the trash, if expired versions count too. */
+  readonly trashCutoff?: number;
   readonly bytesOf: (content: FileContent) => number;
 }
 
@@ -28,6 +31,8 @@ interface ContentUse {
   readonly bytes: number;
   /** The start of the retention; Infinity if the content does not expire. */
   readonly neededAt: number;
+  /** Whether it is the last version of a file, current or deleted. */
+  readonly isLast: boolean;
   /** During a rename, two names list the same versions, so these are compared at any size. */
   readonly isRenamed: boolean;
 }
@@ -50,13 +55,16 @@ export class ContentTally {
   add(name: string, entry: FileEntry): void {
     const { cutoff, bytesOf } = this.measure;
     for (const file of permanentFiles(entry)) {
-      this.#use(file.cid, { name, bytes: bytesOf(file), neededAt: Infinity, isRenamed: false });
+      const bytes = bytesOf(file);
+      this.#use(file.cid, { name, bytes, neededAt: Infinity, isLast: true, isRenamed: false });
     }
     const isRenamed = entry.current?.isRenamed === true;
+    const trash = trashOf(entry, this.measure);
     for (const version of spareVersions(entry)) {
       const neededAt = retainedFrom(version);
       if (neededAt <= cutoff) continue;
-      this.#use(version.cid, { name, bytes: bytesOf(version), neededAt, isRenamed });
+      const isLast = trash.includes(version);
+      this.#use(version.cid, { name, bytes: bytesOf(version), neededAt, isLast, isRenamed });
     }
   }
 
@@ -75,7 +83,7 @@ export class ContentTally {
   #use(cid: Cid, use: ContentUse): void {
     const known = this.#uses.get(cid);
     if (known === undefined && this.#isSmall(use)) return addTo(this.#uncompared, use);
-    if (known === undefined || use.neededAt > known.neededAt) this.#uses.set(cid, use);
+    if (known === undefined || outlasts(use, known)) this.#uses.set(cid, use);
     if (this.#uses.size >= this.#shrinkAtCount) this.#forgetSmallerHalf();
   }
 
@@ -99,6 +107,22 @@ export class ContentTally {
 export function permanentFiles({ current, objectVersions }: FileEntry): readonly FileContent[] {
   const versions = objectVersions.filter((item) => item.kind === "file");
   return current === undefined ? versions : [current, ...versions];
+}
+
+/** The last version of each deleted file that a record has in the trash. */
+export function trashOf(
+  entry: FileEntry,
+  { cutoff, trashCutoff = cutoff }: VersionMeasure,
+): ExpiringVersion[] {
+  if (entry.expiring.length === 0) return [];
+  const kept = entry.expiring.filter((version) => retainedFrom(version) > trashCutoff);
+  const own = entry.current === undefined ? deletedVersionOf(entry, ownVersions(kept)) : undefined;
+  const displaced = displacedFiles(kept).flatMap((versions) => versions.slice(0, 1));
+  return own === undefined ? displaced : [own.file, ...displaced];
+}
+
+function outlasts(one: ContentUse, other: ContentUse): boolean {
+  return one.isLast === other.isLast ? one.neededAt > other.neededAt : one.isLast;
 }
 
 function addTo(totals: ContentTotals, { name, bytes, neededAt }: ContentUse): void {

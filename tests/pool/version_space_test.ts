@@ -109,8 +109,55 @@ simulatedTest("a quota ignores copies of a current file, and reports what it pur
   assert.ok(!remaining.includes("docs/only"));
   assert.equal(remaining.filter((name) => name.startsWith("docs/new")).length, 4);
   await waitFor(minuteMs);
-  assert.match((await advice())[0].message, /in docs\/ were purged after \d+ \w+ instead of 30/);
+  const [{ message }] = await advice();
+  assert.match(message, /^Some deleted files in docs\/ were purged after \d+ \w+ instead of 30/);
+  assert.match(message, /because the trash alone exceeded/);
   assert.equal(warningOf(node), undefined);
+});
+
+simulatedTest(
+  "a quota purges earlier versions, and no deleted file while the trash fits",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 1 });
+    const node = pool.node(0);
+    const past = (name: string) => node.json(`/api/files/${name}?view=versions`);
+    await put(node, "/api/buckets/docs", { quota: 5_000 });
+    await trash(node, "docs/expired", bytesOf(20, 2_000));
+    node.machine.world.epochMs += 31 * 24 * 60 * minuteMs;
+    await pool.settled();
+    await store(node, "docs/photo", bytesOf(21, 500));
+    await trash(node, "docs/photo", bytesOf(1, 1_000));
+    await trash(node, "docs/displaced", bytesOf(2, 1_000));
+    await waitFor(minuteMs);
+    await store(node, "docs/displaced", bytesOf(3, 10));
+    // The photo's content is also an earlier version of the mailbox, and newer there.
+    for (const seed of [1, 4, 5, 6, 7, 8, 9, 10, 11]) {
+      await waitFor(minuteMs);
+      await store(node, "docs/mailbox", bytesOf(seed, 1_000));
+    }
+    assert.deepEqual(await trashedNames(node), ["docs/displaced", "docs/photo"]);
+    assert.deepEqual((await past("docs/photo")).items.map(({ size }) => size), [1_000]);
+    const earlier = (await past("docs/mailbox")).items.filter(({ replacedAt }) => replacedAt);
+    assert.equal(earlier.length, 3, "the newest versions fill the rest of the limit");
+    await waitFor(minuteMs);
+    const advice = (await node.json("/api/health")).advice.filter(({ code }) =>
+      code.startsWith("quota")
+    );
+    assert.deepEqual(advice.map(({ message }) => message.slice(0, 30)), [
+      "Some earlier versions in docs/",
+    ]);
+  },
+);
+
+simulatedTest("versions-share purges a folder's earlier versions before its trash", async () => {
+  await using pool = await LocalPool.start({ nodes: 1, flags: ["--capacity=32MiB"] });
+  const node = pool.node(0);
+  await trash(node, "docs/photo", bytesOf(1, MiB));
+  await waitFor(10_000);
+  for (const seed of [2, 3, 4]) await store(node, "docs/mailbox", bytesOf(seed, MiB));
+  await setShare(node, "5");
+  assert.deepEqual(await trashedNames(node), ["docs/photo"]);
+  assert.match(warningOf(node), /exceeded their share/);
 });
 
 simulatedTest("every node reports an early purge, even after a restart", async () => {

@@ -1,5 +1,8 @@
-// Gives up the oldest earlier versions and deleted files of one top folder: when they exceed the
-// folder's quota, and when the pool needs room (version_limit.ts).
+// Purges earlier versions and deleted files of one top-level folder: when they exceed the folder's
+// quota, and when the pool needs space (version_limit.ts).
+//
+// Invariant: the last version of a deleted file is purged only if the trash alone exceeds the
+// limit. It may be the only copy, whereas an earlier version has a successor.
 
 import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
@@ -10,13 +13,14 @@ import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
 import { spareVersions } from "../../../shared/files/file_versions.ts";
 import { topFolderOf } from "../../../shared/base/paths.ts";
-import { VersionAges } from "../../../shared/files/version_ages.ts";
+import { type Excess, VersionAges } from "../../../shared/files/version_ages.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
+import type { EarlyPurge } from "../../../shared/upkeep/health/early_purge.ts";
 import type { FilePorts } from "./history_changes.ts";
 import type { Pool } from "./pool.ts";
 import { type Scan, scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
 import type { HoldRules } from "./pool_ports.ts";
-import { ContentTally, type VersionMeasure } from "../../../shared/files/content_tally.ts";
+import { ContentTally, trashOf, type VersionMeasure } from "../../../shared/files/content_tally.ts";
 
 /** How far the versions of a folder are cut. */
 interface Trim {
@@ -27,11 +31,13 @@ interface Trim {
   /** The bytes that may stay. */
   readonly allowed: number;
   readonly giveUp: Pool["giveUp"];
-  /** Called before the first purge, with the age of the newest versions to be purged. */
-  readonly beforePurge: (ageMs: number) => Promise<void>;
+  /** Called before the first purge of versions, and of the trash. */
+  readonly beforePurge: (purge: Pick<EarlyPurge, "ageMs" | "isTrash">) => Promise<void>;
   readonly now: number;
   readonly signal?: AbortSignal | undefined;
 }
+
+type TrimPorts = ScanPorts & { readonly holds: Pick<HoldRules, "check"> };
 
 const namesAtOnce = 8;
 
@@ -44,13 +50,17 @@ export async function trimToQuota(ports: FilePorts, name: string): Promise<void>
   };
   const trimming = ports.buckets.quotas.whenOverrun(name, async ({ folder, quota: allowed }) => {
     // The usage that triggers this trim includes expired versions, so they must leave the records.
-    // They are the oldest, so counting them does not displace newer versions.
-    const measure: VersionMeasure = { cutoff: -Infinity, bytesOf: ({ size }) => size };
+    // They are the oldest, and no part of the trash, so they do not displace newer versions.
+    const measure: VersionMeasure = {
+      cutoff: -Infinity,
+      trashCutoff: ports.retention.cutoff(ports.now()),
+      bytesOf: ({ size }) => size,
+    };
     const tally = await tallyContents(ports, { measure, prefix: `${folder}/` });
     if ((tally.totals().spareBytes.get(folder) ?? 0) <= allowed) return;
-    const beforePurge = async (ageMs: number): Promise<void> => {
-      if (ageMs >= ports.retention.periodMs()) return;
-      await ports.reportPurge?.({ at: ports.now(), ageMs, isFull: false, quotaFolder: folder });
+    const beforePurge: Trim["beforePurge"] = async (purge) => {
+      if (purge.ageMs >= ports.retention.periodMs()) return;
+      await ports.reportPurge?.({ ...purge, at: ports.now(), isFull: false, quotaFolder: folder });
     };
     await trimFolder(ports, { folder, allowed, giveUp, beforePurge, now: ports.now(), tally });
   });
@@ -70,19 +80,38 @@ export async function tallyContents(
   return tally;
 }
 
-/** Gives up a folder's oldest versions, but no held one. @returns their bytes @throws as Pool */
-export async function trimFolder(
-  ports: ScanPorts & { readonly holds: Pick<HoldRules, "check"> },
-  trim: Trim,
-): Promise<number> {
-  const ages = new VersionAges(trim.now);
+/**
+ * Purges a folder's earlier versions, and then its trash, each oldest first. Held versions stay.
+ * @returns the purged bytes @throws as Pool
+ */
+export async function trimFolder(ports: TrimPorts, trim: Trim): Promise<number> {
+  const [earlier, trash] = [new VersionAges(trim.now), new VersionAges(trim.now)];
+  let trashBytes = 0;
   for await (const page of versionsIn(ports, trim)) {
-    for (const { neededAt, bytes } of page.flatMap(({ versions }) => versions)) {
-      ages.add(neededAt, bytes);
+    for (const { neededAt, bytes, isTrash } of page.flatMap(({ versions }) => versions)) {
+      (isTrash ? trash : earlier).add(neededAt, bytes);
+      if (isTrash) trashBytes += bytes;
     }
   }
-  const excess = ages.excessOver(trim.allowed);
-  if (excess === undefined) return 0;
+  // Once the trash is over the limit, all earlier versions go, even those that take no space.
+  // Otherwise one of them could take its purged file's place in the trash.
+  const purges = [
+    { isTrash: false, excess: earlier.excessOver(trim.allowed - trashBytes) },
+    { isTrash: true, excess: trash.excessOver(trim.allowed) },
+  ];
+  let freed = 0;
+  for (const { isTrash, excess } of purges) {
+    if (excess !== undefined) freed += await purgeExcess(ports, { ...trim, isTrash, excess });
+  }
+  return freed;
+}
+
+/** Purges the oldest of either the earlier versions or the trash. @returns their bytes */
+async function purgeExcess(
+  ports: TrimPorts,
+  trim: Trim & { readonly isTrash: boolean; readonly excess: Excess },
+): Promise<number> {
+  const { excess, isTrash } = trim;
   const { before, until } = excess;
   let left = excess.bytes;
   let freed = 0;
@@ -97,7 +126,8 @@ export async function trimFolder(
     const due = page.flatMap(({ name, versions }) => {
       let last: number | undefined;
       const keeps = new Set(versions.map(({ cid }) => cid));
-      for (const { cid, replacedAt, neededAt, bytes } of versions.toReversed()) {
+      const candidates = versions.filter((version) => version.isTrash === isTrash);
+      for (const { cid, replacedAt, neededAt, bytes } of candidates.toReversed()) {
         if (isHeld({ replacedAt }, heldSince) || neededAt >= until) continue;
         if (neededAt >= before && left <= 0 && !evicted.has(cid)) continue;
         if (neededAt >= before) {
@@ -111,7 +141,7 @@ export async function trimFolder(
       return last === undefined ? [] : [{ name, last, keeps: [...keeps] }];
     });
     if (due.length === 0) continue;
-    if (!hasPurged) await trim.beforePurge(Math.max(0, trim.now - until));
+    if (!hasPurged) await trim.beforePurge({ ageMs: Math.max(0, trim.now - until), isTrash });
     hasPurged = true;
     await forEachConcurrent(due, namesAtOnce, async ({ name, last, keeps }) => {
       await trim.giveUp(name, last, keeps);
@@ -125,6 +155,8 @@ interface NamedVersions {
   readonly name: string;
   readonly versions: readonly (Pick<ExpiringVersion, "cid" | "replacedAt"> & {
     readonly bytes: number;
+    /** Whether it is the last version of a deleted file. */
+    readonly isTrash: boolean;
     /**
      * Versions with the earliest time are evicted first. It is based on when the version was
      * replaced or, if later, when its last share link expires.
@@ -142,10 +174,12 @@ async function* versionsIn(
     yield page.filter(({ key }) => topFolderOf(key.name) === folder).map(
       ({ key, value }) => {
         const entry = decodeEntry(value);
+        const trash = trashOf(entry, tally.measure);
         const versions = spareVersions(entry).map((version) => ({
           cid: version.cid,
           replacedAt: version.replacedAt,
           neededAt: retainedFrom(version),
+          isTrash: trash.includes(version),
           bytes: tally.bytesOf(key.name, version),
         })).filter(({ neededAt }) => neededAt > tally.measure.cutoff);
         return { name: key.name, versions };

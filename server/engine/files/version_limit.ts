@@ -284,7 +284,7 @@ async function purgeOldest(
   const now = options.clock.now();
   let reportedAgeMs = Infinity;
   // The report comes first, so that a crash cannot hide a purge.
-  const beforePurge = async (ageMs: number): Promise<void> => {
+  const beforePurge = async ({ ageMs }: Pick<EarlyPurge, "ageMs">): Promise<void> => {
     if (ageMs >= reportedAgeMs) return;
     reportedAgeMs = ageMs;
     await options.reportPurge({ at: now, ageMs, isFull });

@@ -1,6 +1,6 @@
 // Reports that the pool has purged earlier versions or trash before their retention ended. The last
-// such purge, and the last one for each quota, is an internal record. So every node reports it,
-// even after a restart.
+// such purge, and the last one of versions and of trash for each quota, is an internal record. So
+// every node reports it, even after a restart.
 
 import * as v from "valibot";
 import { sinceText } from "../../base/words.ts";
@@ -23,6 +23,8 @@ export const earlyPurgeRecords = {
     isFull: v.boolean(),
     /** The top-level folder whose quota caused the purge. */
     quotaFolder: v.optional(v.string()),
+    /** Whether a quota purged deleted files, or only earlier versions. 0.11.0 does not say. */
+    isTrash: v.optional(v.boolean()),
   }),
 } as const;
 
@@ -57,13 +59,18 @@ export function quotaPurgeAdvice(facts: PurgeFacts): Advice[] {
   const { retentionMs = 0 } = facts;
   return recentPurges(facts)
     .filter(({ quotaFolder }) => quotaFolder !== undefined)
-    .map(({ at, ageMs, quotaFolder }) => ({
+    .map(({ at, ageMs, quotaFolder, isTrash }) => ({
       code: "quota_shortened_retention",
-      message: `Some earlier versions or deleted files in ${quotaFolder}/ were purged after ` +
+      message: `Some ${purgedWords(isTrash)} in ${quotaFolder}/ were purged after ` +
         `${sinceText(ageMs)} instead of ${spellDuration(retentionMs)}, because ` +
-        "they exceeded the folder's quota.",
+        `${isTrash ? "the trash alone" : "versions and trash"} exceeded the folder's quota.`,
       action: `To keep them longer, raise the quota. The last purge was at ${utcText(at)}.`,
     }));
+}
+
+function purgedWords(isTrash: boolean | undefined): string {
+  if (isTrash === undefined) return "earlier versions or deleted files";
+  return isTrash ? "deleted files" : "earlier versions";
 }
 
 /** The recent purges of versions that the current retention would have kept. */

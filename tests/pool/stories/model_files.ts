@@ -220,10 +220,24 @@ export function giveUpVersions(model: Model, { only }: { only: string | undefine
   for (const [name, entry] of model.files) {
     if (entry.placed.size <= expiringMax && !mayOverflow(model, topOf(name))) continue;
     const newest = entry.expiring.filter(({ step }) => name === only && step === model.step);
-    const room = model.buckets.get(topOf(name))?.quota ?? Infinity;
+    const quota = model.buckets.get(topOf(name))?.quota ?? Infinity;
+    // The trash comes first, so a replaced version is sure to stay only in what that leaves.
+    const room = entry.present === undefined ? quota : quota - trashAtMost(model, topOf(name));
     entry.expiring = sum(newest.map(({ content }) => content)) <= room ? newest.slice(-1) : [];
     if (entry.expiring.length === 0) entry.deleted = undefined;
   }
+}
+
+/** An upper bound: a name's earlier contents may all belong to deleted files. */
+function trashAtMost(model: Model, top: string): number {
+  return sum(
+    [...model.files].filter(([name]) => name.startsWith(top)).flatMap(([, entry]) =>
+      [...entry.placed.values()].filter(({ id }) =>
+        id !== entry.present?.content.id &&
+        !entry.expiring.some(({ content, step }) => content.id === id && step === model.step)
+      )
+    ),
+  );
 }
 
 /** Takes the present file from its name, and keeps it as the bucket's settings say. */

@@ -184,7 +184,7 @@ export class Storyteller {
       await checkFeeds(scene, { mirrors: telling.mirrors, dice, share: 0.25 });
     } else await checkFiles(scene);
     if (dice.chance("link mark", 0.2)) await checkLinkMark(scene);
-    if (ok && spares) await checkEvictions(scene, { top, before: spares });
+    if (ok && spares) await checkEvictions(scene, { top, written: act.names, before: spares });
     await checkWithdrawn(scene, { before, dice });
     const done = ok ? act : undefined;
     noteNames(telling.seen, { ...scene, renames: done?.renames });

@@ -123,9 +123,9 @@ function purgeReporter(
   own: () => OwnRecords,
 ): (purge: EarlyPurge) => Promise<void> {
   return async (purge) => {
-    const { ageMs, isFull, quotaFolder } = purge;
+    const { ageMs, isFull, quotaFolder, isTrash } = purge;
     if (quotaFolder === undefined) log.warn("retention_shortened", { ageMs, isFull });
-    const id = quotaFolder === undefined ? "last" : `quota-${quotaFolder}`;
+    const id = quotaFolder === undefined ? "last" : `${isTrash ? "trash" : "quota"}-${quotaFolder}`;
     // A pool that is too full for this record must still be able to free space.
     await own().change(earlyPurgeRecords, { id, edit: () => purge })
       .catch((error) => log.warn("purge_not_recorded", { error }));
