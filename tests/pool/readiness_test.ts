@@ -8,8 +8,10 @@ import { handoverStuckMs } from "../../shared/base/limits.ts";
 import { consensusSettings } from "../../shared/cluster/consensus/consensus.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "../e2e/until.ts";
+import { asking } from "../http/team.ts";
 import { Overrides } from "../sim/world/overrides.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
+import { assertAccess, giveAccess, operate } from "./backup_fixture.ts";
 import { detectionMs, reactionMs, within } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 
@@ -71,6 +73,39 @@ simulatedTest(
       overrides[Symbol.dispose]();
       await within(2 * reactionMs, untilReady([pool.node(0)]));
     }
+  },
+);
+
+simulatedTest(
+  "the elder of two nodes checks keys after a restart while the other is off",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 2 });
+    const [elder, other] = pool.nodes;
+    const admin = operate(pool);
+    const access = await giveAccess(admin);
+    const revoked = await admin.send("POST /api/users/anna/keys", { label: "lost" });
+    const statusAt = async ({ url }: LocalNode) =>
+      (await asking(url, { authorization: `Bearer ${revoked.secret}` })("GET /api/me")).status;
+    await other.stop();
+    await admin.send(`DELETE /api/users/anna/keys/${revoked.id}`);
+    for (const end of [() => elder.kill(), () => elder.stop()]) {
+      await end();
+      await elder.start();
+      await within(detectionMs + 3 * reactionMs, untilReady([elder]));
+      await assertAccess(admin, access);
+      assert.equal(await statusAt(elder), 401);
+      await admin.send("PUT /api/files/team/new", "new");
+      assert.equal((await admin.send("GET /api/files?prefix=team/")).items.at(0).name, "team/new");
+    }
+
+    // The other node has missed the revocation, so it must not decide alone.
+    await elder.stop();
+    await other.start();
+    await waitFor(4 * detectionMs);
+    assert.equal(await statusAt(other), 503);
+    await elder.start();
+    await pool.settled();
+    assert.equal(await statusAt(other), 401);
   },
 );
 

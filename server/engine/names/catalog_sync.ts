@@ -70,6 +70,8 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
   readonly isOurs: (lineage: Lineage) => boolean;
   /** Whether this node is the only member. */
   readonly alone: () => boolean;
+  /** Whether this node is the only voter of every name, as the elder of two nodes is. */
+  readonly votesAlone: () => boolean;
   readonly nameOf: (node: NodeId) => string;
   readonly isDistant?: (node: NodeId) => boolean;
   readonly recovery?: Pick<CatalogRecovery, "isComplete" | "hasAttempted" | "completesWithin">;
@@ -108,6 +110,8 @@ export class CatalogSync {
   #verifiedAt = 0;
   /** When this node was last the pool's only member. Emptying the catalog resets it. */
   #aloneAt = -Infinity;
+  /** Whether the catalog serves requests without a comparison, because only this node votes. */
+  #standsAlone = false;
   #lastMark = "";
   /** For each peer, when a comparison with its catalog last found nothing new. */
   readonly #equalAt = new Map<NodeId, number>();
@@ -218,12 +222,22 @@ export class CatalogSync {
     return this.isCompared && (this.#options.recovery?.hasAttempted ?? true);
   }
 
+  /** Whether the catalog needs nothing from a peer before its crash recovery. */
+  get mayRecover(): boolean {
+    return this.isCompared || this.#standsAlone;
+  }
+
+  /** Whether the catalog is good enough to serve requests. Maintenance waits for `synced`. */
+  get canServe(): boolean {
+    return this.mayRecover && (this.#options.recovery?.hasAttempted ?? true);
+  }
+
   /**
    * Whether the catalog is recent enough to check logins and keys. That normally takes a comparison
    * with a peer, but a node that was the only member until just now already has all accounts.
    */
   get canAuthenticate(): boolean {
-    if (this.synced) return true;
+    if (this.canServe) return true;
     const { now, recovery } = this.#options;
     return Math.abs(now() - this.#aloneAt) < firstJoinMs && (recovery?.hasAttempted ?? true);
   }
@@ -278,6 +292,7 @@ export class CatalogSync {
 
   async #emptyCatalog(): Promise<void> {
     this.#synced = false;
+    this.#standsAlone = false;
     this.#aloneAt = -Infinity;
     await this.#options.catalog.clear();
   }
@@ -453,6 +468,7 @@ export class CatalogSync {
       return { more: true, progress: "restarting: the file catalog was reset" };
     }
     if (compared === undefined) {
+      this.#standsAlone ||= this.#needsNoPeer();
       const reason = `no peer is ready to synchronize the file catalog (tried ${order.length})`;
       return { more: false, progress: `waiting: ${reason}` };
     }
@@ -466,6 +482,15 @@ export class CatalogSync {
     if (this.#options.inTouch()) await this.#noteCompared(beganAt, noteMs);
     const name = this.#options.nameOf(peer);
     return { more: false, progress: `compared with ${name}, ${counted(took, "entry")} received` };
+  }
+
+  /**
+   * Nothing is decided without the only voter, so no peer can know a revocation that it lacks. A
+   * running peer is still compared first, since it would notice a restored data folder.
+   */
+  #needsNoPeer(): boolean {
+    const { votesAlone, inTouch, expected, catalog } = this.#options;
+    return votesAlone() && inTouch() && expected().length === 0 && !catalog.rebuilding;
   }
 
   /**

@@ -4,8 +4,10 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { assertAbsent, post, put } from "../requests.ts";
-import type { Kind, Kinds, Place } from "./kind.ts";
+import { testToken } from "../../http/token_fetch.ts";
+import { runVerb } from "../../pool/local_verbs.ts";
+import { assertAbsent, get, post, put } from "../requests.ts";
+import { type Kind, type Kinds, type Place, tomorrow } from "./kind.ts";
 
 const syncedFolder: Kind = {
   since: "0.1.0",
@@ -61,7 +63,59 @@ const boundFolder: Kind = {
   },
 };
 
-export const syncKinds: Kinds = { syncedFolder, freedFolder, renamedFreedFolder, boundFolder };
+/** Files stay private although another computer has removed their pattern. */
+const withheldFiles: Kind = {
+  since: "0.11.0",
+  async store({ cli, pool, folder }) {
+    await Deno.mkdir(join(folder, "app"));
+    await Deno.writeTextFile(join(folder, "app/.skyringignore"), "*.env\n");
+    await Deno.writeTextFile(join(folder, "app/prod.env"), "secret");
+    await cli("sync", "--once", "app");
+    await put(pool.node(0), "/api/files/app/.skyringignore", "*.log\n");
+    await cli("sync", "--once", "app");
+  },
+  async check({ cli, pool, folder }) {
+    for (const name of ["new.env", "new.txt"]) {
+      await Deno.writeTextFile(join(folder, "app", name), name);
+    }
+    await cli("sync", "--once", "app");
+    const { items } = await get(pool.node(0), "/api/files?prefix=app/");
+    const files = items.map(({ name }) => name).filter((name) => name !== "app/");
+    assert.deepEqual(files, ["app/.skyringignore", "app/new.txt"]);
+  },
+};
+
+/** `sync` remembers a deleted folder whose access it has yet to pause. */
+const absentFolder: Kind = {
+  since: "0.11.0",
+  async store({ cli, pool, folder }) {
+    for (const name of ["kept", "shared/a"]) {
+      await put(pool.node(0), `/api/files/left/${name}`, name);
+    }
+    const link = { kind: "folder", names: ["left/shared/"], expires: tomorrow() };
+    await post(pool.node(0), "/api/links", link);
+    await Deno.mkdir(join(folder, "left"));
+    await cli("sync", "--once", "left");
+    await Deno.remove(join(folder, "left/shared"), { recursive: true });
+    await cli("sync", "--once", "left");
+  },
+  async check({ pool, folder }) {
+    await Deno.mkdir(join(folder, "left/shared"));
+    // Unlike `cli`, this also returns the warnings.
+    const user = { url: pool.node(0).url, token: testToken, folder };
+    const { text } = await runVerb(["sync", "--once", "left"], user);
+    assert.match(text, /left\/shared\/ was created again within 10 minutes/);
+  },
+};
+
+export const syncKinds: Kinds = {
+  syncedFolder,
+  freedFolder,
+  renamedFreedFolder,
+  boundFolder,
+  withheldFiles,
+  absentFolder,
+};
 
 async function syncAndFree({ pool, cli, folder }: Place, root: string): Promise<void> {
   for (const name of ["kept", "video/a"]) {

@@ -109,7 +109,7 @@ export function createNodeView(options: NodeViewOptions): NodeView {
     const voting = votingRefusal();
     return refusalOf(ownFacts(), {
       voting: reads ? voting : undefined,
-      synced: engines.sync.synced,
+      synced: engines.sync.canServe,
     });
   };
 

@@ -9,7 +9,7 @@ import {
   tombstoneAgeMs,
 } from "../../../../shared/base/limits.ts";
 import { lastDailyTime } from "../../../platform/work/daily_time.ts";
-import type { NodeId } from "../../../../shared/base/ids.ts";
+import { asSlot, type NodeId } from "../../../../shared/base/ids.ts";
 import { requireCurrent } from "../../../engine/files/pool_reads.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import { watchSums } from "../../../engine/cluster/consensus/row_sums.ts";
@@ -24,6 +24,7 @@ import { type Operate, Records } from "../../../engine/names/records.ts";
 import { createSecondCatalog } from "../../../engine/names/second_catalog.ts";
 import { SummaryFile } from "../../../engine/names/summary_file.ts";
 import type { Channel } from "../../../platform/net/network.ts";
+import { decidersOf } from "../../../../shared/cluster/ring/placement.ts";
 import { isOnlyMember } from "../../../../shared/cluster/ring/roster.ts";
 import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import { timed } from "../base/node_timings.ts";
@@ -91,7 +92,7 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const recovery: CatalogRecovery = new CatalogRecovery({
     database,
     catalog,
-    isCompared: () => sync.isCompared,
+    isCompared: () => sync.mayRecover,
     mayVote: options.disk.check.mayVote,
     read: (key) => records.read(key, { settle: true }),
   });
@@ -192,6 +193,11 @@ function makeSync(
     lineage: () => netmap.roster()?.lineage,
     isOurs: (lineage) => consensus.descendsFrom(lineage),
     alone: () => isOnlyMember(netmap.roster(), options.network.self),
+    votesAlone() {
+      const { roster, arriving } = consensus.status();
+      if (roster === undefined || arriving > 0) return false;
+      return decidersOf(roster, asSlot(0)).every((id) => id === netmap.self);
+    },
   });
 }
 

@@ -150,6 +150,7 @@ export async function openNode(
     lineage: lineageOf,
     isOurs: (of) => of === lineageOf() || of === more.formerLineage,
     alone: isAlone,
+    votesAlone: () => false,
     nameOf: (id) => id,
   });
   const startSync = async () => {
