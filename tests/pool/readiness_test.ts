@@ -77,7 +77,7 @@ simulatedTest(
 );
 
 simulatedTest(
-  "the elder of two nodes checks keys after a restart while the other is off",
+  "the elder of two nodes checks keys after a restart without the other",
   async () => {
     await using pool = await LocalPool.start({ nodes: 2 });
     const [elder, other] = pool.nodes;

@@ -29,7 +29,6 @@ export class BusySync {
   readonly #written = new Map<string, number>();
   readonly #failures: string[] = [];
   #output = "";
-  #upload: Promise<unknown> = Promise.resolve();
   #isWriting = true;
   #hasExited = false;
 
@@ -68,11 +67,6 @@ export class BusySync {
     });
   }
 
-  /** Runs `work` between two uploads of the program. The `sync` keeps running. */
-  async betweenUploads(work: () => Promise<unknown>): Promise<void> {
-    await (this.#upload = this.#upload.then(work));
-  }
-
   /** Stops writing, and checks that the folder and the pool have exactly what was written. */
   async assertAllAt(node: AnyNode): Promise<void> {
     this.#isWriting = false;
@@ -103,11 +97,10 @@ export class BusySync {
       this.#save(`up-${seed}`, seed);
       if (seed % 8 === 0) this.#save("edited", seed);
       const [name, body] = [`down-${seed}`, contentOf(seed + 1)];
-      const upload = () => put(this.#gateway, `/api/files/running/${name}`, body);
-      await (this.#upload = this.#upload.then(upload).then(
+      await put(this.#gateway, `/api/files/running/${name}`, body).then(
         () => this.#written.set(name, seed + 1),
         (error) => this.#failures.push(messageOf(error)),
-      ));
+      );
       await waitFor(pauseMs);
     }
   }

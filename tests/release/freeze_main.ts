@@ -22,7 +22,9 @@ for (const pool of missing) {
 
 async function freeze(frozen: FrozenPool, release: Release): Promise<void> {
   const program = await programOf(release);
-  await NodePool.with({ nodes: 3, program, flags: frozen.flags }, async (pool) => {
+  const { nodes, flags } = frozen;
+  const flagsOf = (index: number) => nodes[index];
+  await NodePool.with({ nodes: nodes.length, program, flags, flagsOf }, async (pool) => {
     const saved = await storeAll(await placeOf(pool, release), frozen.kinds, release.version);
     const running = pool.nodes.filter((node) => node.running);
     for (const code of await Promise.all(running.map((node) => node.stop()))) assert.equal(code, 0);

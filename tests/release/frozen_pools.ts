@@ -1,6 +1,6 @@
 // The pools in frozen/: data folders as a release wrote them, so that tests need not run it.
 //
-// NAME-VERSION.cbor.br has the folders of three stopped nodes and the user's folder `home`, as
+// NAME-VERSION.cbor.br has the folders of the stopped nodes and the user's folder `home`, as
 // nested CBOR maps compressed with Brotli. NAME-VERSION.json has the values that the checks expect.
 // Only `deno task freeze` writes them. They stand for users' data, so they are never rewritten: if
 // one fails to open, fix the product.
@@ -16,6 +16,7 @@ import { type Kinds, kindsOf, type Saved } from "./stored/kind.ts";
 import { firstSecretKinds, noSecretKinds } from "./stored/late_secret.ts";
 import { lostMachineKinds, renewedToken } from "./stored/lost_machine.ts";
 import { poolKinds } from "./stored/pool_kinds.ts";
+import { twoMachineKinds, twoMachines } from "./stored/two_machines.ts";
 
 /** One frozen pool of one release. */
 export interface FrozenPool {
@@ -24,7 +25,9 @@ export interface FrozenPool {
   readonly kinds: Kinds;
   /** The admin token once all kinds are stored. */
   readonly token: string;
-  /** How many of its three nodes are still members then. */
+  /** For each node, its capacity and zone if they are not the usual ones. */
+  readonly nodes: readonly (readonly string[])[];
+  /** How many of its nodes are still members once all kinds are stored. */
   readonly members: number;
   /** The flags of every node, when it stores the data and when it opens them. */
   readonly flags: readonly string[];
@@ -39,13 +42,14 @@ export interface Manifest {
   readonly saved: Saved;
 }
 
-const defaults = { token: testToken, members: 3, flags: [secretFlag] };
+const defaults = { token: testToken, nodes: [[], [], []], members: 3, flags: [secretFlag] };
 const scenarios = [
   { name: "pool", kinds: poolKinds },
   { name: "lost-machine", kinds: lostMachineKinds, token: renewedToken, members: 2 },
   { name: "harmful-values", kinds: harmfulValueKinds },
   { name: "no-secret", kinds: noSecretKinds, flags: [] },
   { name: "first-secret", kinds: firstSecretKinds, flags: [] },
+  { name: "two-machines", kinds: twoMachineKinds, nodes: twoMachines, members: 4 },
 ];
 
 /** The pools that a release must have. */

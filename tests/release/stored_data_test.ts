@@ -29,12 +29,12 @@ for (const { version, commit } of [firstFormat, ...releases]) {
         assert.equal(manifest.commit, commit);
         world.epochMs = manifest.frozenAt + 60_000;
         world.usesRealScrypt = true;
-        const flags = [`--group=${group}`, "--capacity=4GiB", "--zone=here", ...frozen.flags];
+        const flags = [`--group=${group}`, ...frozen.flags];
         await using pool = new LocalPool(await Deno.makeTempDir(), flags);
         for (const [name, folder] of folders) {
           writeFolder(join(pool.folder, name), folder as SavedFolder);
         }
-        // The third node keeps the new time, and so starts as a restored copy does.
+        // The other nodes keep the new time, and so start as a restored copy does.
         const clean = isSince(version, runNotesSince) ? ["n0", "n1"] : [];
         const runs: string[] = [];
         for (const name of clean) runs.push(await restoreCleanStop(join(pool.folder, name)));
@@ -92,12 +92,13 @@ async function trustedRunsDuring(start: () => Promise<void>): Promise<string[]> 
   return runs;
 }
 
-async function startNodes(pool: LocalPool, { members }: FrozenPool): Promise<void> {
+async function startNodes(pool: LocalPool, { nodes, members }: FrozenPool): Promise<void> {
   // The nodes get new ports, so the addresses that they have stored no longer work. Each must
   // therefore be listening before the next one joins it.
-  for (let count = 0; count < 3; count++) {
+  for (const own of nodes) {
+    const flags = own.length > 0 ? own : ["--capacity=4GiB", "--zone=here"];
     const others = pool.nodes.map(({ url }) => url).join(",");
-    pool.define(others === "" ? [] : [`--join=${others}`]);
+    pool.define(others === "" ? flags : [...flags, `--join=${others}`]);
   }
   for (const node of pool.nodes.slice(0, members)) await node.start();
   await pool.settled();

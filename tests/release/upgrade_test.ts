@@ -53,8 +53,6 @@ Deno.test({
       };
       const restart = async (node: NodeChild, program: Program) => {
         await clients.spare(node);
-        // The last release stops without finishing its writes, whose outcome is then unknown.
-        if (node.running && node.program === old) await sync.betweenUploads(() => node.stop());
         await restartAs(node, program);
         await pool.settled({ membersOnly: true });
         clients.use(node);
