@@ -59,6 +59,20 @@ export function missingIn(later: unknown, earlier: unknown, path = ""): string[]
   });
 }
 
+/** The OpenAPI document of a checkout. */
+export async function apiOf({ checkout }: Program): Promise<{ paths: object }> {
+  const code = `
+    import { describe } from "./server/api/rest/openapi.ts";
+    const operations = [];
+    for (const { name } of Deno.readDirSync("shared/api/endpoints")) {
+      const module = await import("./shared/api/endpoints/" + name);
+      const apis = Object.entries(module).filter(([exported]) => exported.endsWith("Api"));
+      operations.push(...apis.flatMap(([, api]) => Object.values(api)));
+    }
+    console.log(JSON.stringify(describe(operations, "")));`;
+  return JSON.parse(await succeed(Deno.execPath(), ["eval", code], { cwd: checkout }));
+}
+
 /** The verbs, their flags and the settings of a checkout. */
 export async function flagsOf({ checkout }: Program): Promise<string[]> {
   const code = `

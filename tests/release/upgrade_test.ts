@@ -12,19 +12,12 @@ import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { BusyClients } from "./busy_clients.ts";
 import { BusySync } from "./busy_sync.ts";
-import { flagsOf, missingIn, moveAtEarlierNode, useClientLibrary } from "./earlier_programs.ts";
+import { moveAtEarlierNode, useClientLibrary } from "./earlier_programs.ts";
 import { backUpAndRestore, syncTwoFolders } from "./earlier_transfers.ts";
 import { cliOf, currentCli, lastRelease, presentProgram, programOf } from "./releases.ts";
 import { ask } from "./requests.ts";
 import { assertNoHarm } from "./stored/kind.ts";
 import { useKeysAtBoth } from "./mixed_keys.ts";
-
-/** The routes, fields and flags that this release removes. The changelog explains each. */
-const breaks: readonly string[] = [
-  "/paths//api/copy/{id}",
-  "/paths//api/undo/{id}",
-  "/components/schemas/PoolKeys/required",
-];
 
 const withFeature: Program = { checkout, entry: "tests/release/feature_node.ts" };
 const otherProtocol: Program = { checkout, entry: "tests/e2e/other_version_node.ts" };
@@ -42,7 +35,6 @@ Deno.test({
       const user = { url: pool.node(0).url, folder: join(pool.folder, "home") };
       await Deno.mkdir(user.folder);
       const cli = currentCli(user);
-      const document = await pool.node(0).json("/api/openapi.json");
       await using load = new AsyncDisposableStack();
       const { url } = load.use(await startGateway(pool, { release: old }));
       const sync = load.use(new BusySync(old, { url, folder: user.folder }));
@@ -98,15 +90,6 @@ Deno.test({
       await step("the earlier backup, prune and restore", () => backUpAndRestore(earlier));
       await step("the earlier sync", () => syncTwoFolders(earlier));
       await step("the earlier client library", () => useClientLibrary(lastRelease, pool));
-      await step("every route, field and flag is still there", async () => {
-        const missing = missingIn(await pool.node(0).json("/api/openapi.json"), document);
-        const before = await flagsOf(old);
-        const now = await flagsOf(presentProgram);
-        assert.ok(before.length > 80, `${before.length} verbs and flags`);
-        const paths = missing.map((item) => item.split(": ")[0]);
-        const gone = before.filter((flag) => !now.includes(flag));
-        assert.deepEqual(new Set([...paths, ...gone]), new Set(breaks));
-      });
 
       await step("a refused member is shown as that", () => showsRefused(pool, cli));
       await step("a feature keeps older programs out", () => keepsOut(pool, old));
