@@ -3,7 +3,7 @@
 
 import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { type BackupTask, retentionDelayMs } from "../../../shared/backup/backup_plan.ts";
-import { hasCode } from "../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { parseRate } from "../../../shared/base/units.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
@@ -111,11 +111,14 @@ export class BackupOperations {
       const [name, target] = [reportedName(place), place.name];
       return { name, target, key: key.hex, login, exists, found, notes };
     } catch (error) {
-      const why = signal.aborted
-        ? "it did not respond. Check the address, and that this node can reach it"
-        : hasCode(error, "cannot_decrypt") && form.key === "" &&
-          "it already has a backup. Enter its recovery key, or choose another folder";
-      throw why ? misuse(`Cannot use ${place.name}: ${why}`) : failureAt(place, error);
+      if (signal.aborted) {
+        const why = "it did not respond. Check the address, and that this node can reach it";
+        throw misuse(`Cannot use ${place.name}: ${why}`);
+      }
+      if (!hasCode(error, "cannot_decrypt") || form.key !== "") throw failureAt(place, error);
+      const why = "it already has a backup. Enter its recovery key, or choose another folder";
+      const data = { needs: "key" };
+      throw new SkyringError("bad_setting", `Cannot use ${place.name}: ${why}`, { data });
     }
   }
 

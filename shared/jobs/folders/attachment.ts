@@ -34,6 +34,13 @@ export interface Attachment {
   readonly id: string;
   /** What it is and does, such as "group office may write". It does not name the folder. */
   readonly text: string;
+  /**
+   * Of a key or setting: its exact effect within `folder`, encoded for comparisons. `text` omits
+   * and rounds details, and may be reworded. It is never stored or sent.
+   */
+  readonly terms?: string;
+  /** Of a group's permission: whether it is paused for all members but the one in `users`. */
+  readonly isKept?: boolean;
   /** The users whose right, key or link it is. */
   readonly users?: readonly string[];
   readonly access?: Access;

@@ -8,7 +8,7 @@ import type { LifecycleRule } from "../../files/buckets/lifecycle.ts";
 import { withPolicyNames } from "../../files/buckets/policy.ts";
 import { grantsOf, publicVerbsByFolder } from "../../files/buckets/public_access.ts";
 import { settingTable } from "../../files/buckets/setting_table.ts";
-import { folderOf, movedName, topOf } from "../../base/paths.ts";
+import { folderOf, lastSegment, movedName, topOf } from "../../base/paths.ts";
 import type { Attachment } from "./attachment.ts";
 import type { PausedAttachment } from "./access_pause.ts";
 import { isoTime } from "../../base/times.ts";
@@ -29,7 +29,8 @@ export function settingAttachments(settings: BucketSettings, bucket: string): At
     ...moved.flatMap(({ field, rule }): Attachment[] => {
       const value = settings[field];
       const text = value !== undefined && "describe" in rule && rule.describe(value);
-      return text ? [{ kind: "setting", folder: `${bucket}/`, id: rule.id, text }] : [];
+      const terms = JSON.stringify(value);
+      return text ? [{ kind: "setting", folder: `${bucket}/`, id: rule.id, text, terms }] : [];
     }),
   ];
 }
@@ -121,6 +122,7 @@ function publicAccess(settings: BucketSettings, bucket: string): Attachment[] {
   return Array.from(verbsByFolder, ([folder, verbs]) => ({
     ...item,
     folder,
+    terms: JSON.stringify([isBlocked, ...[...verbs].sort()]),
     text: `anyone can ${listed([...verbs])}${isBlocked ? ", but public access is blocked" : ""}`,
   }));
 }
@@ -137,7 +139,10 @@ function expiryAttachment(rule: LifecycleRule, bucket: string): Attachment {
     noncurrentDays !== undefined && `${some}old versions expire after ${daysText(noncurrentDays)}`,
   ].filter((effect) => effect !== false);
   const text = isEnabled && effects.length > 0 ? effects.join(", ") : `lifecycle rule ${rule.id}`;
-  return { kind: "setting", folder, id: "expiry", text };
+  const { id: _id, prefix: _prefix, hasNoFilter: _form, ...effect } = rule;
+  const fields = Object.entries(effect).filter(([, value]) => value !== undefined).sort();
+  const terms = JSON.stringify([lastSegment(prefix), fields]);
+  return { kind: "setting", folder, id: "expiry", text, terms };
 }
 
 function folderOfKey(bucket: string, key: string): string {

@@ -207,7 +207,7 @@ function covers(present: Attachment, wanted: Attachment): boolean {
   if (present.kind !== wanted.kind || present.id !== wanted.id) return false;
   if (!wanted.folder.startsWith(present.folder)) return false;
   if (isRight(wanted)) return present.access === "write" || wanted.access === "read";
-  return present.folder === wanted.folder && present.text === wanted.text;
+  return present.folder === wanted.folder && present.terms === wanted.terms;
 }
 
 /**

@@ -144,7 +144,7 @@ function Row({ way, view: { folder, people }, user }: {
     : id;
   const isLink = kind === "link" || kind === "file-link";
   // A permission that only one member of a group keeps has its own text.
-  const isWholeGroup = kind === "group-right" && way.text.startsWith("group ");
+  const isWholeGroup = kind === "group-right" && way.user === undefined;
   const text = kind === "own-folder"
     ? `${who}: owner`
     : isUser || isWholeGroup

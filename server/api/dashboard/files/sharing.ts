@@ -118,7 +118,8 @@ async function sharingView(
   const { attached } = await knownAttachments(services, folder, { linksMax: accessRowsMax + 1 });
   const ways = attached.filter((item) => opensFolder(item) || item.kind === "file-link").map(
     (item) => {
-      const isOfCaller = item.user !== undefined && item.user === caller.name;
+      const isOfCaller = item.kind !== "group-right" && item.user !== undefined &&
+        item.user === caller.name;
       const end = {
         folder: item.folder,
         access: "none",

@@ -177,7 +177,8 @@ function* ofPeople(
       yield { ...right, users: names, text: `group ${id} may ${access}`, ...pause && { pause } };
       const { name } = members.find(({ stored }) => stored.id === pause?.keptFor) ?? {};
       if (name === undefined) continue;
-      yield { ...right, users: [name], text: `only ${name} of group ${id} may ${access}` };
+      const text = `only ${name} of group ${id} may ${access}`;
+      yield { ...right, users: [name], isKept: true, text };
     }
   }
 }
@@ -193,14 +194,16 @@ function placesOf(
     readonly asked: string;
     readonly pausedFolders?: readonly PausedFolder[] | undefined;
   },
-): Pick<MaybePaused, "folder" | "access" | "text" | "pause">[] {
+): Pick<MaybePaused, "folder" | "access" | "text" | "terms" | "pause">[] {
   return grants.filter((grant) => asked === "" || prefixAt(grant, asked) !== undefined)
     .map((grant) => {
       const folder = folderOfGrant(grant);
       const rest = grant.folder.slice(folder.length);
       const what = (grant.actions?.join(", ") ?? grant.access) + (rest && ` below ${rest}`);
       const { pause } = pausedFolders.find((one) => one.folder === folder) ?? {};
-      return { folder, access: grant.access, text: `${holder} may ${what}`, ...pause && { pause } };
+      const terms = JSON.stringify([grant.actions ?? grant.access, rest]);
+      const text = `${holder} may ${what}`;
+      return { folder, access: grant.access, text, terms, ...pause && { pause } };
     });
 }
 

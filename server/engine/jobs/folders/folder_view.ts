@@ -171,9 +171,9 @@ async function readLinkedNames(
 
 /** An attachment as the API shows it: without the members of its group. */
 export function attachmentRow(
-  { kind, folder, id, text, access, isShared, users: [user] = [] }: Attachment,
+  { kind, folder, id, text, access, isShared, isKept, users: [user] = [] }: Attachment,
 ): FolderView["attached"][number] {
-  const holder = kind !== "group-right" && user !== undefined && { user };
+  const holder = (kind !== "group-right" || isKept) && user !== undefined && { user };
   return {
     kind,
     folder,

@@ -77,7 +77,7 @@ export function SetupPage({ view, frame }: PageProps<SetupView>) {
             {kind !== "disk" && <CredentialFields form={form} />}
             <ScheduleFields form={form} />
             <details
-              open={form.text("key").value !== "" || form.refused?.message.includes("recovery key")}
+              open={form.text("key").value !== "" || form.refused?.data["needs"] === "key"}
             >
               <summary>This target already has a backup</summary>
               <div class="stack">
