@@ -1,5 +1,6 @@
-// The record of an unfinished command. Up to 0.6.0, a revocation had no `grant`, and up to 0.7.0, no
-// command had `begunAt`. The time of the audit entry stands in for their times.
+// The record of an unfinished command. Up to 0.6.0, a revocation had no `grant`, and up to 0.7.0,
+// no command had `begunAt`. The time of the audit entry stands in for their times. Up to 0.11.0,
+// only that entry's wording had a command's `folderFate` or `removalCount`.
 
 import * as v from "valibot";
 import { auditEntryShape } from "../../access/people/audit_entry.ts";
@@ -34,6 +35,12 @@ const schema = v.object({
      */
     namedAt: v.number(),
   })),
+  /** Of a user's removal: what happens to their folder. */
+  folderFate: v.optional(v.picklist(["keep", "trash"])),
+  /** Of a group's change: how many members it removes, or 0 if it also does anything else. */
+  removalCount: v.optional(v.number()),
+  /** The `auditId` of those two codes. 0.11.0 keeps them when it replaces the command. */
+  codedFor: v.optional(v.string()),
   /** The hybrid time at which the command began. */
   begunAt: v.optional(v.number()),
   /** When a node last worked on it, in ms since the epoch. */
@@ -45,7 +52,7 @@ const schema = v.object({
 type Stored = v.InferOutput<typeof schema>;
 
 /** A command that has started, with the audit entry to write when it has taken effect. */
-export type PendingCommand = Omit<Stored, "begunAt" | "grant"> & {
+export type PendingCommand = Omit<Stored, "begunAt" | "grant" | "codedFor"> & {
   readonly begunAt: number;
   /** Its `holderId` is null if the command does not identify a permission. */
   readonly grant: { readonly holderId: string | null; readonly namedAt: number };
@@ -54,13 +61,15 @@ export type PendingCommand = Omit<Stored, "begunAt" | "grant"> & {
 /** The format of these records. */
 export const pendingCommandFormat: RecordFormat<PendingCommand, Stored> = {
   schema,
-  upgrade: (command) => ({
+  upgrade: ({ codedFor, ...command }) => ({
     ...command,
+    ...codedFor !== command.auditId && codesInWording(command.entry),
     begunAt: command.begunAt ?? command.entry.at,
     grant: command.grant ?? { holderId: null, namedAt: command.entry.at },
   }),
   toStored: ({ grant: { holderId, namedAt }, ...command }) => ({
     ...command,
+    ...(command.folderFate ?? command.removalCount) !== undefined && { codedFor: command.auditId },
     ...holderId !== null && { grant: { holderId, namedAt } },
   }),
 };
@@ -72,4 +81,17 @@ export const pendingCommandFormat: RecordFormat<PendingCommand, Stored> = {
 export function quotaOfNewUser({ cleanup: [wanted] }: PendingCommand): number | null | undefined {
   const quota = wanted ? Number(wanted) : null;
   return v.is(v.nullable(newQuota), quota) ? quota : undefined;
+}
+
+/** These texts are those of 0.11.0, and must not follow changes of the audit log's wording. */
+function codesInWording(
+  { action, detail }: Stored["entry"],
+): Pick<Stored, "folderFate" | "removalCount"> {
+  if (action === "user.remove") {
+    return { folderFate: detail === "folder moved to the trash" ? "trash" : "keep" };
+  }
+  if (action !== "group.change") return {};
+  const parts = new Set(detail.split(", "));
+  const onlyRemoves = parts.values().every((part) => /^\S+ removed$/.test(part));
+  return { removalCount: onlyRemoves ? parts.size : 0 };
 }

@@ -155,7 +155,7 @@ async function storeKey(
 
 function checkWish({ buckets, expiresAt, grants }: KeyWish, now: number): void {
   if (expiresAt !== undefined && expiresAt <= now) {
-    throw new SkyringError("bad_setting", "Cannot use expires: expected a time in the future");
+    throw new SkyringError("bad_setting", "Cannot set that expiry: expected a time in the future");
   }
   if (grants !== undefined && buckets !== undefined) {
     throw new SkyringError(

@@ -118,7 +118,7 @@ export async function linksToFiles(
 export function checkExpiry(expiresAt: number, now: number): void {
   const latest = now + shareLifetimeMsMax;
   if (expiresAt > now && expiresAt <= latest) return;
-  const text = "Cannot use expires: a link must expire in the future, within 366 days";
+  const text = "Cannot set that expiry: a link must expire in the future, within 366 days";
   throw new SkyringError("bad_setting", text, { data: { latest } });
 }
 

@@ -51,13 +51,15 @@ export async function changeGroup(
   withGrants(before?.grants ?? [], grants); // Rejects invalid permissions before the first write.
   const detail = [
     ...add.map((user) => `${user} added`),
-    ...leavingWords(remove),
+    ...remove.map((user) => `${user} removed`),
     ...grantWords(grants),
     ...follows ? [`follows ${JSON.stringify(follows)}`] : [],
   ].join(", ");
   const action = before === undefined ? "group.create" : "group.change";
   const cleanup = before === undefined ? [] : [before.id, ...leaving];
-  await withAudit(ports, { action, subject: name, detail, cleanup }, async () => {
+  const onlyRemoves = add.length === 0 && (grants ?? []).length === 0 && follows === undefined;
+  const removalCount = onlyRemoves ? leaving.size : 0;
+  await withAudit(ports, { action, subject: name, detail, cleanup, removalCount }, async () => {
     // Members leave first, so that an interruption never gives them the group's new permissions.
     if (before !== undefined) {
       for (const member of remove) await setMembership(own, { member, id: before.id, isIn: false });
@@ -86,15 +88,14 @@ export async function changeGroup(
  */
 export async function finishLeaving(
   { accounts, own }: PeoplePorts,
-  { cleanup: [id = "", ...leaving], entry }: PendingCommand,
+  { cleanup: [id = "", ...leaving], removalCount }: PendingCommand,
 ): Promise<boolean> {
   const members = [...(await accounts.directory()).users.values()]
     .filter(({ stored }) => leaving.includes(stored.id)).map(({ name }) => name);
   for (const member of members) {
     await undefinedIf("not_found", setMembership(own, { member, id, isIn: false }));
   }
-  const done = leavingWords(members);
-  return entry.detail.split(", ").every((part) => done.includes(part));
+  return members.length > 0 && members.length === removalCount;
 }
 
 /** Removes a group. Its members lose its rights. @throws {SkyringError} not_found, forbidden */
@@ -133,10 +134,6 @@ async function keepMembers(
 /** @throws {SkyringError} not_found */
 async function idsOf(own: PeoplePorts["own"], users: readonly string[]): Promise<Set<string>> {
   return new Set(await Array.fromAsync(users, async (name) => (await requireUser(own, name)).id));
-}
-
-function leavingWords(users: readonly string[]): string[] {
-  return users.map((user) => `${user} removed`);
 }
 
 function noGroup(name: string): SkyringError {

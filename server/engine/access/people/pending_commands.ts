@@ -49,8 +49,8 @@ export const pendingRecords = { folder: commandFolder, shape: pendingCommandForm
 /** Records a command, replacing an earlier run with this key. Call it before the first write. */
 export async function beginCommand(
   ports: AuditPorts,
-  { key, deed, cleanup = [], bequest, grant }:
-    & Partial<Pick<PendingCommand, "bequest" | "grant">>
+  { key, deed, cleanup = [], bequest, grant, ...codes }:
+    & Partial<Pick<PendingCommand, "bequest" | "grant" | "folderFate" | "removalCount">>
     & {
       readonly key: readonly string[];
       readonly deed: Deed;
@@ -59,7 +59,7 @@ export async function beginCommand(
 ): Promise<PendingCommand> {
   const { own, now } = ports.accounts.options;
   const prepared = newAuditEntry(ports, deed);
-  const intent = { key: [...key], cleanup: [...cleanup], ...bequest && { bequest } };
+  const intent = { key: [...key], cleanup: [...cleanup], ...bequest && { bequest }, ...codes };
   const times = { begunAt: own.clock.now(), claimedAt: now() };
   const revoked = grant ?? { holderId: null, namedAt: prepared.entry.at };
   const pending = { ...intent, grant: revoked, ...prepared, ...times };
@@ -131,7 +131,7 @@ export async function discardIfRejected<Result>(
 }
 
 /** The audit entry of a change. */
-export interface AuditedChange<Result> extends Deed {
+export interface AuditedChange<Result> extends Deed, Pick<PendingCommand, "removalCount"> {
   /** Whether the result needs an entry. By default, every result does. */
   readonly isLogged?: (result: Result) => boolean;
   /** The detail of the entry, if only the result tells it. */
@@ -145,7 +145,8 @@ export interface AuditedChange<Result> extends Deed {
 /** Makes a change and writes its audit entry. A crash in between leaves a record of the attempt. */
 export async function withAudit<Result>(
   ports: AuditPorts,
-  { detailOf, isLogged = () => true, refusals = [], cleanup = [], ...deed }: AuditedChange<Result>,
+  { detailOf, isLogged = () => true, refusals = [], cleanup = [], removalCount, ...deed }:
+    AuditedChange<Result>,
   change: () => Promise<Result>,
 ): Promise<Result> {
   if (!await undefinedIf("not_ready", hasAuditLog(ports.accounts))) {
@@ -157,7 +158,7 @@ export async function withAudit<Result>(
     return result;
   }
   const key = [deed.action, deed.subject, deed.detail ?? ""];
-  const pending = await beginCommand(ports, { key, deed, cleanup });
+  const pending = await beginCommand(ports, { key, deed, cleanup, removalCount });
   const step = renewClaimDuring(ports, pending, change());
   const result = await discardIfRejected(ports, { pending, refusals, step });
   if (isLogged(result)) await finishCommand(ports, pending, detailOf?.(result));

@@ -89,7 +89,7 @@ export async function makeUserKey(
     ...storedSecretOf(ports, { id, secret, isHashed: isForDevice }),
   });
   if ((key.expiresAt ?? Infinity) <= now()) {
-    throw new SkyringError("bad_setting", "Cannot use expires: expected a time in the future");
+    throw new SkyringError("bad_setting", "Cannot set that expiry: expected a time in the future");
   }
   const directory = await accounts.directory();
   const owner = directory.users.get(name)?.caller;

@@ -225,7 +225,7 @@ export async function removeAccount(
   const detail = removalDetails[folder];
   const user = await undefinedIf("not_found", requireUser(own, name));
   const interrupted = user === undefined ? await findCommand(ports, key) : undefined;
-  if (user === undefined && interrupted?.entry.detail !== detail) throw noUser(name);
+  if (user === undefined && interrupted?.folderFate !== folder) throw noUser(name);
   if (interrupted !== undefined && heir !== undefined && heir !== interrupted.bequest?.heir) {
     const text = `Cannot give ${name}/ to ${heir}: ${name} has already been removed, with ` +
       `${interrupted.bequest?.heir ?? "nobody"} as the heir`;
@@ -234,6 +234,7 @@ export async function removeAccount(
   const pending = interrupted ?? await beginCommand(ports, {
     key,
     deed: { action: "user.remove", subject: name, detail },
+    folderFate: folder,
     cleanup: user === undefined ? [] : [user.id, ...user.keys.map(({ id }) => id)],
     bequest: user &&
       (heir === undefined ? planned : await planBequest(ports, { name, user, heir })),

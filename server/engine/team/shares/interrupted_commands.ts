@@ -39,7 +39,7 @@ const finishers: Readonly<Record<string, Finisher>> = {
     else await discardCommand(ports, pending.key);
   },
   async "user.remove"(ports, pending) {
-    const { subject: name, detail } = pending.entry;
+    const { entry: { subject: name }, folderFate: folder = "keep" } = pending;
     const user = await undefinedIf("not_found", requireUser(ports.own, name));
     if (user !== undefined && user.id !== pending.cleanup[0]) {
       // The folder belongs to a new user of that name, so an heir gets only the others.
@@ -50,7 +50,6 @@ const finishers: Readonly<Record<string, Finisher>> = {
       }
       return await finishCommand(ports, pending, removalDetails.keep);
     }
-    const folder = detail === removalDetails.trash ? "trash" : "keep";
     await removeUser(ports, { name, folder, resumes: pending });
   },
   async "group.change"(ports, pending) {

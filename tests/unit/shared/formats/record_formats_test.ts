@@ -28,6 +28,28 @@ Deno.test("a command without its times gets that of its audit entry, but no hold
   assertUpgrade(pendingCommandFormat, current, current);
 });
 
+Deno.test("a command's codes come from its wording only if it has none", () => {
+  const codesOf = (action: string, detail: string, codes = {}) => {
+    const entry = { at: 5, by: null, node: "n", action, subject: "", detail };
+    const stored = { key: [], auditId: "a", entry, cleanup: [], claimedAt: 9, ...codes };
+    const { folderFate, removalCount } = pendingCommandFormat.upgrade(stored);
+    return folderFate ?? removalCount;
+  };
+  assert.equal(codesOf("user.remove", "folder moved to the trash"), "trash");
+  assert.equal(codesOf("user.remove", "folder kept"), "keep");
+  assert.equal(
+    codesOf("user.remove", "other words", { folderFate: "trash", codedFor: "a" }),
+    "trash",
+  );
+  assert.equal(
+    codesOf("user.remove", "folder kept", { folderFate: "trash", codedFor: "b" }),
+    "keep",
+  );
+  assert.equal(codesOf("group.change", "anna removed, bob removed"), 2);
+  assert.equal(codesOf("group.change", "carl added, bob removed"), 0);
+  assert.equal(codesOf("group.change", "other words", { removalCount: 1, codedFor: "a" }), 1);
+});
+
 Deno.test("a mass change without a grade has none in its record either", () => {
   const counts = { files: 1, bytes: 1, replaced: 1, renamed: 0, deleted: 0 };
   const change = { since: 1, lastAt: 2, until: 3, undoneAt: null, by: null, ...counts };
