@@ -162,8 +162,8 @@ export const nodeCalls = {
         obstacle: v.nullable(text),
         state: v.nullable(networkState),
       })),
-      /** The nodes of a trial that wait in a failure drill, even if the pool has expelled them. */
-      killed: v.array(v.object({ id: text, name: text, mayRetire: flag })),
+      /** A trial's nodes that wait in a failure drill, or have exited and were expelled. */
+      killed: v.array(v.object({ id: text, name: text, isWaiting: flag, mayRetire: flag })),
     }),
   },
   /** Divides the disk among the nodes that run on it. A chosen capacity stays. */

@@ -161,7 +161,7 @@ function killInDrill(node: LocalNode): Promise<void> {
     .then(() => node.start());
 }
 
-simulatedTest("by default, a trial's killed node retires, and one node gets the disk", async () => {
+simulatedTest("by default, a trial's killed nodes retire, and one node gets the disk", async () => {
   await using pool = await readmePool(4, { hasOneHome: true });
   const [node, killed, stopped] = [pool.node(0), pool.node(2), pool.node(3)];
   await node.fetch("/api/files/a.txt", { method: "PUT", body: "kept" });
@@ -172,8 +172,10 @@ simulatedTest("by default, a trial's killed node retires, and one node gets the 
   const started = killInDrill(killed);
   await until("the second expulsion", () => !isMember("n2"));
   const question = await textOf(node, "/ui/network/change?network=on");
-  assert.match(question, /Retire n2, which was killed/);
-  assert.doesNotMatch(question, /n3/);
+  assert.match(
+    question,
+    /drill ends: n2 starts.*Retire n3, which was killed.*Retire n2, which was/,
+  );
 
   await using _restarts = restartingOnRequest([node]);
   const job = await untilEnded(node, await begin(node, "network=on", {}));
@@ -183,7 +185,7 @@ simulatedTest("by default, a trial's killed node retires, and one node gets the 
   await waitFor(120_000);
   const { nodes, health } = node.look();
   assert.deepEqual(nodes.map(({ name }) => name), ["n0"]);
-  assert.deepEqual(health.expelled.map(({ name }) => name), ["n3"]);
+  assert.deepEqual(health.expelled, []);
   assert.ok(question.includes(`free disk space: ${formatSize(nodes[0].capacity)} `), question);
   assert.equal(await (await node.fetch("/api/files/a.txt")).text(), "kept");
 });

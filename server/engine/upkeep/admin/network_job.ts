@@ -1,7 +1,8 @@
 // "Open to my network", and its undo: saves the switches on each node and restarts it. The node
 // that runs the job comes last, and resumes it after its restart. Before that, the job can make a
 // trial a real pool: it gives the nodes their disks' space, and retires those that share a disk.
-// It first starts a trial's killed nodes, which would otherwise return later, unchanged.
+// It first starts the nodes that wait in a failure drill, which would otherwise return later,
+// unchanged. A killed node that has exited is retired by forgetting it.
 //
 // Invariant: each step may run twice, and the pool is whole between any two of them.
 
@@ -36,7 +37,7 @@ type Named = Pick<NodeSnapshot, "id" | "name">;
 /** The dependencies of the plan and the job. */
 export interface NetworkPorts extends RestartPorts {
   readonly self: string;
-  readonly actions: Pick<NodeActions, "leave" | "job" | "start" | "waysToStart">;
+  readonly actions: Pick<NodeActions, "leave" | "forget" | "job" | "start" | "waysToStart">;
   readonly nodes: () => readonly NodeSnapshot[];
   /** The nodes that the pool has expelled, and that are neither back nor forgotten. */
   readonly expelled: () => readonly Named[];
@@ -54,7 +55,7 @@ export async function planNetwork(
   const rows = await Promise.all(members.map((node) => planNode(ports, { node, wish })));
   const isTrial = wish.network && !rows.some(({ state }) => state?.isOpen);
   const silent = rows.filter(({ state }) => state === null);
-  const killed = isTrial ? await findKilled(ports, [...silent, ...ports.expelled()]) : [];
+  const killed = isTrial ? await findKilled(ports, silent) : [];
   const isNotKilled = ({ id }: Named): boolean => !killed.some((node) => node.id === id);
   const nodes = members.filter(isNotKilled);
   const namesOf = (test: (node: NodeSnapshot) => boolean): string[] =>
@@ -71,13 +72,15 @@ export async function planNetwork(
 }
 
 async function findKilled(
-  { actions, hasBackups }: NetworkPorts,
-  candidates: readonly Named[],
+  ports: NetworkPorts,
+  silent: readonly Named[],
 ): Promise<NetworkPlan["killed"]> {
-  const found = await Promise.all(candidates.map(async ({ id, name }) => {
+  const [{ actions, hasBackups }, expelled] = [ports, ports.expelled()];
+  const found = await Promise.all([...silent, ...expelled].map(async ({ id, name }) => {
     const { isWaiting, start } = await actions.waysToStart(id);
     const mayRetire = start?.kind === "terminal" && !start.isShared && !hasBackups(id);
-    return isWaiting ? [{ id, name, mayRetire }] : [];
+    const isListed = isWaiting || expelled.some((node) => node.id === id);
+    return isListed ? [{ id, name, isWaiting, mayRetire }] : [];
   }));
   return found.flat();
 }
@@ -106,7 +109,8 @@ export async function prepareNetworkJob(
   { retire = [], sharesDisks = false, ...wish }: CallInput<"network.job">,
 ): Promise<{ readonly what: string; readonly ids: string[]; readonly params: JobParams }> {
   const plan = await planNetwork(ports, wish);
-  const { nodes, killed, refusal } = plan;
+  const { nodes, refusal } = plan;
+  const waiting = plan.killed.filter(({ isWaiting }) => isWaiting);
   const ids = nodes.filter(({ takesPart }) => takesPart).map(({ id }) => id);
   const what = wish.network ? "open the pool to the network" : "close the pool to the network";
   const reason = refusal ??
@@ -118,10 +122,10 @@ export async function prepareNetworkJob(
     throw new SkyringError("conflict", text);
   }
   const stays = (id: string): boolean => !retire.includes(id);
-  const share = sharesDisks ? [...disks.flatMap((disk) => disk.nodes), ...killed] : [];
+  const share = sharesDisks ? [...disks.flatMap((disk) => disk.nodes), ...waiting] : [];
   const params = {
     ...wish,
-    killed: killed.map(({ id }) => id).join(),
+    killed: waiting.map(({ id }) => id).join(),
     retire: retire.join(),
     share: share.map(({ id }) => id).filter(stays).join(),
   };
@@ -186,6 +190,12 @@ async function endTrial(ports: NetworkPorts, run: JobRun): Promise<void> {
   };
   // The nodes that stay may need their new space for the others' blocks.
   await shareDisks();
+  for (const { id, name } of ports.expelled()) {
+    if (!idsIn(run, "retire").includes(id)) continue;
+    run.report({ note: `retiring ${name}` });
+    // This fails if any file still needs the node.
+    await ports.actions.forget(id, { dryRun: false, force: false });
+  }
   for (const id of idsIn(run, "retire")) await retireNode(ports, run, id);
   if (idsIn(run, "retire").length > 0) await shareDisks();
 }

@@ -174,7 +174,8 @@ function SetupChoices(
       )}
       {spare.map(({ id, name, beside }) => (
         <Checkbox {...form.box("retire", id)}>
-          Retire {name}, which {beside === null ? "was killed" : `shares a disk with ${beside}`}
+          Retire {name}, which{" "}
+          {beside === null ? "was killed or has crashed" : `shares a disk with ${beside}`}
         </Checkbox>
       ))}
     </>
@@ -198,12 +199,13 @@ function Closing() {
 function Restarts({ plan: { nodes, killed }, nextUrl }: ChangeView) {
   const restarted = nodes.filter(({ takesPart, state }) => takesPart && state?.needsRestart);
   const count = restarted.length;
+  const waiting = killed.filter(({ isWaiting }) => isWaiting).map(({ name }) => name);
   return (
     <>
-      {killed.length > 0 && (
+      {waiting.length > 0 && (
         <li>
-          <b>The failure drill ends:</b> {listed(killed.map(({ name }) => name))}{" "}
-          {agreeing(killed.length, "starts")} again first.
+          <b>The failure drill ends:</b> {listed(waiting)} {agreeing(waiting.length, "starts")}{" "}
+          again first.
         </li>
       )}
       {count > 0 && (
