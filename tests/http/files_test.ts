@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { encodeCursor } from "../../server/api/http/requests.ts";
 import type { StatusSnapshot } from "../../shared/cluster/membership/status.ts";
 import { createFixture, type Fixture, status } from "./app_fixture.ts";
-import type { ChangeCaller } from "../../server/engine/files/pool.ts";
+import type { ChangeCaller } from "../../server/engine/files/write_options.ts";
 import { createFixturePool } from "./fixture_pool.ts";
 import { stamped } from "./html_forms.ts";
 

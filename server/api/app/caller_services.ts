@@ -9,7 +9,8 @@ import { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts"
 import { type Caller, may, sees } from "../../../shared/access/people/rights.ts";
 import { isStartedWithKey, redactJob } from "../../engine/jobs/bulk/job_ids.ts";
 import { formOfFile } from "../../engine/files/file_info.ts";
-import type { FileInfo, Pool } from "../../engine/files/pool.ts";
+import type { FileInfo } from "../../engine/files/read_results.ts";
+import type { Pool } from "../../engine/files/pool.ts";
 import { formOf, formWords } from "../../../shared/upkeep/policies/form.ts";
 import type { NodeActions, OrderOptions } from "../../engine/upkeep/admin/node_actions.ts";
 import { assertMay, forAdmins, guardedPool } from "../../engine/access/people/guarded_pool.ts";

@@ -4,7 +4,8 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName, encodeName } from "../../../shared/base/name.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
-import type { ChangeCaller, Pool } from "../../engine/files/pool.ts";
+import type { ChangeCaller } from "../../engine/files/write_options.ts";
+import type { Pool } from "../../engine/files/pool.ts";
 import type { Services } from "../app/services.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { callerOf, decodeSegments, readSmall } from "../http/requests.ts";

@@ -5,7 +5,7 @@
 import { allowed, checkName } from "../../../shared/base/name.ts";
 import { nothing } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { WriteCondition } from "../../engine/files/pool.ts";
+import type { WriteCondition } from "../../engine/files/write_options.ts";
 import { guarded } from "../../engine/jobs/bulk/work.ts";
 import { filePages } from "../../engine/files/pool_reads.ts";
 import { placeholderLabels } from "../../../shared/files/file_labels.ts";

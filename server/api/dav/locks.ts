@@ -11,7 +11,7 @@ import { filePages, openIfThere } from "../../engine/files/pool_reads.ts";
 import { type Lock, locksIn } from "../../../shared/files/drive_locks.ts";
 import { locksHeader } from "../../../shared/files/file_labels.ts";
 import { folderOf, foldersOf } from "../../../shared/base/paths.ts";
-import type { KnownFile } from "../../engine/files/pool.ts";
+import type { KnownFile } from "../../engine/files/read_results.ts";
 import { element, repairedXml, text } from "../http/xml.ts";
 import { DavError, failureOf } from "./dav_answers.ts";
 import { type DavPorts, hrefOf } from "./dav_request.ts";

@@ -7,7 +7,8 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { conditionHolds } from "../../engine/files/file_info.ts";
-import type { KnownFile, WriteCondition } from "../../engine/files/pool.ts";
+import type { KnownFile } from "../../engine/files/read_results.ts";
+import type { WriteCondition } from "../../engine/files/write_options.ts";
 import { openIfThere } from "../../engine/files/pool_reads.ts";
 import {
   assertPreconditions,

@@ -2,7 +2,8 @@
 // and the locks. These checks read the same few records, and each read is a round trip between
 // nodes. Prefetching starts all reads at once and lets the checks share the results.
 
-import type { EntryPage, EntryQuery, OpenFile, Pool } from "../../engine/files/pool.ts";
+import type { EntryPage, EntryQuery, OpenFile } from "../../engine/files/read_results.ts";
+import type { Pool } from "../../engine/files/pool.ts";
 import type { DavPorts } from "./dav_request.ts";
 import { lockRecordsOf, type Touched } from "./locks.ts";
 import { folderQuery } from "./resources.ts";

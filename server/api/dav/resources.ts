@@ -4,7 +4,8 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { entryPages, openIfThere, requireWhole } from "../../engine/files/pool_reads.ts";
 import { dateOf, kindOf } from "../../../shared/files/file_attributes.ts";
-import type { EntryQuery, FileInfo, Pool } from "../../engine/files/pool.ts";
+import type { EntryQuery, FileInfo } from "../../engine/files/read_results.ts";
+import type { Pool } from "../../engine/files/pool.ts";
 import { bare, parentOf } from "../../../shared/base/paths.ts";
 import type { DavPath, DavPorts } from "./dav_request.ts";
 import { assertNotSplit } from "../../engine/jobs/folders/split_folders.ts";

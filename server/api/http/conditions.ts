@@ -4,7 +4,8 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid } from "../../../shared/base/ids.ts";
-import type { KnownFile, WriteCondition } from "../../engine/files/pool.ts";
+import type { KnownFile } from "../../engine/files/read_results.ts";
+import type { WriteCondition } from "../../engine/files/write_options.ts";
 import type { KeyCondition, KeyVersion } from "../../engine/files/keys/keys.ts";
 import { isProxied } from "../../platform/net/addresses/loopback.ts";
 

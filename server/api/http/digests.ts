@@ -6,7 +6,7 @@
 import { fromString } from "uint8arrays/from-string";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { digestOf, parseCid } from "../../../shared/blocks/cid.ts";
-import type { PushOptions } from "../../engine/files/pool.ts";
+import type { PushOptions } from "../../engine/files/write_options.ts";
 
 type Digests = NonNullable<PushOptions["digests"]>;
 

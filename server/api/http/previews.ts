@@ -3,7 +3,7 @@
 import { joined } from "../../../shared/base/bytes.ts";
 import { endingOf, iconOf, isShownPicture } from "../../../shared/files/file_kind.ts";
 import type { PreviewKind } from "../../../web/pages/base/file_view.ts";
-import type { OpenFile } from "../../engine/files/pool.ts";
+import type { OpenFile } from "../../engine/files/read_results.ts";
 import { isPlayedType, typeOfName } from "../../../shared/files/media_types.ts";
 import { decodeStored, type Reading, type StoredText } from "./stored_text.ts";
 

@@ -9,7 +9,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { KiB } from "../../../shared/base/limits.ts";
 import { crowdFileBytesMin, crowdLeavesMax } from "../../../shared/base/crowd_limits.ts";
 import { piecesOf } from "../../engine/blocks/dag_blocks.ts";
-import type { FileInfo } from "../../engine/files/pool.ts";
+import type { FileInfo } from "../../engine/files/read_results.ts";
 import { readTabBundle } from "../app/tab_bundle.ts";
 import { readJson } from "../http/requests.ts";
 import { bytesResponse, jsonResponse } from "../http/responses.ts";

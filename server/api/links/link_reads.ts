@@ -14,7 +14,7 @@ import { isAlbum, isFinderFile } from "../../../shared/files/file_kind.ts";
 import { lookOf } from "../../../web/pages/files/file_list.tsx";
 import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/files/share_page.tsx";
 import { findInnerBlock } from "../../engine/blocks/block_page.ts";
-import type { OpenFile } from "../../engine/files/pool.ts";
+import type { OpenFile } from "../../engine/files/read_results.ts";
 import { linkPath } from "../../engine/access/links/link_grant.ts";
 import { fileOfLink, filesOfLink } from "../../engine/access/links/open_link.ts";
 import {

@@ -4,7 +4,7 @@
 import { Buffer } from "node:buffer";
 import { assert } from "../../../shared/base/assert.ts";
 import { nothing } from "../../../shared/base/bytes.ts";
-import type { OpenFile } from "../../engine/files/pool.ts";
+import type { OpenFile } from "../../engine/files/read_results.ts";
 import type { MemoryShare } from "../http/request_memory.ts";
 import { isSumName, type SumName } from "./checksums.ts";
 import { unframed } from "./chunk_frames.ts";

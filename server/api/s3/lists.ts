@@ -4,7 +4,7 @@
 import { Buffer } from "node:buffer";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
 import { requireWhole } from "../../engine/files/pool_reads.ts";
-import type { EntryPage, EntryQuery, KnownFile } from "../../engine/files/pool.ts";
+import type { EntryPage, EntryQuery, KnownFile } from "../../engine/files/read_results.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
 import { tagOf } from "./object_headers.ts";
 import { checkedVersionId } from "./object_versions.ts";

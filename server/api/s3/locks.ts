@@ -6,7 +6,7 @@ import type { DefaultRetention } from "../../../shared/files/buckets/versioning.
 import { type VersionLock } from "../../../shared/files/file_record.ts";
 import { isoTime } from "../../../shared/base/times.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
-import type { FileInfo } from "../../engine/files/pool.ts";
+import type { FileInfo } from "../../engine/files/read_results.ts";
 import { childrenOf, type Element, element, text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
 import {

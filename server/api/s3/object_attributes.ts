@@ -1,7 +1,7 @@
 // GetObjectAttributes: the ETag, size, checksum and parts of an object, without its bytes.
 
 import { writtenAtOf } from "../../engine/files/file_info.ts";
-import type { FileInfo } from "../../engine/files/pool.ts";
+import type { FileInfo } from "../../engine/files/read_results.ts";
 import { element, text } from "../http/xml.ts";
 import { tagOf } from "./object_headers.ts";
 import { openObject } from "./object_reads.ts";

@@ -4,7 +4,7 @@ import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
-import type { FileInfo } from "../../engine/files/pool.ts";
+import type { FileInfo } from "../../engine/files/read_results.ts";
 import { expiryOf } from "../../../shared/files/buckets/lifecycle.ts";
 import { tagsOf } from "../../../shared/files/buckets/tags.ts";
 import { contentHeaders } from "../../../shared/files/media_types.ts";

@@ -3,7 +3,7 @@
 import { blockListParameters } from "../../../shared/api/read_parameters.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
-import type { FileInfo, OpenFile } from "../../engine/files/pool.ts";
+import type { FileInfo, OpenFile } from "../../engine/files/read_results.ts";
 import { chooseRange } from "../../../shared/files/byte_ranges.ts";
 import { parseParameters } from "../http/parameter_values.ts";
 import { piecesResponse, staleHeader } from "../http/responses.ts";

@@ -7,7 +7,7 @@
 
 import { Buffer } from "node:buffer";
 import { sumHeader } from "../../../shared/files/file_labels.ts";
-import type { FileInfo } from "../../engine/files/pool.ts";
+import type { FileInfo } from "../../engine/files/read_results.ts";
 import { text } from "../http/xml.ts";
 import { createSum, isCrc, isSumName, joinedCrc, type SumName } from "./checksums.ts";
 import { S3Error } from "./s3_error.ts";

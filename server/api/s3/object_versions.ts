@@ -5,7 +5,7 @@ import { managesBuckets } from "../../../shared/access/people/rights.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { type VersionLock } from "../../../shared/files/file_record.ts";
 import { httpDate, isoTime } from "../../../shared/base/times.ts";
-import type { KnownFile, OpenFile, ReadOptions } from "../../engine/files/pool.ts";
+import type { KnownFile, OpenFile, ReadOptions } from "../../engine/files/read_results.ts";
 import { requireBucket } from "./buckets.ts";
 import { noKey, S3Error } from "./s3_error.ts";
 import { nameOf, type S3Ports, type S3Request } from "./s3_request.ts";

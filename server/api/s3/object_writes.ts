@@ -4,7 +4,7 @@ import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { tagsOf } from "../../../shared/files/buckets/tags.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
-import type { FileInfo } from "../../engine/files/pool.ts";
+import type { FileInfo } from "../../engine/files/read_results.ts";
 import { text } from "../http/xml.ts";
 import { checkAclBlock, requireBucket } from "./buckets.ts";
 import { checkedBody, sumOfContent } from "./checked_body.ts";

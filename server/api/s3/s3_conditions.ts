@@ -3,7 +3,8 @@
 // Source: RFC 9110, 13.1 and 13.2.2
 
 import { hasCode } from "../../../shared/base/errors.ts";
-import type { FileInfo, WriteCondition } from "../../engine/files/pool.ts";
+import type { FileInfo } from "../../engine/files/read_results.ts";
+import type { WriteCondition } from "../../engine/files/write_options.ts";
 import { withoutCodingSuffix } from "../http/conditions.ts";
 import { type Tagged, tagOf } from "./object_headers.ts";
 import { noKey, S3Error } from "./s3_error.ts";

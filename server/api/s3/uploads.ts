@@ -13,7 +13,7 @@ import {
   type Upload,
 } from "../../engine/files/buckets/uploads.ts";
 import { openIfThere } from "../../engine/files/pool_reads.ts";
-import type { FileInfo } from "../../engine/files/pool.ts";
+import type { FileInfo } from "../../engine/files/read_results.ts";
 import { allInOrder } from "../../platform/work/all_in_order.ts";
 import { requireBucket } from "./buckets.ts";
 import { type CheckedBody, checkedBody, summedBytes, sumOfContent } from "./checked_body.ts";

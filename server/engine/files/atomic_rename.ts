@@ -22,7 +22,7 @@ import { changeOf } from "../names/request_mark.ts";
 import type { EntryEdit, HistoryChange } from "./entry_edits.ts";
 import type { FilePorts } from "./history_changes.ts";
 import { newVersionId } from "./new_versions.ts";
-import type { ChangeCaller } from "./pool.ts";
+import type { ChangeCaller } from "./write_options.ts";
 import { requireCurrent } from "./pool_reads.ts";
 import { assert } from "../../../shared/base/assert.ts";
 import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";

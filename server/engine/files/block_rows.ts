@@ -12,7 +12,7 @@ import {
   presumedHolders,
 } from "../blocks/holders.ts";
 import { incompleteMembers } from "../blocks/place.ts";
-import type { BlockRow } from "./pool.ts";
+import type { BlockRow } from "./read_results.ts";
 import { isQuickToCount, quickSeeksMax } from "./file_copies.ts";
 
 interface Page {

@@ -31,7 +31,7 @@ import {
   type QuotaWrite,
   type Reservation,
 } from "./new_versions.ts";
-import type { NameOptions, PushOptions, PushResult } from "./pool.ts";
+import type { NameOptions, PushOptions, PushResult } from "./write_options.ts";
 import type { EntryEdit } from "./entry_edits.ts";
 import type { AtomicRename } from "./atomic_rename.ts";
 import type { FilePorts } from "./history_changes.ts";

@@ -21,7 +21,7 @@ import {
 import { incompleteMembers } from "../blocks/place.ts";
 import { fetchBlock } from "../blocks/pull.ts";
 import { ownersUsable } from "./file_info.ts";
-import type { PiecesInShort } from "./pool.ts";
+import type { PiecesInShort } from "./read_results.ts";
 
 export type CountPorts = HoldersPorts & FetchPorts;
 

@@ -33,7 +33,7 @@ import { hasShards } from "../blocks/place.ts";
 import type { PullPorts } from "../blocks/pull.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, fileOf } from "./file_info.ts";
-import type { ChangeCaller, NameOptions } from "./pool.ts";
+import type { ChangeCaller, NameOptions } from "./write_options.ts";
 import type { EntryEdit } from "./entry_edits.ts";
 import type { FilePorts } from "./history_changes.ts";
 import type { PoolPorts } from "./pool_ports.ts";

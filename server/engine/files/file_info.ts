@@ -14,7 +14,8 @@ import { isOwnName } from "../../../shared/names/own_names.ts";
 import { type Formed, nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
 import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { type CopyCount, type HoldersPorts, weakest } from "../blocks/holders.ts";
-import type { CopySource, FileInfo, KnownFile, WriteCondition } from "./pool.ts";
+import type { FileInfo, KnownFile } from "./read_results.ts";
+import type { CopySource, WriteCondition } from "./write_options.ts";
 
 /** The form in which a file is stored. */
 export function formOfFile({ need, replicas }: Pick<CopySource, "need" | "replicas">): Formed {

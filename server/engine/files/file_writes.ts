@@ -29,14 +29,9 @@ import { entryOf } from "./file_records.ts";
 import { keepBucket, predecessorsOf } from "./file_removal.ts";
 import { clashGuard } from "./name_clashes.ts";
 import { versionsFor, versionsToMove } from "./past_files.ts";
-import type {
-  NameOptions,
-  PastVersion,
-  Pool,
-  PushOptions,
-  PushResult,
-  RenameSource,
-} from "./pool.ts";
+import type { NameOptions, PushOptions, PushResult, RenameSource } from "./write_options.ts";
+import type { PastVersion } from "./version_queries.ts";
+import type { Pool } from "./pool.ts";
 import { trimToQuota } from "./spare_versions.ts";
 import { type AtomicRename, attemptRename } from "./atomic_rename.ts";
 import { isArrival } from "../../../shared/files/move_leftovers.ts";

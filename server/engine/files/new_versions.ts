@@ -9,7 +9,7 @@ import {
 } from "../../../shared/files/buckets/versioning.ts";
 import { nullVersion } from "../../../shared/files/file_history.ts";
 import type { FileRecord, VersionLock } from "../../../shared/files/file_record.ts";
-import type { ChangeCaller, ImportedVersion, NameOptions } from "./pool.ts";
+import type { ChangeCaller, ImportedVersion, NameOptions } from "./write_options.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 
 /** What the settings of buckets ask of the pool. Methods throw as those of Pool. */

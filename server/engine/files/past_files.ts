@@ -12,7 +12,9 @@ import type { ExpiringVersion, FileRecord } from "../../../shared/files/file_rec
 import { labelsOfContent } from "../../../shared/files/file_labels.ts";
 import { movableVersions, visibleVersions } from "../../../shared/files/scopes.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
-import type { DeletedFile, EarlierVersion, PastVersions, Pool, TrashPage, Viewer } from "./pool.ts";
+import type { Viewer } from "./read_results.ts";
+import type { DeletedFile, EarlierVersion, PastVersions, TrashPage } from "./version_queries.ts";
+import type { Pool } from "./pool.ts";
 import { requireCurrent } from "./pool_reads.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import type { Cutoffs } from "../names/index/index_writer.ts";

@@ -4,7 +4,8 @@ import { nextTurn } from "../../platform/work/clock.ts";
 import { staleRefusal } from "../../../shared/api/stale_reads.ts";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { allPages, type Paging } from "../../../shared/base/paging.ts";
-import type { EntryPage, EntryQuery, FileInfo, OpenFile, Pool, ReadOptions } from "./pool.ts";
+import type { EntryPage, EntryQuery, FileInfo, OpenFile, ReadOptions } from "./read_results.ts";
+import type { Pool } from "./pool.ts";
 
 type Abortable = Pick<Paging<string>, "signal">;
 

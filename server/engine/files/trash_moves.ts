@@ -19,7 +19,7 @@ import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { scanCatalog } from "../names/catalog_scan.ts";
 import { entryOf, readRecord } from "./file_records.ts";
 import { unmovedTrash, upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
-import type { TrashMove } from "./pool.ts";
+import type { TrashMove } from "./version_queries.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import type { FilePorts } from "./history_changes.ts";
 import { withAudiences } from "./audiences.ts";

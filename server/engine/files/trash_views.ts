@@ -26,14 +26,14 @@ import type { IndexCall } from "../names/index/index_build.ts";
 import { trees } from "../names/index/index_tables.ts";
 import { searchWords } from "../names/index/word_search.ts";
 import { cutoffsOf, deletedFileOf, listTrash } from "./past_files.ts";
+import type { Viewer } from "./read_results.ts";
 import type {
   DeletedFile,
   TrashCursor,
   TrashLevel,
   TrashLevelQuery,
   TrashViews,
-  Viewer,
-} from "./pool.ts";
+} from "./version_queries.ts";
 import type { PoolPorts } from "./pool_ports.ts";
 import type { TrashMoves } from "./trash_moves.ts";
 import { type FolderSpace, totalSpace } from "../../../shared/files/space_usage.ts";

@@ -17,7 +17,8 @@ import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, holdsFor, knownOf } from "./file_info.ts";
 import type { FilePorts, Histories } from "./history_changes.ts";
 import { assertLockAllowed } from "./new_versions.ts";
-import type { KeptVersions, Pool, VersionInfo } from "./pool.ts";
+import type { KeptVersions, VersionInfo } from "./version_queries.ts";
+import type { Pool } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
 import { seesFound, uncoversHidden } from "../../../shared/files/kept_sight.ts";
 

@@ -9,7 +9,8 @@ import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
 import { afterPrefix } from "../../../shared/names/prefix_bounds.ts";
 import { freshPage } from "../names/fresh_page.ts";
 import { type FilePorts, Histories } from "./history_changes.ts";
-import type { KeptVersions, VersionInfo, VersionList, VersionQuery, Viewer } from "./pool.ts";
+import type { Viewer } from "./read_results.ts";
+import type { KeptVersions, VersionInfo, VersionList, VersionQuery } from "./version_queries.ts";
 import { versionInfoOf } from "./version_changes.ts";
 import { seesHistory, seesKept } from "../../../shared/files/kept_sight.ts";
 

@@ -8,7 +8,7 @@ import { cidOfDigest } from "../../../shared/blocks/cid.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { hashBlock } from "../../../server/engine/blocks/block_hash.ts";
 import { holdersOf } from "../../../server/engine/blocks/holders.ts";
-import type { OpenFile } from "../../../server/engine/files/pool.ts";
+import type { OpenFile } from "../../../server/engine/files/read_results.ts";
 import { gathered, pieces, testBytes } from "../../unit/server/engine/blocks/test_pool.ts";
 import type { Process } from "./process.ts";
 import type { World } from "./world.ts";

@@ -14,7 +14,7 @@ import {
   UndoPage,
   type UndoView,
 } from "../../../../web/pages/files/undo.tsx";
-import type { OpenFile } from "../../../engine/files/pool.ts";
+import type { OpenFile } from "../../../engine/files/read_results.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";

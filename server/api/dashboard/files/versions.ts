@@ -20,7 +20,7 @@ import {
 } from "../../../../web/pages/files/file_forms.ts";
 import { assertMay, forAdmins } from "../../../engine/access/people/guarded_pool.ts";
 import { assertNoObstacles, RestoreAccess } from "../../../engine/jobs/folders/restore_access.ts";
-import type { VersionCursor } from "../../../engine/files/pool.ts";
+import type { VersionCursor } from "../../../engine/files/version_queries.ts";
 import { type Services } from "../../app/services.ts";
 import { serveForm } from "../base/serve_form.ts";
 import { ofFile } from "./file_actions.ts";

@@ -21,7 +21,8 @@ import type { PieceRow } from "../../../../web/pages/base/pool_view.ts";
 import { sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
 import type { Attachment } from "../../../../shared/jobs/folders/attachment.ts";
 import { freeSpaceIn } from "../../app/free_space.ts";
-import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
+import type { FileInfo } from "../../../engine/files/read_results.ts";
+import type { Pool } from "../../../engine/files/pool.ts";
 import {
   attachmentsOfRows,
   knownAttachments,

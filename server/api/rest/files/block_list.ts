@@ -3,7 +3,8 @@
 
 import { blockListType, blockListView, cidHeader } from "../../../../shared/api/edge_protocol.ts";
 import { listBlockPage } from "../../../engine/blocks/block_page.ts";
-import type { OpenFile, Pool } from "../../../engine/files/pool.ts";
+import type { OpenFile } from "../../../engine/files/read_results.ts";
+import type { Pool } from "../../../engine/files/pool.ts";
 import { textResponse } from "../../http/responses.ts";
 
 /** Whether a request asks for the block list instead of the content. */

@@ -15,7 +15,8 @@ import { KiB } from "../../../../shared/base/limits.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { requireCurrent } from "../../../engine/files/pool_reads.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
-import type { FileInfo, OpenFile, Pool } from "../../../engine/files/pool.ts";
+import type { FileInfo, OpenFile } from "../../../engine/files/read_results.ts";
+import type { Pool } from "../../../engine/files/pool.ts";
 import {
   etagOf,
   isNotModified,

@@ -9,7 +9,9 @@ import { checkMark, checkName, encodeName } from "../../../../shared/base/name.t
 import { openIfThere } from "../../../engine/files/pool_reads.ts";
 import { type FileAttributes, kindOf } from "../../../../shared/files/file_attributes.ts";
 import { labelsOfType } from "../../../../shared/files/stored_types.ts";
-import type { FileInfo, NameOptions, Pool, PushResult } from "../../../engine/files/pool.ts";
+import type { FileInfo } from "../../../engine/files/read_results.ts";
+import type { NameOptions, PushResult } from "../../../engine/files/write_options.ts";
+import type { Pool } from "../../../engine/files/pool.ts";
 import type { Asked } from "../../app/serve.ts";
 import { etagOf } from "../../http/conditions.ts";
 import { requestDigests } from "../../http/digests.ts";

@@ -12,7 +12,8 @@ import type {
 } from "../../../../shared/api/file_answers.ts";
 import { atHeader } from "../../../../shared/api/undo_answers.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
-import type { EntryQuery, FileInfo, FilePage, Pool } from "../../../engine/files/pool.ts";
+import type { EntryQuery, FileInfo, FilePage } from "../../../engine/files/read_results.ts";
+import type { Pool } from "../../../engine/files/pool.ts";
 import { etagOf } from "../../http/conditions.ts";
 import { requireVisibleVersion } from "./file_pull.ts";
 import { checkedPrefix, encodeCursor, pageIn, parseCid } from "../../http/requests.ts";

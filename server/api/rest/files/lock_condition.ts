@@ -6,7 +6,8 @@ import { unlessLockedHeader } from "../../../../shared/api/change_answers.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { locksIn } from "../../../../shared/files/drive_locks.ts";
 import { locksHeader } from "../../../../shared/files/file_labels.ts";
-import type { KnownFile, WriteCondition } from "../../../engine/files/pool.ts";
+import type { KnownFile } from "../../../engine/files/read_results.ts";
+import type { WriteCondition } from "../../../engine/files/write_options.ts";
 import { writeCondition } from "../../http/conditions.ts";
 
 /** The options that make one write obey its request's preconditions. */

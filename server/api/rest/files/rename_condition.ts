@@ -8,7 +8,7 @@
 import { unlessRenamedHeader } from "../../../../shared/api/change_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
-import type { NameOptions } from "../../../engine/files/pool.ts";
+import type { NameOptions } from "../../../engine/files/write_options.ts";
 import { renameFingerprinter } from "../../../engine/jobs/folders/rename_records.ts";
 import type { Services } from "../../app/services.ts";
 

@@ -8,7 +8,7 @@ import {
   tileSide,
   versionMarkOf,
 } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
-import type { OpenFile } from "../../../engine/files/pool.ts";
+import type { OpenFile } from "../../../engine/files/read_results.ts";
 import type { Thumbnails } from "../../../engine/files/thumbnails/thumbnails.ts";
 import { lasting } from "../../http/caching.ts";
 import { etagOf, isNotModified } from "../../http/conditions.ts";

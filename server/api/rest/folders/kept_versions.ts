@@ -5,7 +5,12 @@ import type { KeptRow } from "../../../../shared/api/version_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
 import { nullVersion } from "../../../../shared/files/file_history.ts";
-import type { Pool, VersionInfo, VersionOrder, VersionQuery } from "../../../engine/files/pool.ts";
+import type {
+  VersionInfo,
+  VersionOrder,
+  VersionQuery,
+} from "../../../engine/files/version_queries.ts";
+import type { Pool } from "../../../engine/files/pool.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { serve } from "../../app/serve.ts";
 import { callerOf, encodeCursor, invalidCursor, pageIn } from "../../http/requests.ts";

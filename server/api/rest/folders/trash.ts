@@ -4,7 +4,7 @@
 import type { Parsed } from "../../../../shared/api/endpoint.ts";
 import { trashApi } from "../../../../shared/api/endpoints/trash_endpoints.ts";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
-import type { TrashCursor } from "../../../engine/files/pool.ts";
+import type { TrashCursor } from "../../../engine/files/version_queries.ts";
 import {
   changeOnePage,
   parseTrashCursor,

@@ -20,7 +20,7 @@ import { linkedFileIds, retainedFrom } from "../../../../shared/files/linked_ver
 import { FormerNames } from "../../../../shared/files/past/former_names.ts";
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
 import { Semaphore } from "../../../platform/work/semaphore.ts";
-import type { KeptVersions } from "../../files/pool.ts";
+import type { KeptVersions } from "../../files/version_queries.ts";
 import { readSubfolders } from "../../files/recorded_subfolders.ts";
 import { versionPages } from "../../files/version_lists.ts";
 import type { Catalog } from "../../names/catalog.ts";

@@ -22,7 +22,8 @@ import {
   type SentPart,
   yieldsAfterMs,
 } from "../../files/buckets/part_uploads.ts";
-import type { NameOptions, Pool } from "../../files/pool.ts";
+import type { NameOptions } from "../../files/write_options.ts";
+import type { Pool } from "../../files/pool.ts";
 import { linkRefused } from "./link_grant.ts";
 import { type LinkPorts, type LinkRecord, linkRecords } from "./link_records.ts";
 import { type OpenLink, openLink } from "./open_link.ts";

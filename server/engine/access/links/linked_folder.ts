@@ -4,7 +4,7 @@
 
 import { compareAsListed } from "../../../../shared/access/people/rights.ts";
 import { coversOtherName, folderIsSplit } from "../../../../shared/jobs/folders/folder_split.ts";
-import type { OpenFile } from "../../files/pool.ts";
+import type { OpenFile } from "../../files/read_results.ts";
 import { openIfThere, requireWhole } from "../../files/pool_reads.ts";
 import type { LinkPorts, MakerRights } from "./link_records.ts";
 import { archiveFilesMax, filesUnder, type PickedFile } from "./picked_files.ts";

@@ -8,7 +8,7 @@ import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { asCid } from "../../../../shared/base/ids.ts";
 import { topFolderOf } from "../../../../shared/base/paths.ts";
 import { storedTypeOf } from "../../../../shared/files/stored_types.ts";
-import type { OpenFile } from "../../files/pool.ts";
+import type { OpenFile } from "../../files/read_results.ts";
 import { openIfThere } from "../../files/pool_reads.ts";
 import { type Grant, isUnlisted, type LinkFault, linkRefused } from "./link_grant.ts";
 import {

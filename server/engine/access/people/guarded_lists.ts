@@ -19,17 +19,16 @@ import {
   compareAsListed,
   may,
 } from "../../../../shared/access/people/rights.ts";
+import type { EntryPage, EntryQuery } from "../../files/read_results.ts";
 import type {
   DeletedFile,
-  EntryPage,
-  EntryQuery,
   KeptVersions,
-  Pool,
   TrashPage,
   TrashViews,
   VersionList,
   VersionQuery,
-} from "../../files/pool.ts";
+} from "../../files/version_queries.ts";
+import type { Pool } from "../../files/pool.ts";
 import type { IndexedReads } from "../../files/indexed_reads.ts";
 import { entryPages } from "../../files/pool_reads.ts";
 

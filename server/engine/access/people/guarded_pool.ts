@@ -21,15 +21,10 @@ import { visitorName } from "../../../../shared/access/people/account_forms.ts";
 import { credentialOf, keyAuthor } from "../../../../shared/jobs/undo/authors.ts";
 import { mayPurge, purgeLimitOf } from "../../../../shared/files/purge_rights.ts";
 import { notFound } from "../../../../shared/files/entry_changes.ts";
-import type {
-  ChangeCaller,
-  KeptVersions,
-  KnownFile,
-  NameOptions,
-  Pool,
-  PushResult,
-  VersionOrder,
-} from "../../files/pool.ts";
+import type { KnownFile } from "../../files/read_results.ts";
+import type { ChangeCaller, NameOptions, PushResult } from "../../files/write_options.ts";
+import type { KeptVersions, VersionOrder } from "../../files/version_queries.ts";
+import type { Pool } from "../../files/pool.ts";
 import { isImplied, isPlaceholder } from "../../../../shared/files/file_labels.ts";
 import { conditionHolds } from "../../files/file_info.ts";
 import { guardedLists } from "./guarded_lists.ts";

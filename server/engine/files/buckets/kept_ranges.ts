@@ -7,7 +7,9 @@
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { ByteSource } from "../../../../shared/blocks/checked_content.ts";
-import type { OpenFile, Pool, PushOptions } from "../pool.ts";
+import type { OpenFile } from "../read_results.ts";
+import type { PushOptions } from "../write_options.ts";
+import type { Pool } from "../pool.ts";
 
 /** Ranges [start, end) of a part, in order, that equal the same place of the version `cid`. */
 export interface KeptRanges {

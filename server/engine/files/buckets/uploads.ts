@@ -12,7 +12,8 @@ import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { reportProgress } from "../../../platform/work/work_progress.ts";
 import { entryPages, filePages, openIfThere } from "../pool_reads.ts";
-import type { ChangeCaller, FileInfo, KnownFile } from "../pool.ts";
+import type { FileInfo, KnownFile } from "../read_results.ts";
+import type { ChangeCaller } from "../write_options.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 

@@ -26,7 +26,7 @@ import {
 import { openDag, type PullPorts } from "../../blocks/pull.ts";
 import { pushBytes } from "../../blocks/push.ts";
 import type { Activity } from "../activity.ts";
-import type { ChangeCaller, ChangePorts } from "../pool.ts";
+import type { ChangeCaller, ChangePorts } from "../write_options.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { freshPage, type FreshPagePorts } from "../../names/fresh_page.ts";
 import type { NameQuery } from "../../names/name_search.ts";

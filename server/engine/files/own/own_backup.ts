@@ -13,7 +13,7 @@ import { plainShape, type savedRecordShape } from "../../../../shared/api/saved_
 import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
-import type { FileInfo, ReadOptions } from "../pool.ts";
+import type { FileInfo, ReadOptions } from "../read_results.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { subjectOfRecord } from "../../../../shared/names/own_subjects.ts";
 import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";

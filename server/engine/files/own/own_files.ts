@@ -3,7 +3,8 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { isOwnName, ownFolder } from "../../../../shared/names/own_names.ts";
-import type { KnownFile, OpenFile, Pool } from "../pool.ts";
+import type { KnownFile, OpenFile } from "../read_results.ts";
+import type { Pool } from "../pool.ts";
 
 /** All methods throw as those of Pool, and `forbidden` for a name outside `.skyring/`. */
 export interface OwnFiles

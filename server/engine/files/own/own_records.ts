@@ -11,7 +11,9 @@ import { openIfThere, requireWhole } from "../pool_reads.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { ownFolder, type ownFolders, valueHeader } from "../../../../shared/names/own_names.ts";
 import { featuresOfOwnRecord } from "../../../../shared/files/record_features.ts";
-import type { EntryQuery, HeaderEdit, KnownFile, Pool } from "../pool.ts";
+import type { EntryQuery, KnownFile } from "../read_results.ts";
+import type { HeaderEdit } from "../write_options.ts";
+import type { Pool } from "../pool.ts";
 import { type FactsCatalog, FolderFacts } from "./folder_facts.ts";
 import { type OwnFiles, ownFilesOf } from "./own_files.ts";
 import {

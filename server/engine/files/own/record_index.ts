@@ -11,7 +11,7 @@ import { compareAsListed } from "../../../../shared/access/people/rights.ts";
 import { knownOf } from "../file_info.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { parseRecord, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
-import { type KnownFile } from "../pool.ts";
+import type { KnownFile } from "../read_results.ts";
 import { formatOf, type RecordShape } from "../../../../shared/names/record_format.ts";
 
 export interface OwnRecord<Value> {

@@ -23,7 +23,7 @@ import {
   type SetRecord,
 } from "../../../../shared/files/sets/set_record.ts";
 import { Batches } from "../../../platform/work/batches.ts";
-import type { ChangeCaller } from "../pool.ts";
+import type { ChangeCaller } from "../write_options.ts";
 import type { RecordEdit, Records, RecordWrite } from "../../names/records.ts";
 import { changeOf } from "../../names/request_mark.ts";
 import type { SetTalk } from "./set_talk.ts";

@@ -21,7 +21,7 @@ import type { NamePage } from "../../names/catalog_lists.ts";
 import { readCounted } from "../activity.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { Records } from "../../names/records.ts";
-import type { ChangeCaller } from "../pool.ts";
+import type { ChangeCaller } from "../write_options.ts";
 import { SetCompletion } from "./set_completion.ts";
 import { SetReader } from "./set_reader.ts";
 import { assertIndex, setIdOf, unknownSet } from "./set_refusals.ts";
@@ -29,7 +29,7 @@ import { type ReadSet, SetRegisters } from "./set_registers.ts";
 import { createSetSweep } from "./set_sweep.ts";
 import { SetTalk, type SetTalkPorts } from "./set_talk.ts";
 import { SetUploads, type UploadPorts } from "./set_uploads.ts";
-import type { ReadOptions } from "../pool.ts";
+import type { ReadOptions } from "../read_results.ts";
 import { requireCurrent } from "../pool_reads.ts";
 import type { OpenMember, SetInfo, SetList, SetState } from "./sets.ts";
 

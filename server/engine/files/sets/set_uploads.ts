@@ -7,7 +7,7 @@ import { isComplete, pageKey, type SetRecord } from "../../../../shared/files/se
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import type { Activity } from "../activity.ts";
 import type { PullPorts } from "../../blocks/pull.ts";
-import type { ChangePorts } from "../pool.ts";
+import type { ChangePorts } from "../write_options.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { hashLeaf, pushMember, smallMember, storeBlocks } from "./member_store.ts";
 import type { SetCompletion } from "./set_completion.ts";

@@ -12,7 +12,7 @@ import {
 import { Semaphore } from "../../../platform/work/semaphore.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import { WorkerClient } from "../../../platform/work/worker_client.ts";
-import type { OpenFile } from "../pool.ts";
+import type { OpenFile } from "../read_results.ts";
 import { ThumbnailCache } from "./thumbnail_cache.ts";
 import type { ThumbnailOrder } from "./thumbnail_worker.ts";
 import { join } from "node:path";

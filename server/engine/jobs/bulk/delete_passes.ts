@@ -5,7 +5,7 @@ import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import { addFailure, beginFolder, hasFolderFailed } from "../../../../shared/files/tally.ts";
-import type { KnownFile } from "../../files/pool.ts";
+import type { KnownFile } from "../../files/read_results.ts";
 import { filePages } from "../../files/pool_reads.ts";
 import { listPass, type Pass } from "./runner.ts";
 import { isFolder } from "../../../../shared/base/paths.ts";

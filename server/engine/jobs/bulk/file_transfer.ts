@@ -10,13 +10,9 @@ import {
   ownNameRefused,
 } from "../../../../shared/names/own_names.ts";
 import { conditionHolds } from "../../files/file_info.ts";
-import type {
-  ChangeCaller,
-  KnownFile,
-  NameOptions,
-  Pool,
-  WriteCondition,
-} from "../../files/pool.ts";
+import type { KnownFile } from "../../files/read_results.ts";
+import type { ChangeCaller, NameOptions, WriteCondition } from "../../files/write_options.ts";
+import type { Pool } from "../../files/pool.ts";
 import { isFolder } from "../../../../shared/base/paths.ts";
 import { guarded, type Pair, type Unlocks } from "./work.ts";
 

@@ -5,7 +5,8 @@ import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { isImplied, moveHeader } from "../../../../shared/files/file_labels.ts";
 import { isBucketName } from "../../../../shared/names/bucket_name.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
-import type { KnownFile, Pool } from "../../files/pool.ts";
+import type { KnownFile } from "../../files/read_results.ts";
+import type { Pool } from "../../files/pool.ts";
 import { currentOf, type Pair } from "./work.ts";
 
 /** What the markers of two folders say. */

@@ -5,7 +5,7 @@ import { hasCode } from "../../../../shared/base/errors.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
-import type { FileInfo, KnownFile } from "../../files/pool.ts";
+import type { FileInfo, KnownFile } from "../../files/read_results.ts";
 import { nameTaken, removeOldName, targetOptions } from "./file_transfer.ts";
 import { isFolder } from "../../../../shared/base/paths.ts";
 import {

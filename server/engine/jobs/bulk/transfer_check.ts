@@ -3,7 +3,8 @@
 
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { topFolderOf } from "../../../../shared/base/paths.ts";
-import type { FileInfo, Pool } from "../../files/pool.ts";
+import type { FileInfo } from "../../files/read_results.ts";
+import type { Pool } from "../../files/pool.ts";
 import { filePages } from "../../files/pool_reads.ts";
 import { newNameOf, type Pair } from "./work.ts";
 

@@ -9,7 +9,9 @@ import { pickOf, trashFilter, type TrashSelection } from "../../../../shared/fil
 import { mayPurge } from "../../../../shared/files/purge_rights.ts";
 import { allowedBelow, type Caller } from "../../../../shared/access/people/rights.ts";
 import { assertNoFailure, newTally } from "../../../../shared/files/tally.ts";
-import type { CopySource, DeletedFile, Pool, TrashCursor, TrashPage } from "../../files/pool.ts";
+import type { CopySource } from "../../files/write_options.ts";
+import type { DeletedFile, TrashCursor, TrashPage } from "../../files/version_queries.ts";
+import type { Pool } from "../../files/pool.ts";
 import { nameTaken } from "./file_transfer.ts";
 import { assertMay, forAdmins } from "../../access/people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";

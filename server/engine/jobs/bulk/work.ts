@@ -12,7 +12,9 @@ import { addFailure, type Failure, type Tally } from "../../../../shared/files/t
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { ChangedScanPorts } from "../../names/changed_scan.ts";
 import { conditionHolds } from "../../files/file_info.ts";
-import type { FileInfo, KnownFile, Pool, WriteCondition } from "../../files/pool.ts";
+import type { FileInfo, KnownFile } from "../../files/read_results.ts";
+import type { WriteCondition } from "../../files/write_options.ts";
+import type { Pool } from "../../files/pool.ts";
 import { openIfThere, requireWhole } from "../../files/pool_reads.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
 import type { RenameRules } from "../../files/pool_ports.ts";

@@ -36,7 +36,7 @@ import {
 import { assertNotSplit } from "./split_folders.ts";
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
-import type { KnownFile } from "../../files/pool.ts";
+import type { KnownFile } from "../../files/read_results.ts";
 import { nameTaken, targetOptions } from "../bulk/file_transfer.ts";
 
 /** What to copy. */

@@ -38,7 +38,7 @@ import { requireWhole } from "../../files/pool_reads.ts";
 import { departingVersions } from "../../../../shared/files/past/moved_trash.ts";
 import { upgradeEntry } from "../../../../shared/formats/v0_7/timed_traces.ts";
 import { markForeignFiles, movePaused } from "./paused_access.ts";
-import type { TrashMove } from "../../files/pool.ts";
+import type { TrashMove } from "../../files/version_queries.ts";
 
 /** What the checks of a rename have found, and what its user has confirmed. Names are in NFC. */
 export interface RenameCheck extends Pair, Pick<RenameFacts, "targetHeld"> {

@@ -3,7 +3,8 @@
 
 import { isFolder } from "../../../../shared/base/paths.ts";
 import { lastDeletionStart } from "../../../../shared/files/trash_level.ts";
-import type { DeletedFile, Pool } from "../../files/pool.ts";
+import type { DeletedFile } from "../../files/version_queries.ts";
+import type { Pool } from "../../files/pool.ts";
 import { trashPages } from "../bulk/trash_pages.ts";
 
 /** The part of a folder's trash that a restore leaves out. */

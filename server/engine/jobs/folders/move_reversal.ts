@@ -28,7 +28,7 @@ import {
   type Pair,
 } from "../bulk/work.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
-import type { FileInfo } from "../../files/pool.ts";
+import type { FileInfo } from "../../files/read_results.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { releaseAccess, releaseSettings } from "./attachment_changes.ts";
 import { attachmentsOf } from "./attachments.ts";

@@ -7,7 +7,8 @@ import type { Cid } from "../../../../shared/base/ids.ts";
 import { isLocked } from "../../../../shared/files/object_lock.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { newNameOf, type Pair } from "../bulk/work.ts";
-import type { Pool, VersionInfo } from "../../files/pool.ts";
+import type { VersionInfo } from "../../files/version_queries.ts";
+import type { Pool } from "../../files/pool.ts";
 import { versionPages } from "../../files/version_lists.ts";
 
 const removedAtOnce = 16;

@@ -23,7 +23,7 @@ import { allRenames } from "./rename_records.ts";
 import type { Lineage } from "../../../../shared/files/lineage.ts";
 import { type Moves, wasMovedIn } from "../../../../shared/jobs/folders/moved_in.ts";
 import type { SkippedFiles } from "./operation_kind.ts";
-import type { DeletedFile } from "../../files/pool.ts";
+import type { DeletedFile } from "../../files/version_queries.ts";
 
 /** The warning about an attachment that would open restored files. */
 export const appliesWords = "the restored files would be exposed";

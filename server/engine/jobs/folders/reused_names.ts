@@ -17,7 +17,7 @@ import {
 } from "../../../../shared/jobs/folders/attachment.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import { type BucketPorts, removeBucket } from "../../files/buckets/buckets.ts";
-import type { KnownFile } from "../../files/pool.ts";
+import type { KnownFile } from "../../files/read_results.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { changeSettings } from "../../files/buckets/settings.ts";
 import { auditWords, releaseAccess } from "./attachment_changes.ts";

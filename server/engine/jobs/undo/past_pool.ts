@@ -8,7 +8,7 @@ import { utcText } from "../../../../shared/jobs/undo/hold.ts";
 import type { PastFile } from "../../../../shared/jobs/undo/past_state.ts";
 import { infoOf, ownersUsable } from "../../files/file_info.ts";
 import { readRecord } from "../../files/file_records.ts";
-import type { FileInfo, FilePage, OpenFile, ReadOptions } from "../../files/pool.ts";
+import type { FileInfo, FilePage, OpenFile, ReadOptions } from "../../files/read_results.ts";
 import { requireCurrent } from "../../files/pool_reads.ts";
 import { type FolderViewpoint, PastFolder, type PastPorts } from "./past_folder.ts";
 

@@ -31,7 +31,8 @@ import {
 import { changeSettings } from "../../files/buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import { redactJob } from "../bulk/job_ids.ts";
-import type { DeletedFile, FileInfo, OpenFile, ReadOptions } from "../../files/pool.ts";
+import type { FileInfo, OpenFile, ReadOptions } from "../../files/read_results.ts";
+import type { DeletedFile } from "../../files/version_queries.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { findNewName, recentRenames, trackFolder } from "../folders/new_names.ts";
 import { shownNames } from "../folders/operation_kind.ts";

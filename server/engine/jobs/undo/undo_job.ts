@@ -24,7 +24,7 @@ import type { Named, UndoStep } from "../../../../shared/jobs/undo/past_state.ts
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
-import type { KnownFile } from "../../files/pool.ts";
+import type { KnownFile } from "../../files/read_results.ts";
 import type { Operations } from "../folders/operations.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";

@@ -24,7 +24,8 @@ import {
 } from "../../access/links/shared_folders.ts";
 import { systemClock } from "../../../platform/work/clock.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import type { KnownFile, VersionInfo } from "../../files/pool.ts";
+import type { KnownFile } from "../../files/read_results.ts";
+import type { VersionInfo } from "../../files/version_queries.ts";
 import { versionPages } from "../../files/version_lists.ts";
 import type { BucketPorts } from "../../files/buckets/buckets.ts";
 import { currentSettings } from "../../files/buckets/settings.ts";

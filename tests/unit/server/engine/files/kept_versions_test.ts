@@ -8,7 +8,7 @@ import { fileKey } from "../../../../../shared/files/file_record.ts";
 import { contentsOf } from "../../../../../shared/upkeep/replication/contents.ts";
 import { blocksOf } from "../../../../../server/engine/blocks/dag_blocks.ts";
 import { transferFile } from "../../../../../server/engine/jobs/bulk/file_transfer.ts";
-import type { VersionCursor } from "../../../../../server/engine/files/pool.ts";
+import type { VersionCursor } from "../../../../../server/engine/files/version_queries.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { changeOnePage } from "../../../../../server/engine/jobs/bulk/trash_pages.ts";
 import { plainPurger } from "./real_pool.ts";

@@ -5,7 +5,8 @@ import {
   bucketRecords,
   type BucketSettings,
 } from "../../../../../shared/files/buckets/bucket_settings.ts";
-import type { Pool, PushOptions } from "../../../../../server/engine/files/pool.ts";
+import type { PushOptions } from "../../../../../server/engine/files/write_options.ts";
+import type { Pool } from "../../../../../server/engine/files/pool.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { versionPages } from "../../../../../server/engine/files/version_lists.ts";
 import { OwnRecords } from "../../../../../server/engine/files/own/own_records.ts";

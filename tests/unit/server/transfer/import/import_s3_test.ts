@@ -8,7 +8,7 @@ import {
   bucketRecords,
   type BucketSettings,
 } from "../../../../../shared/files/buckets/bucket_settings.ts";
-import type { PushOptions } from "../../../../../server/engine/files/pool.ts";
+import type { PushOptions } from "../../../../../server/engine/files/write_options.ts";
 import { versionPages } from "../../../../../server/engine/files/version_lists.ts";
 import { pieces } from "../../engine/blocks/test_pool.ts";
 import { failureOf } from "../../sync/synced_folders.ts";

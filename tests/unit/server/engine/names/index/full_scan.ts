@@ -9,7 +9,8 @@ import { LevelCount, levelOrders, sortLevel } from "../../../../../../shared/nam
 import { joinHours, RecentChanges } from "../../../../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../../../../shared/access/people/account_forms.ts";
 import { compareAsListed } from "../../../../../../shared/access/people/rights.ts";
-import type { Pool, TrashCursor } from "../../../../../../server/engine/files/pool.ts";
+import type { TrashCursor } from "../../../../../../server/engine/files/version_queries.ts";
+import type { Pool } from "../../../../../../server/engine/files/pool.ts";
 import { guardedLists } from "../../../../../../server/engine/access/people/guarded_lists.ts";
 import { cids, type IndexedNode, keepVersionsMs } from "./indexed_node.ts";
 

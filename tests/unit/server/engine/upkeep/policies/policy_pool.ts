@@ -4,7 +4,7 @@ import type { JobReport, JobSnapshot } from "../../../../../../shared/upkeep/adm
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import { parseForm } from "../../../../../../shared/upkeep/policies/form.ts";
 import type { JobParams, JobRunner } from "../../../../../../server/engine/upkeep/admin/jobs.ts";
-import type { PushOptions } from "../../../../../../server/engine/files/pool.ts";
+import type { PushOptions } from "../../../../../../server/engine/files/write_options.ts";
 import { createPool } from "../../../../../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../../../../../server/engine/files/own/own_records.ts";
 import { Batches } from "../../../../../../server/engine/upkeep/policies/batches.ts";
