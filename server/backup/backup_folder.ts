@@ -13,7 +13,6 @@
 // disk.
 
 import { Buffer } from "node:buffer";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { poolKeysShape } from "../../shared/api/backup_answers.ts";
@@ -81,17 +80,6 @@ interface OpenSegment {
 /** Whether a folder is such a backup. */
 export function isPlainBackup(folder: string): boolean {
   return namesIn(folder).includes(markFile);
-}
-
-/** What the owner of such a backup must know, since it lacks the pool's keys. */
-export const plainBackupAdvice = "This backup is not encrypted, so its users, access keys and " +
-  "links can be restored only with the pool secret. Keep a copy of the file named secret in a " +
-  "node's data folder, or start an encrypted backup with --new-key --key-file FILE";
-
-/** Whether the newest run has the pool's keys; undefined if there is no run. */
-export function newestRunHasKeys(folder: string, now: number): boolean | undefined {
-  const { runs: [newest], pathOf } = runsIn(folder, now);
-  return newest === undefined ? undefined : existsSync(beside(pathOf(newest), "keys"));
 }
 
 /** Opens a backup to read it. Any other folder has no runs. @throws system errors */

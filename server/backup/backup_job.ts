@@ -13,6 +13,7 @@ import {
 } from "../../shared/backup/run_times.ts";
 import { hasCode, messageOf, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
+import { shellCommand } from "../../shared/base/shell.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { counted, listed, sinceText } from "../../shared/base/words.ts";
 import { checkAnswer } from "../../web/client/answer_shape.ts";
@@ -32,7 +33,7 @@ import type { Pruned } from "./packs/pack_prune.ts";
 import { PackRun } from "./packs/pack_run.ts";
 import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
 import { proxyWarning } from "../transfer/s3/store_proxy.ts";
-import { newestRunHasKeys, plainBackupAdvice, writePlainBackup } from "./backup_folder.ts";
+import { isPlainBackup, writePlainBackup } from "./backup_folder.ts";
 import { pruneBackup, PrunePostponed, updateMergedIndexes } from "./backup_prune.ts";
 import { Reporter } from "./backup_reporter.ts";
 import { compareWithPool, runBackup, type RunResult } from "./backup_run.ts";
@@ -57,6 +58,8 @@ export interface JobOrder {
   readonly checkedShare: number;
   /** Whether to write the target's key file if it is missing. */
   readonly createsKey?: boolean;
+  /** Whether the user has asked for a backup without a key. */
+  readonly isFilesOnly?: boolean;
   /** Whether to accept a target that has another pool's runs. */
   readonly isForced?: boolean;
   /** The minimum age at which a backup run may be pruned. */
@@ -232,14 +235,24 @@ async function toTarget(job: Job): Promise<Written> {
 }
 
 async function toPlainFolder(job: Job): Promise<Written> {
-  const { target: { name, pace }, latestTime: now, checkedShare, own, output } = job;
-  const hadKeys = newestRunHasKeys(name, now);
+  const { target: { name, pace }, latestTime: now, checkedShare, isFilesOnly } = job;
+  const keyFlags = ["--new-key", "--key-file", "backup.key"];
+  const advice = (folder: string) =>
+    `Run \`${shellCommand("skyring backup", [folder], keyFlags)}\`, and keep a copy of that key ` +
+    "elsewhere. To save only the files, without encryption, add --files-only";
+  if (!isFilesOnly && !isPlainBackup(name)) {
+    const text = `Cannot start a backup in ${name} without a key: it could not restore users, ` +
+      `permissions, keys or links. ${advice(name)}`;
+    // This is no bad_setting, which would end a service whose disk is only unmounted.
+    throw new CliFailure(exitCodes.usage, text);
+  }
   const writer = await writePlainBackup(name, { pace, now, readsHeaders: checkedShare === 1 });
   const written = await copyPool(job, writer);
-  if (own.keys !== undefined || hadKeys === false) return written;
-  output.warn(plainBackupAdvice);
-  // The pool has got its secret since the last run, and nobody may read this run's output.
-  return hadKeys ? { ...written, warning: plainBackupAdvice } : written;
+  if (isFilesOnly) return written;
+  // The run is made first, because nobody may read this error.
+  const text = "The files were saved, but a backup without a key cannot restore users, " +
+    `permissions, keys or links. ${advice("NEW_FOLDER")}`;
+  return { ...written, faults: [new CliFailure(exitCodes.failed, text)] };
 }
 
 async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {

@@ -75,7 +75,7 @@ function newReading(): Reading {
 
 /** Whoever reads a folder without encryption must not get what follows from a pool's secret. */
 async function poolKeys(
-  { client, output, isEncrypted }: SnapshotPorts,
+  { client, isEncrypted }: SnapshotPorts,
 ): Promise<PoolKeys | undefined> {
   try {
     const { keys } = await callApi(client, backupApi.exportPoolKeys, {
@@ -84,12 +84,9 @@ async function poolKeys(
     return isEncrypted ? keys : undefined;
   } catch (error) {
     if (!hasCode(error, "forbidden")) throw error;
-    if (isEncrypted) {
-      const why = "otherwise users, keys and links could not be restored";
-      throw new CliFailure(exitCodes.notAllowed, `Cannot back up: use the admin token; ${why}`);
-    }
-    const needed = "you will need the pool secret to restore users, keys and links";
-    return void output.remark?.(`this node cannot export the pool's keys, so ${needed}`);
+    if (!isEncrypted) return undefined;
+    const why = "this one can make only a backup with --files-only";
+    throw new CliFailure(exitCodes.notAllowed, `Cannot back up: use the admin token; ${why}`);
   }
 }
 

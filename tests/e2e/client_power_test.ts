@@ -49,7 +49,7 @@ Deno.test({
     for (const [name, body] of Object.entries(files)) {
       await pool.node(0).json(`/api/files/docs/${name}`, { method: "PUT", body });
     }
-    await succeed(pool.folder, "backup", "source");
+    await succeed(pool.folder, "backup", "--files-only", "source");
     await succeed(pool.folder, "export", "docs/", "docs.car");
     let runs = 0;
     for (const [name, { words, prepare, check }] of Object.entries(casesOf(pool.folder, succeed))) {
@@ -114,7 +114,7 @@ function casesOf(
       words: () => ["rescue", join(safe, "source"), "--to", "new/saved"],
       check: (folder) => hasFiles(folder, "new/saved/docs"),
     },
-    "backup": { words: () => ["backup", "new/backup"], check: isRescued() },
+    "backup": { words: () => ["backup", "--files-only", "new/backup"], check: isRescued() },
     "an encrypted backup": {
       words: () => ["backup", "--key-file", "key", "--new-key", "new/backup"],
       check: isRescued("--key-file", "key"),

@@ -74,7 +74,7 @@ async function onlyCopies(node: NodeChild): Promise<void> {
 
 async function earlierRun(node: NodeChild): Promise<void> {
   const backup = ["skyring", "backup", "backup"];
-  await type(node, backup);
+  await type(node, [...backup, "--files-only"]);
   const [, before] = recordFilesIn(join(node.options.folder, "backup"));
   const restoredAt = async (time: string) =>
     JSON.parse(await type(node, [...backup, "--restore", "--json", "--at", time, "large"])).at;
@@ -114,9 +114,12 @@ Deno.test("the files of a single node come out, whatever breaks", (test) =>
     await test.step("only a copy is left", () => onlyCopies(node));
 
     await test.step("a backup fetches only what its folder lacks", async () => {
-      assert.match(await type(node, backup), /43 files, 1 deleted file, 2 keys, 1 set, 1 pool rec/);
+      assert.match(
+        await type(node, [...backup, "--files-only"]),
+        /43 files, 1 deleted file, 2 keys, 1 set, 1 pool rec/,
+      );
       rot(join(pool.folder, "backup"));
-      assert.match(await type(node, [...backup, "--check"]), /: 1 new block /);
+      assert.match(await type(node, [...backup, "--files-only", "--check"]), /: 1 new block /);
     });
 
     await test.step("the only database is damaged", async () => {
@@ -138,7 +141,10 @@ Deno.test("the files of a single node come out, whatever breaks", (test) =>
       assert.throws(() => Deno.statSync(node.data), Deno.errors.NotFound);
       await type(node, commandsFor("A disk is not mounted")[0]);
       await pool.settled();
-      assert.match((await skyring(node, "backup", "backup")).text, /the pool is empty.*--restore/);
+      assert.match(
+        (await skyring(node, "backup", "--files-only", "backup")).text,
+        /the pool is empty.*--restore/,
+      );
       assert.match(await type(node, [...backup, "--restore"]), /^restored 43 files, 1 deleted/m);
       assert.deepEqual(await shown(node), before);
       await assertFilled(node);

@@ -23,7 +23,7 @@ Deno.test("a restore brings back no revoked key and no deleted settings, and nam
       await send("PUT /api/files/docs/a", { body: "a" });
       for (const id of ["app", "kept"]) await send("POST /api/access", { body: key(id) });
       await send("PUT /api/buckets/press", { body: { public: "download", expireDays: 1 } });
-      await run("backup", `${folder}/saved`);
+      await run("backup", "--files-only", `${folder}/saved`);
       await send("DELETE /api/access/app");
       await send("DELETE /api/buckets/press");
       await send("PUT /api/files/press/private", { body: "private" });

@@ -47,7 +47,7 @@ for (const [nodes, kept] of [[3, "7d"], [1, "0"]] as const) {
           await move("z/", "g/");
           await send("DELETE /api/trash");
         });
-        await run("backup saved");
+        await run("backup --files-only saved");
       }
       await run("rescue saved --to out");
       const single = { a: "v", b: "w", c: "x", d: "c", e: "y", m: "m", n: "u", y: "reused" };
@@ -70,9 +70,8 @@ for (const [nodes, kept] of [[3, "7d"], [1, "0"]] as const) {
       }
       assert.deepEqual(listed, items);
 
-      // A first run also warns, and `run` returns both outputs as one text.
       const count = async (target: string) =>
-        JSON.parse((await run(`backup -q --json ${target}`)).replace(/^skyring: .*/m, "")).files;
+        JSON.parse(await run(`backup --files-only -q --json ${target}`)).files;
       const onOnePage = await count("second");
       using _pages = afterListing(pool, "m", () => Promise.resolve());
       assert.equal(await count("third"), onOnePage);
@@ -89,7 +88,7 @@ simulatedTest("a restored pool reports the past of renamed files as unknown", as
   await send("POST /api/moves", { from: "t/draft/", to: "t/final/" });
   await send("POST /api/moves", { from: "t/b", to: "t/c" });
   const saved = join(pool.node(0).folder, "saved");
-  await run(`backup ${saved}`);
+  await run(`backup --files-only ${saved}`);
   await using other = await LocalPool.start({ nodes: 1 });
   await operate(other).run(`backup --restore ${saved}`);
   const unknownIn = async (prefix: string) =>

@@ -142,7 +142,7 @@ async function tryOtherPool({ ours, other }: Record<"ours" | "other", Operator>)
   await ours.send("PUT /api/files/hello", "a test of the new pool");
   assert.match(await ours.run(prune, 1), /3 files from another pool.*--force/);
   assert.match(await ours.run(`${prune.replace("1", "2")} --force`), /pruned 1 run/);
-  for (const target of ["--key-file key reinstalled", "reinstalled-plain"]) {
+  for (const target of ["--key-file key reinstalled", "--files-only reinstalled-plain"]) {
     await other.run(`backup ${target}`);
     assert.match(await ours.run(`backup ${target}`, 1), /3 files from another pool.*--restore/);
     await ours.run(`backup --forget ${target.split(" ").at(-1)}`);
@@ -155,7 +155,7 @@ async function tryOtherPool({ ours, other }: Record<"ours" | "other", Operator>)
   const [, at] = /far more files: 3.*--at (\S+)/.exec(said) ?? assert.fail(said);
   assert.ok(Date.parse(at ?? "") <= Date.now());
   await ours.run("backup --restore reinstalled-plain");
-  await ours.run("backup reinstalled-plain");
+  await ours.run("backup --files-only reinstalled-plain");
   assert.match(await ours.run(prune), /pruned 1 run/, "a restored pool needs no --force");
   for (const line of ["rm -r old", "rm hello", "backup --forget reinstalled"]) await ours.run(line);
   await ours.send("DELETE /api/trash");
@@ -205,7 +205,7 @@ async function tryClockBehind({ ours, folder }: { ours: Operator; folder: string
     const { code, text } = await runVerb(line.split(" "), place);
     return assert.equal(code, 0, text), text;
   };
-  await run("backup behind");
+  await run("backup --files-only behind");
   const stamp = new Date(Date.now() + 2 * dayMs).toISOString().replaceAll(":", "");
   const first = filesIn(join(folder, "behind")).find((path) => path.endsWith(".records")) ?? "";
   for (const ending of [".records", ".own"]) {
@@ -213,7 +213,7 @@ async function tryClockBehind({ ours, folder }: { ours: Operator; folder: string
   }
   for (const text of ["one", "two", "three"]) {
     await ours.send("PUT /api/files/note", text);
-    assert.match(await run("backup behind"), /behind the pool's/);
+    assert.match(await run("backup --files-only behind"), /behind the pool's/);
   }
   assert.equal(JSON.parse(await ours.run("backup --list --json behind")).items.length, 5);
   await ours.send("PUT /api/files/note", "overwritten");

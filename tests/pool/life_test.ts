@@ -68,7 +68,7 @@ simulatedTest("locked versions in 2+1 outlive a lost node, a leave and a restore
     }
   });
   await test.step("a backup fills a new pool", async () => {
-    await run(pool, "backup", "saved");
+    await run(pool, "backup", "--files-only", "saved");
     await Promise.all(pool.running.map((node) => node.stop()));
     await using next = await LocalPool.start({ nodes: 3, flags });
     await run(next, "backup", "--restore", join(pool.folder, "saved"));

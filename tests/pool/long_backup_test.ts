@@ -168,12 +168,12 @@ simulatedTest("an interrupted verification fails, and does not start again", asy
 simulatedTest("backup --every pauses after repeated crashes", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const ours = operate(pool);
-  await ours.run("backup vault");
+  await ours.run("backup --files-only vault");
   const folder = cacheFolderOf(pool.folder, join(pool.folder, "vault"));
   for (let crash = 0; crash < 2; crash++) {
     await new Promise((started) => countingCrashes(folder, () => new Promise(() => started(true))));
   }
-  const stop = start(pool, "backup --every 5m vault");
+  const stop = start(pool, "backup --files-only --every 5m vault");
   await waitFor(14 * minuteMs);
   assert.deepEqual(await problemsOf(ours), ["backup_failed"]);
   await waitFor(2 * minuteMs);
@@ -212,7 +212,7 @@ simulatedTest("progress follows the rate limit, and folders do not count as file
   }
   assert.match(text, /backed up 1 file\b/);
   assert.equal((await send("GET /api/backups")).items[0].runs[0].files, 1);
-  await run("backup plain");
+  await run("backup --files-only plain");
   for (const target of ["plain", "--key-file key vault"]) {
     assert.equal(JSON.parse(await run(`backup --list --json ${target}`)).items[0].files, 1);
   }

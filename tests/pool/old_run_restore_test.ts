@@ -27,12 +27,15 @@ async function restore(
     ? { key: `${folder}/key`, store: () => storeAt({ name }, { signal }) }
     : undefined;
   using backup = await readBackup({ name, encrypted }, now);
-  const code = await restoreBackup({
-    client: new SkyringClient(pool.node(0).url, { token: testToken }),
-    signal,
-    output: { say, warn: say, remark: say },
-    startProgress: () => ({ add: ignore, skip: ignore, label: ignore, end: ignore }),
-  }, { backup, folder: undefined, until, replaces: true, now });
+  const code = await restoreBackup(
+    {
+      client: new SkyringClient(pool.node(0).url, { token: testToken }),
+      signal,
+      output: { say, warn: say, remark: say },
+      startProgress: () => ({ add: ignore, skip: ignore, label: ignore, end: ignore }),
+    },
+    { backup, folder: undefined, until, replaces: true, now },
+  );
   return [...lines, `exit ${code}`].join("\n");
 }
 
@@ -49,7 +52,7 @@ simulatedTest(
     });
     await send("PUT /api/files/plan", "the plan");
     await run("backup --new-key --key-file key vault");
-    await run("backup plain");
+    await run("backup --files-only plain");
     await send("DELETE /api/access/program");
     await send("DELETE /api/files/plan");
     const old = await restore(pool, { folder, ageMs: tombstoneAgeMs });

@@ -80,7 +80,7 @@ simulatedTest(
     assert.ok(!events.includes(hidden), events);
 
     const backup = `${pool.folder}/backup`;
-    await run(pool, `backup ${backup}`, readToken);
+    await run(pool, `backup --files-only ${backup}`, readToken);
     await run(pool, "settings set keep-versions 60d --force");
     await assert.rejects(
       run(pool, `backup --restore ${backup}`),

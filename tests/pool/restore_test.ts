@@ -22,7 +22,7 @@ simulatedTest(
     const names = ["docs/changed", "docs/deleted", "docs/same", "docs-too"];
     for (const name of names) await send(`PUT /api/files/${name}`, `good ${name}`);
     await run("kv set colour green");
-    await run("backup saved");
+    await run("backup --files-only saved");
     const good = timeText(Date.now());
     await until("the next second", () => timeText(Date.now()) !== good);
     for (const name of ["docs/changed", "docs-too"]) await send(`PUT /api/files/${name}`, "bad");
@@ -30,7 +30,7 @@ simulatedTest(
     await send("DELETE /api/trash");
     await send("PUT /api/files/docs/new", "new");
     await run("kv set colour red");
-    await run("backup saved");
+    await run("backup --files-only saved");
     assert.equal((await run("backup --list saved")).match(/ complete$/gm)?.length, 2);
 
     const left = await run(`backup --restore --at ${good} saved`, 1);
@@ -65,7 +65,7 @@ simulatedTest(
       const fresh = operate(next, pool.folder);
       await fresh.run(`backup --restore ${saved}`);
       await assertAccess(fresh, access);
-      await fresh.run(`backup ${saved = name}`);
+      await fresh.run(`backup --files-only ${saved = name}`);
     }
   },
 );
@@ -75,11 +75,19 @@ simulatedTest(
   async () => {
     await using pool = await LocalPool.start({ nodes: 1 });
     const access = await giveAccess(operate(pool));
-    const advice = /not encrypted.*Keep a copy of the file named secret/;
-    assert.match(await operate(pool).run("backup saved"), advice);
+    const { run, send } = operate(pool);
+    assert.match(await run("backup saved", 2), /backup \S*saved --new-key --key-file/);
+    assert.throws(() => Deno.statSync(join(pool.folder, "saved")), Deno.errors.NotFound);
+    await run("backup --files-only --new-key --key-file key saved", 2);
+    await run("backup --files-only saved");
     const files = [...Deno.readDirSync(join(pool.folder, "saved/snapshots"))];
     assert.deepEqual(files.map(({ name }) => name.split(".").at(-1)).sort(), ["own", "records"]);
-    assert.doesNotMatch(await operate(pool).run("backup saved"), advice);
+    assert.match(await run("backup saved", 1), /^backed up .*files were saved, but.*--files-only/s);
+    assert.equal((await run("backup --list saved")).match(/ complete$/gm)?.length, 2);
+    const [problem] = (await send("GET /api/health")).problems.filter(({ id }) =>
+      /backup/.test(id)
+    );
+    assert.match(problem.message, /files were saved, but/);
 
     await using next = await LocalPool.start({ nodes: 1, flags: ["--secret=the-second-secret"] });
     const fresh = operate(next, pool.folder);
@@ -148,7 +156,7 @@ simulatedTest("a restore says that links and derived keys need the pool's secret
   await issueDerivedKey(send, { bucket: "team", rights: "read" });
   const expires = Date.now() + 3_600_000;
   await send("POST /api/links", { kind: "files", names: ["team/plan"], expires });
-  await run("backup saved");
+  await run("backup --files-only saved");
   await run("backup --restore saved");
 
   await using next = await LocalPool.start({ nodes: 1, flags: ["--secret=the-second-secret"] });
@@ -187,7 +195,7 @@ simulatedTest("a replacement that a quota refuses adds no kept version", async (
   const saved = "x".repeat(1_000);
   await send("PUT /api/buckets/docs", { versioning: "Enabled" });
   await send("PUT /api/files/docs/a", saved);
-  await run("backup saved");
+  await run("backup --files-only saved");
   const [{ id }] = await versions();
   await send("PUT /api/files/docs/a", "later");
   await send(`DELETE /api/versions?name=docs/a&id=${id}`);

@@ -129,7 +129,13 @@ async function readByCommands({ node, folder }: Site): Promise<void> {
   const run = (line: string) =>
     runVerb(line.split(" "), { url: node.url, token: testToken, folder });
   const lines = [`download ${name}`, "download -r docs", `stat ${name}`, `versions ${name}`];
-  for (const line of [...lines, "ls docs/", "kv get lamp", `export ${name}`, "backup last"]) {
+  for (const line of [
+    ...lines,
+    "ls docs/",
+    "kv get lamp",
+    `export ${name}`,
+    "backup --files-only last",
+  ]) {
     const refused = await run(line);
     assert.notEqual(refused.code, 0, `${line}: ${refused.text}`);
     assert.match(refused.text, /--stale/, line);

@@ -91,7 +91,7 @@ Deno.test("no kept version loses a block", () =>
     await collect(first);
     await assertKept(second, ids);
 
-    await run(second, "backup", "copy");
+    await run(second, "backup", "--files-only", "copy");
     await first.kill();
     await assertKept(second, ids);
     await run(second, "rescue", "--versions", first.data, "--to", "saved");

@@ -157,7 +157,7 @@ Deno.test("coded files come back from k folders, from a backup, and without any 
     };
     await fill(first);
     await untilSettled(first, whole);
-    await verb(first, "backup saved", 0);
+    await verb(first, "backup --files-only saved", 0);
     // A node writes a snapshot of its names when it stops.
     for (const node of pool.nodes) await node.stop();
 

@@ -38,7 +38,7 @@ simulatedTest("changes of many names share their work", async (_, world) => {
   const { send, run } = operate(pool);
   const names = Array.from({ length: files }, (_, at) => `${at}.txt`);
   await Promise.all(names.map((name) => send(`PUT /api/files/office/old/${name}`, name)));
-  await run("backup saved");
+  await run("backup --files-only saved");
   // The first rename, like the first S3 deletion below, must give the bucket its marker.
   const renaming = { fsyncs: 0.2, scanned: 5, statements: 24 };
   await assertAtMost(renaming, () => run("mv office/old office/new"));

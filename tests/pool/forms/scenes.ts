@@ -222,7 +222,7 @@ export const scenes: readonly Scene[] = [{
       async () => /at=(\d+)/.exec((await admin(`GET /ui/backup/browse?id=${id}`)).text)?.[1],
     );
     const options = { url: pool.node(0).url, token: testToken, folder: pool.folder };
-    await runVerb(["backup", "manual"], options);
+    await runVerb(["backup", "--files-only", "manual"], options);
     const pages = ["", "/new?kind=disk", `/edit?id=${id}`, `/restore?id=${id}&at=${at}&name=`];
     return { admin: pages.map((one) => `/ui/backup${one}`) };
   },

@@ -72,7 +72,10 @@ const backUp: Step = {
         "a prune keeps an older run that has other files": prunes && hasOlderFile,
       },
       async perform(visitor) {
-        const flags = [isEncrypted && !runs && "--new-key", prunes && `--keep=${runsKept}`];
+        const flags = [
+          isEncrypted ? !runs && "--new-key" : "--files-only",
+          prunes && `--keep=${runsKept}`,
+        ];
         const answer = await visitor.cli("backup", ...target, ...flags);
         if (answer.ok && prunes) await checkRuns(visitor, { target, files });
         return answer;

@@ -139,7 +139,7 @@ async function checkPool(office: Office, reads: readonly Read[]): Promise<void> 
   await node.start();
   await pool.settled();
   const options = { url: node.url, token: testToken, folder: pool.folder };
-  const { code, text } = await runVerb(["backup", "backup"], options);
+  const { code, text } = await runVerb(["backup", "--files-only", "backup"], options);
   assert.equal(code, 0, `the backup failed: ${text}`);
   assert.deepEqual(node.log.filter((line) => /^\S+ error /i.test(line)), []);
 }
