@@ -50,8 +50,7 @@ export class DocumentLocks implements AsyncDisposable {
    */
   update(isUnsent: (name: string) => boolean = () => false): void {
     const { scanner, host } = this.#session;
-    // WebDAV knows only the encrypted names.
-    if (host.lockHolder === undefined || this.#context.options.hidesNames) return;
+    if (host.lockHolder === undefined) return;
     if (this.#isClosed || scanner.ownerFiles.size + this.#claims.size === 0) return;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.update(), renewMs / 3);

@@ -30,7 +30,7 @@ export async function queueMissedRenames(pass: Pass): Promise<boolean> {
   const { state } = pass;
   // Check whether the cached pool listing shows synced files at new paths. If so, refresh it below
   // even if no rename is found: the folder may have been renamed back since it was listed.
-  const hasMovedFiles = !state.hidesNames && state.database.number(
+  const hasMovedFiles = state.database.number(
     `SELECT 1 FROM dirty CROSS JOIN synced USING (name) WHERE size > 0 AND wasIgnored IS NULL
     AND NOT EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND cid = synced.cid)
     AND EXISTS (SELECT 1 FROM remote WHERE cid = synced.cid) LIMIT 1`,
@@ -87,9 +87,7 @@ function hasOldNames(database: StateDatabase, { from, to }: FolderRename): boole
  * omits subfolders that only moved along with their parent.
  */
 async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
-  const { context, folder, state: { database, hidesNames, filesBeforeGap } } = pass;
-  // With --hide-names, the pool cannot rename folders: a file's encrypted name depends on its path.
-  if (hidesNames) return [];
+  const { context, folder, state: { database, filesBeforeGap } } = pass;
   // The entry of an ignored file may be long outdated. A freed file has the same flag, but counts.
   const skipped = new Set(database.local.names("skipped IS NOT NULL"));
   const changed = database.rows(

@@ -17,8 +17,6 @@ const accessAgeMsMax = 3_600_000;
 
 /** Remembers those of these folders that are no longer recognizable in the pool. */
 export function doubtFolders(state: SyncState, names: readonly string[]): void {
-  // With encrypted names, the pool renames no folders.
-  if (state.hidesNames) return;
   const unknown = names.filter((name) =>
     state.database.folders.get(name)?.isInPool && !isRecognized(state, name)
   );
@@ -35,7 +33,7 @@ export async function doubtRefilledFolders(
   access: string[] | undefined,
 ): Promise<void> {
   const { state, state: { database } } = pass;
-  if (state.hidesNames || awaitsMissedRenames(state)) return;
+  if (awaitsMissedRenames(state)) return;
   const renaming = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
   const deleted = database.names(
     `SELECT min(name) AS name FROM dirty CROSS JOIN synced USING (name)
@@ -76,9 +74,9 @@ export async function doubtRefilledFolders(
  * if the share is still recognized afterwards, this access cannot be that of a replacement.
  */
 export async function readShareAccess(pass: Pass): Promise<string[] | undefined> {
-  const { host, state: { hidesNames, rootAccess } } = pass;
+  const { host, state: { rootAccess } } = pass;
   const isRecent = Math.abs(Date.now() - (rootAccess?.readAt ?? 0)) < accessAgeMsMax;
-  if (host.namedAt === undefined || hidesNames || isRecent) return undefined;
+  if (host.namedAt === undefined || isRecent) return undefined;
   return await readAccess(pass, "");
 }
 

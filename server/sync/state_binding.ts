@@ -47,7 +47,7 @@ export async function bindState(context: SyncContext, opening: Opening): Promise
   const folder = session.folder = renamedTo ?? followed ?? givenFolder;
   const formerName = folder === givenFolder ? undefined : givenFolder;
   const user = host.userId ? await host.userId() : saved?.user;
-  const binding = { pool, user, folder, hidesNames: context.options.hidesNames, formerName };
+  const binding = { pool, user, folder, formerName };
   if (!session.resets && await wasRenamedTo(context, { state, binding })) {
     Object.assign(state, { folder, isUnbound: true, cursor: undefined, checkpoint: undefined });
     saved &&= { ...saved, folder };
@@ -73,14 +73,15 @@ export async function bindState(context: SyncContext, opening: Opening): Promise
 }
 
 /**
- * Refuses another user, pool folder or --hide-names. A state of 0.6.0 may lack these fields.
+ * Refuses another user or pool folder, and a folder that an earlier release synced with hidden
+ * names. A state of 0.6.0 may lack these fields.
  * @throws {CliFailure}
  */
 export function requireSameReaders(
   root: string,
   { saved, wanted }: { readonly saved: SavedBinding; readonly wanted: Partial<Binding> },
 ): void {
-  const { user = saved.user, folder = saved.folder, hidesNames = saved.hidesNames } = wanted;
+  const { user = saved.user, folder = saved.folder } = wanted;
   const refusal = (why: string, remedy: string) =>
     cannotSync(
       root,
@@ -92,9 +93,12 @@ export function requireSameReaders(
   if (folder !== (saved.folder ?? folder)) {
     throw refusal(`with ${saved.folder}/, not ${folder}/`, "specify only the local folder");
   }
-  if (hidesNames !== (saved.hidesNames ?? hidesNames)) {
-    const [how, remedy] = saved.hidesNames ? ["with", "add"] : ["without", "omit"];
-    throw refusal(`${how} --hide-names`, `${remedy} that flag`);
+  if (saved.hidesNames) {
+    throw cannotSync(
+      root,
+      "it was synced with --hide-names, which did not encrypt its content. To encrypt it, use " +
+        "upload -r --hide-names. To sync it with visible names, run sync once with --reset",
+    );
   }
 }
 

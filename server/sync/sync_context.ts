@@ -18,8 +18,6 @@ export interface SyncOptions {
   readonly isForced: boolean;
   /** Whether to discard the saved state first. */
   readonly resets: boolean;
-  /** Whether the client encrypts names. */
-  readonly hidesNames: boolean;
   /** Patterns to add to the folder's saved exclusions, which no ignore file can override. */
   readonly excludes: readonly string[];
   /** Patterns to remove from them. */

@@ -53,8 +53,7 @@ export async function sendLocalRenames(
       "is busy or cannot be moved out of the way; close the programs that use it, or rename it";
     if (isBlocked && to !== null) held.set(bare(to), { why, isFault: true });
   }
-  // An encrypted name depends on its folder, so the pool cannot rename such folders.
-  let open = isPaused || state.hidesNames ? [] : findLocalRenames(state.database);
+  let open = isPaused ? [] : findLocalRenames(state.database);
   if (open.length === 0) return held;
   const sides = loadSides(pass, open.flatMap(({ from, to }) => [from, to]));
   const isFree = (name: string) =>

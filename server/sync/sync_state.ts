@@ -14,7 +14,6 @@ export interface Binding {
   /** The user's ID, or "" for the admin token. */
   readonly user: string | undefined;
   readonly folder: string;
-  readonly hidesNames: boolean;
   /** The name on the command line, if `sync` has followed a rename of that folder. */
   readonly formerName?: string | undefined;
 }
@@ -69,6 +68,7 @@ export const settingsShape = v.object({
   /** The ID of the user who last synced, or "" for the admin token. 0.6.0 did not record it. */
   user: text,
   folder: text,
+  /** Releases up to 0.11.0 could sync under encrypted names. Such a state is refused. */
   hidesNames: v.optional(v.boolean()),
   formerName: text,
   root: v.optional(v.object({ inode: v.number(), born: v.number() })),
@@ -227,14 +227,13 @@ export function commitState(state: SyncState): void {
 
 /** Explains why a state is not valid for a folder. @returns undefined if it is valid */
 export function mismatchOf(state: SyncState, binding: Binding): string | undefined {
-  const { pool, folder = binding.folder, hidesNames = binding.hidesNames } = state;
+  const { pool, folder = binding.folder } = state;
   if (pool === "") return undefined;
   if (lineageBeginning(pool) !== lineageBeginning(binding.pool)) {
     return "the local folder was synced with a different pool";
   }
   if (folder !== binding.folder) return `the local folder was synced with ${folder}/`;
-  if (hidesNames === binding.hidesNames) return undefined;
-  return `the local folder was synced ${hidesNames ? "with" : "without"} --hide-names`;
+  return state.hidesNames ? "the local folder was synced with --hide-names" : undefined;
 }
 
 /** Clears the sync database, and returns a new state that has only the `kept` settings. */

@@ -45,7 +45,7 @@ export async function isEncrypted(
   if (kindOf(file) !== "file" || file.size === 0) return undefined;
   const start = await undefinedIf(
     (error: unknown) => hasCode(error, "not_found", "unavailable", "forbidden"),
-    client.files.get(file.name, { end: ageHeader.length, verify: false })
+    client.files.get(file.name, { end: ageHeader.length, verify: false, decrypt: false })
       .then(({ body }) => new Response(body).text()),
   );
   return start === undefined ? undefined : start === ageHeader;

@@ -101,7 +101,8 @@ function isDecrypting({ args: { flags } }: Command<PullFlags>): boolean {
 /** The pool may have got other content with the same size and date since this file was written. */
 function likenessOf(command: Command<PullFlags>, { local, known }: Pair) {
   const { flags } = command.args;
-  const isEncrypted = isDecrypting(command);
+  // A hidden name may have plain content, which has the size of the local file.
+  const isEncrypted = isDecrypting(command) || flags.has("hide-names") && known.size !== local.size;
   // Encrypted content has only its date to go by, and ctime is cut to whole seconds.
   const isNewer = known.modifiedAt > local.ctime + (isEncrypted ? 2_000 : -clockSlackMs);
   const isThorough = flags.has("force") || !(flags.has("recursive") || isEncrypted);

@@ -10,6 +10,7 @@ import type { LocalEntry } from "./local/local_entry.ts";
 import { agrees, someOf } from "../command/question.ts";
 import { clockSlackMs, compare, type Likeness } from "./same_content.ts";
 import { transferContextOf } from "./transfer_context.ts";
+import { isEncrypting } from "../command/secrets.ts";
 import type { PushFlags } from "./push_flags.ts";
 
 /** A local file and its name in the pool. Without `local` it is standard input. */
@@ -76,7 +77,7 @@ export async function planPush(
       likeness === "same" && sources.length > 1 && !flags.has("replicas") && !flags.has("code") &&
       !await mayBeDamaged(file)
     ) same.push(source);
-    else if (flags.has("encrypt")) {
+    else if (isEncrypting(flags)) {
       // Nobody can see for whom a file is encrypted, and "pushed" must mean: for these keys.
       if (flags.has("skip-existing")) others.push(source);
       else send(source);
@@ -117,7 +118,7 @@ async function likenessOf(
   known: KnownFile,
 ): Promise<Likeness> {
   const { flags } = command.args;
-  const isEncrypted = flags.has("encrypt");
+  const isEncrypted = isEncrypting(flags);
   if (local === undefined || flags.has("chunk-size")) return "other";
   // A file that was touched after the pool got it may have been changed and dated back.
   const isTouched = local.ctime > known.modifiedAt - (isEncrypted ? 0 : clockSlackMs);

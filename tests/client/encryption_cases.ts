@@ -96,6 +96,17 @@ export const encryptionCases: readonly ClientTest[] = [
       await files.move("private/noche/letter.txt", "private/día/letter.txt");
       await files.delete("private/día/letter.txt");
       same(await codeOf(files.info("private/día/letter.txt")), "not_found");
+      const sealed = await (await files.get("private/other", { decrypt: false })).text();
+      same(sealed.startsWith("age-encryption.org/v1\n"), true);
+
+      // Earlier releases stored plain content, which may be a file that is encrypted for others.
+      const open = clientOf(bench).files;
+      for (const encrypt of [undefined, { recipients: [recipient] }]) {
+        const { cid } = await open.put("former", "Dear", { encrypt });
+        await files.link("private/former", cid);
+        const bytes = await (await open.get("former")).bytes();
+        same(await (await files.get("private/former", { start: 1 })).bytes(), bytes.slice(1));
+      }
     },
   },
 ];

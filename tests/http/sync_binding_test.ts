@@ -16,6 +16,24 @@ function changePoolId(root: string): void {
   commitState({ ...loadState(database), pool: "fedcba9876543210" });
 }
 
+Deno.test("sync reveals no names that an earlier release hid, until --reset", () =>
+  withVerbs(async (bench) => {
+    const root = join(bench.folder, "diary");
+    change(root, "a", "a");
+    await bench.run("sync", "--once", "diary");
+    {
+      using database = new StateDatabase(join(root, ".skyring-sync"));
+      commitState({ ...loadState(database), hidesNames: true });
+    }
+    change(root, "b", "b");
+    assert.match(await failureOf(bench, "sync", "--once", "diary"), /synced with --hide-names/);
+    assert.deepEqual(storedNames(bench), ["diary/a"]);
+    await bench.run("sync", "--once", "--reset", "diary");
+    change(root, "c", "c");
+    await bench.run("sync", "--once", "diary");
+    assert.deepEqual(storedNames(bench), ["diary/a", "diary/b", "diary/c"]);
+  }));
+
 Deno.test("sync keeps to its pool folder, until --reset names another", () =>
   withVerbs(async (bench) => {
     const { folder, run } = bench;
@@ -27,7 +45,8 @@ Deno.test("sync keeps to its pool folder, until --reset names another", () =>
     await run("sync", "--once", "--reset", "office");
     const told = await failureOf(bench, "sync", "--once", "--force", "office", "office");
     assert.match(told, /synced with anna\/office\/, not office\/; .*--reset/);
-    assert.match(await failureOf(bench, "sync", "--once", "--hide-names", "office"), /omit that/);
+    const hidden = await failureOf(bench, "sync", "--once", "--hide-names", "office");
+    assert.match(hidden, /Cannot use --hide-names/);
     assert.deepEqual(storedNames(bench), ["anna/office/a", "anna/office/b"]);
     await run("sync", "--once", "--reset", "office", "other");
     change(root, "c", "c");

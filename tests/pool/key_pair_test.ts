@@ -6,6 +6,7 @@ import { portablePrimitives } from "../../web/client/primitives.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
+import { change, textsOf } from "../unit/server/sync/synced_folders.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -97,3 +98,49 @@ simulatedTest(
     }
   },
 );
+
+simulatedTest("--hide-names encrypts content, and still downloads plain files", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { folder } = pool;
+  const primitives = {
+    ...portablePrimitives,
+    scrypt: (passphrase, derivation) =>
+      portablePrimitives.scrypt(passphrase, { ...derivation, N: 2 }),
+  };
+  const login = { token: testToken, primitives, nameSecret: "correct horse" };
+  const { url } = pool.node(0);
+  const run = async (line: string, expected = 0) => {
+    const words = [...line.split(" "), "--hide-names"];
+    const { code, text } = await runVerb(words, { ...login, url, folder });
+    return assert.equal(code, expected, text), text;
+  };
+  const open = new SkyringClient(url, { token: testToken }).files;
+  const plainTexts = async () => {
+    const files = await Array.fromAsync(open.list());
+    const texts = await Promise.all(files.map(async ({ name }) => (await open.get(name)).text()));
+    return texts.filter((text) => !text.startsWith("age-encryption.org/v1\n"));
+  };
+  const texts = { a: "first", empty: "", link: "-> a" };
+  Deno.env.set("SKYRING_PASSPHRASE", login.nameSecret);
+  try {
+    for (const name of ["a", "empty"]) change(folder, `in/${name}`, texts[name]);
+    Deno.symlinkSync("a", join(folder, "in/link"));
+    await run("sync --once in", 2);
+    await run("upload -r in");
+    assert.deepEqual(await plainTexts(), []);
+
+    // Releases up to 0.11.0 stored plain content.
+    const { cid } = await open.put("former", "plain");
+    await new SkyringClient(url, login).files.link("in/former", cid);
+    await open.delete("former");
+    for (const _ of ["first", "repeated"]) await run("download -r in out");
+    await run("download in/former single");
+    assert.deepEqual(textsOf(join(folder, "out")), { ...texts, former: "plain" });
+    assert.equal(Deno.readTextFileSync(join(folder, "single")), "plain");
+    assert.match(await run("upload -r --as in out", 1), /overwrites unencrypted files/);
+    await run("upload -r --force --as in out");
+    assert.deepEqual(await plainTexts(), []);
+  } finally {
+    Deno.env.delete("SKYRING_PASSPHRASE");
+  }
+});

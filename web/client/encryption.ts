@@ -12,7 +12,7 @@ import { hkdf } from "@noble/hashes/hkdf.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { Encrypter } from "age-encryption";
 import { joined, only } from "../../shared/base/bytes.ts";
-import { messageOf, SkyringError } from "../../shared/base/errors.ts";
+import { hasCode, messageOf, SkyringError } from "../../shared/base/errors.ts";
 import { isUnmatched, Keyring } from "./keyring.ts";
 import type { Primitives } from "./primitives.ts";
 import type { SentBody } from "./sent_body.ts";
@@ -40,6 +40,8 @@ export type EncryptFor =
 export interface DecryptWith {
   readonly passphrase?: string | undefined;
   readonly identities?: readonly string[] | undefined;
+  /** Returns a file as it is stored if it is not encrypted for these keys, instead of failing. */
+  readonly isOptional?: boolean | undefined;
 }
 
 /** An encrypted body. @throws {SkyringError} bad_setting, for a bad recipient */
@@ -81,15 +83,18 @@ export async function encryptedBody(
 
 function laterStream(make: () => Promise<ReadableStream<Uint8Array>>): ReadableStream<Uint8Array> {
   let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
-  return new ReadableStream({
-    async pull(controller) {
-      reader ??= (await make()).getReader();
-      const { done, value } = await reader.read();
-      if (done) controller.close();
-      else controller.enqueue(value);
+  return new ReadableStream(
+    {
+      async pull(controller) {
+        reader ??= (await make()).getReader();
+        const { done, value } = await reader.read();
+        if (done) controller.close();
+        else controller.enqueue(value);
+      },
+      cancel: (reason) => reader?.cancel(reason),
     },
-    cancel: (reason) => reader?.cancel(reason),
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** Bytes [start, end). */
@@ -117,6 +122,7 @@ interface Opener {
 /** Decrypts a file that is in memory. @throws {SkyringError} cannot_decrypt */
 export async function decryptWhole(bytes: Uint8Array, opener: Opener): Promise<Uint8Array> {
   const sealed = await openSealed(bytes, { ...opener, size: bytes.length });
+  if (sealed === undefined) return bytes;
   const whole = { start: 0, end: sealed.size };
   const pieces: Uint8Array[] = [];
   const chunks = only(bytes.subarray(sealed.chunksOf(whole).start));
@@ -126,14 +132,23 @@ export async function decryptWhole(bytes: Uint8Array, opener: Opener): Promise<U
 
 /**
  * Opens a file by its beginning, which has the whole header. `size`: bytes of the encrypted file.
+ * @returns undefined if the keys are optional, and the file is not encrypted for them
  * @throws {SkyringError} cannot_decrypt, when no key fits
  */
 export async function openSealed(
   beginning: Uint8Array,
   { size, keys, keyring }: Opener & { readonly size: number },
-): Promise<SealedFile> {
-  const header = headerLength(beginning);
-  const fileKey = await fileKeyOf(beginning.subarray(0, header), { keys, keyring });
+): Promise<SealedFile | undefined> {
+  let header: number;
+  let fileKey: Uint8Array;
+  try {
+    header = headerLength(beginning);
+    fileKey = await fileKeyOf(beginning.subarray(0, header), { keys, keyring });
+  } catch (error) {
+    const { isPlain, isWrongKey } = hasCode(error, "cannot_decrypt") ? error.data : {};
+    if (keys.isOptional && (isPlain || isWrongKey)) return undefined;
+    throw error;
+  }
   const { primitives } = keyring;
   const first = header + nonceBytes;
   const key = hkdf(
@@ -171,7 +186,8 @@ function headerLength(bytes: Uint8Array): number {
   const isAt = (at: number, text: string) =>
     [...text].every((one, next) => bytes[at + next] === one.charCodeAt(0));
   if (!isAt(0, "age-encryption.org/v1\n")) {
-    throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file is not encrypted with age");
+    const text = "Cannot decrypt: the file is not encrypted with age";
+    throw new SkyringError("cannot_decrypt", text, { data: { isPlain: true } });
   }
   for (let at = 0, end; (end = bytes.indexOf(newline, at) + 1) > 0; at = end) {
     if (isAt(at, "--- ") && bytes.length >= end + nonceBytes) return end;

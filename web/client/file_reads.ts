@@ -35,8 +35,11 @@ export interface GetOptions extends CallOptions {
    * are loaded, so a program that reads many ranges may turn this off.
    */
   readonly verify?: boolean | undefined;
-  /** Decrypts the content here. Ranges and sizes are then those of the plain content. */
-  readonly decrypt?: DecryptWith | undefined;
+  /**
+   * Decrypts the content here. Ranges and sizes are then those of the plain content. A client with
+   * a `nameSecret` decrypts with that by default; `false` returns the content as it is stored.
+   */
+  readonly decrypt?: DecryptWith | false | undefined;
   /**
    * An earlier copy of the file. Blocks that it has at the same offset are not downloaded. All
    * bytes are then checked. It does nothing with `decrypt`.
@@ -106,7 +109,10 @@ export async function openFile(
   return contentOf(streamOf(bytes), { ...part, cid: found, type, ...doubtsOf(answer.headers) });
 }
 
-/** The same for an encrypted file. Its ranges and sizes are those of the plain content. */
+/**
+ * The same for an encrypted file. Its ranges and sizes are those of the plain content.
+ * @returns undefined if decryption is optional, and the file is not encrypted for these keys
+ */
 export async function openDecrypted(
   connection: Connection,
   name: string,
@@ -114,12 +120,13 @@ export async function openDecrypted(
     readonly decrypt: DecryptWith;
     readonly keyring: Keyring;
   },
-): Promise<FileContent> {
+): Promise<FileContent | undefined> {
   const { openSealed } = await import("./encryption.ts");
   // The encryption also shows whether somebody has changed the bytes.
   const file = await openFile(connection, name, { ...call, end: beginningBytes, verify: false });
   const head = await file.bytes();
   const sealed = await openSealed(head, { size: file.size, keys: decrypt, keyring });
+  if (sealed === undefined) return undefined;
   const { size } = sealed;
   const isOther = cid !== undefined && cid !== file.cid;
   const part = partIn(size, isOther ? {} : { start, end });

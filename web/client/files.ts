@@ -34,7 +34,7 @@ import {
   type WriteOptions,
 } from "./file_writes.ts";
 import { moveAtNode, type Moved, moveEach, type MoveOptions } from "./folder_moves.ts";
-import type { DecryptWith } from "./encryption.ts";
+import type { DecryptWith, EncryptFor } from "./encryption.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { KeptVersions } from "./kept_versions.ts";
 import type { Keyring } from "./keyring.ts";
@@ -94,7 +94,7 @@ export class Files {
   #names: Promise<NameCipher> | undefined;
   #keyring: Promise<Keyring> | undefined;
 
-  /** With a secret, nodes see encrypted names only. */
+  /** With a secret, nodes see only encrypted names and content. */
   constructor(connection: Connection, nameSecret?: string, primitives?: Primitives) {
     this.#primitives = primitives;
     this.#connection = connection;
@@ -115,7 +115,8 @@ export class Files {
    * have not changed are not sent.
    */
   async put(name: string, content: Content, options: PutOptions = {}): Promise<FileInfo> {
-    const { size, chunkSize, onProgress, encrypt, partBytes, resume, mtime } = options;
+    const { size, chunkSize, onProgress, partBytes, resume, mtime } = options;
+    const encrypt = options.encrypt ?? this.#defaultEncryption();
     const plain = bodyOf(content, size);
     let body = encrypt === undefined
       ? plain
@@ -124,8 +125,7 @@ export class Files {
         keyring: await this.#keys(),
       });
     // A Blob's type would reveal what encryption hides.
-    const isOpen = encrypt === undefined && this.#nameSecret === undefined;
-    const type = options.type ?? (isOpen ? typeOfContent(content) : undefined);
+    const type = options.type ?? (encrypt === undefined ? typeOfContent(content) : undefined);
     const bytes = options.batch && options.type === undefined && !options.signal &&
       bytesOfPiece(content);
     let batched = bytes && bytes.length <= batchedBytesMax ? bytes : undefined;
@@ -161,10 +161,14 @@ export class Files {
   /** Opens a file and resolves before its content has come. */
   async get(name: string, options: GetOptions = {}): Promise<FileContent> {
     checkRange(options);
-    const [stored, { decrypt }] = [await this.#hidden(name, checkOldName), options];
-    if (decrypt === undefined) return await openFile(this.#connection, stored, options);
-    const keyring = await this.#keys();
-    return await openDecrypted(this.#connection, stored, { ...options, decrypt, keyring });
+    const stored = await this.#hidden(name, checkOldName);
+    const passphrase = this.#nameSecret;
+    // Releases up to 0.11.0 stored plain content under hidden names.
+    const { decrypt = passphrase !== undefined && { passphrase, isOptional: true } } = options;
+    const keyring = decrypt && await this.#keys();
+    const plain = decrypt && keyring &&
+      await openDecrypted(this.#connection, stored, { ...options, decrypt, keyring });
+    return plain || await openFile(this.#connection, stored, options);
   }
 
   /** Decrypts a whole file that the caller has fetched. @internal */
@@ -364,6 +368,12 @@ export class Files {
     const { mode } = options;
     const rules = mode !== undefined && kindOf({ mode }) === "folder" ? checkMark : checkName;
     return await this.#writes.write(await this.#hidden(name, rules), options, write);
+  }
+
+  #defaultEncryption(): EncryptFor | undefined {
+    const passphrase = this.#nameSecret;
+    // A key pair needs Web Crypto, which browsers do not offer on a plain HTTP page.
+    return passphrase === undefined ? undefined : { passphrase, keyPair: "subtle" in crypto };
   }
 
   #keys(): Promise<Keyring> {

@@ -60,7 +60,7 @@ export type { SkyringEvent };
 export interface ClientOptions extends ConnectionOptions {
   /** Where the roots of file sets are remembered. Default: in memory. */
   readonly store?: SetStore;
-  /** Encrypts the names of files with this secret, so that nodes cannot read them. */
+  /** Encrypts the names and content of files with this secret, so that nodes cannot read them. */
   readonly nameSecret?: string | undefined;
   /** Faster implementations of the algorithms for encrypted files. */
   readonly primitives?: Primitives | undefined;

@@ -253,11 +253,10 @@ export class DashboardLink implements AsyncDisposable {
     const finished = folders.flatMap((one) => one.hasFinishedPass ? [one.status.folder] : []);
     const statuses = folders.map(({ status }) => status);
     const { isPaused, rate, applied, notes } = this.#options.controls.report;
-    const named = options.hidesNames ? [] : folders;
-    const localOnly = named
+    const localOnly = folders
       .flatMap((one) => one.localOnly?.map((name) => `${one.status.folder}/${name}`) ?? [])
       .filter((name) => name.length <= reportLimits.line).slice(0, reportLimits.lines);
-    const deselected = named
+    const deselected = folders
       .flatMap((one) => one.deselected?.map((name) => `${one.status.folder}/${name}`) ?? [])
       .slice(0, reportLimits.deselected - (overview.shares?.deselected.length ?? 0)).map(shareKey);
     const isKnown = folders.length > 0 &&

@@ -35,22 +35,11 @@ export interface Overview {
 }
 
 interface ReportFacts extends Overview {
-  readonly options: Pick<SyncOptions, "isOnce" | "hidesNames">;
+  readonly options: Pick<SyncOptions, "isOnce">;
   readonly isStarting: boolean;
   /** The pool folders that have finished their first pass. */
   readonly finished?: readonly string[];
 }
-
-/** Generic texts for sync's confirmation prompts, sent to the dashboard with --hide-names. */
-const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
-  deletion: "Many files were deleted on one side.",
-  pool: "The folder was synced with a pool that had another ID.",
-  restore: "A restore reverted your changes, and this computer has further changes.",
-  rollback: "Some synced files were either purged from the pool, or lost in a rollback.",
-  upload: "Some uploads could bring back deleted files, or reach a folder with other readers.",
-  space: "A folder does not fit on the disk.",
-  rename: "A folder rename needs confirmation.",
-};
 
 /**
  * Returns the ID under which a single-folder sync appears in the dashboard's list of computers. It
@@ -65,13 +54,12 @@ export function questionIdOf(folder: string, { id }: SyncQuestion): string {
   return toHex(sha256Text(`${folder}\n${id}`)).slice(0, 32);
 }
 
-/** Builds a report. With --hide-names, it has counts but no file or folder names. */
+/** Builds a report that fits one request. */
 export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): SyncReport {
   const { id, root, folder, shares, settings, errors = [], notes = [], crash } = facts;
   const { options, isStarting, finished = [] } = facts;
-  const isHidden = options.hidesNames;
-  const name = (text: string) => isHidden ? "" : shorten(text, reportLimits.name);
-  const first = <Item>(all: readonly Item[]) => all.slice(0, isHidden ? 0 : reportLimits.lines);
+  const name = (text: string) => shorten(text, reportLimits.name);
+  const first = <Item>(all: readonly Item[]) => all.slice(0, reportLimits.lines);
   const lines = (all: string[]) => first(all).map((line) => shorten(line, reportLimits.line));
   const broken = statuses.flatMap(({ error }) => error ? [failureOf(error).message] : []);
   const fatal = crash === undefined ? [] : [failureOf(crash).message];
@@ -88,9 +76,7 @@ export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): S
     questions.map((question): ReportedQuestion => ({
       id: questionIdOf(folder, question),
       folder: name(folder),
-      text: isHidden
-        ? `${namelessQuestions[question.kind]} The log on the computer lists the files.`
-        : shorten(question.text, reportLimits.question),
+      text: shorten(question.text, reportLimits.question),
       choices: question.choices
         .map(({ value, label }) => ({ value, label: shorten(label, reportLimits.name) })),
       suspicious: question.suspicious,

@@ -158,7 +158,7 @@ export function openRoot(
     );
   }
   if (saved !== undefined && !resets) {
-    requireSameReaders(root, { saved, wanted: { user: id, folder: name, hidesNames: false } });
+    requireSameReaders(root, { saved, wanted: { user: id, folder: name } });
   }
   createRoot(root);
   try {

@@ -72,9 +72,7 @@ async function servicesOfUser(box: Box): Promise<void> {
     /not work: /,
   );
   await box.until("root journalctl -u 'skyring-sync-*' -p warning -o cat | grep '^skyring: '");
-  await box.run(`${install} sync docs; ${install} backup --files-only copy
-    root env SKYRING_PASSPHRASE=hush skyring service install sync --hide-names hidden
-    root skyring service remove sync hidden`);
+  await box.run(`${install} sync docs; ${install} backup --files-only copy`);
   await box.until("anna skyring stat docs/group; anna skyring backup --list copy");
   await box.run("root skyring service status; root skyring service remove sync docs");
   await box.run("root skyring service remove backup copy");

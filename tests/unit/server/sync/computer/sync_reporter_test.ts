@@ -57,7 +57,7 @@ Deno.test("SyncReporter never makes a hanging pass look healthy", async () => {
   }
 });
 
-Deno.test("reportOf() fits a request, and has no names with --hide-names", () => {
+Deno.test("reportOf() fits a request", () => {
   const name = "秘".repeat(1_000);
   const statuses = Array.from({ length: 200 }, (): SyncStatus => ({
     phase: "error",
@@ -71,11 +71,6 @@ Deno.test("reportOf() fits a request, and has no names with --hide-names", () =>
   const report = v.parse(syncReportShape, reportOf(statuses, { ...overview, root: name }));
   assert.ok(new Blob([JSON.stringify(report)]).size < httpJsonBytesMax / 2);
   assert.deepEqual([report.failed, report.details?.conflictCount], [200, 200]);
-  const options = { hidesNames: true };
-  assert.doesNotMatch(
-    JSON.stringify(reportOf(statuses, { ...overview, root: name, options })),
-    /秘/,
-  );
 });
 
 Deno.test("a computer with a postponed file is syncing, unless another file has failed", () => {
