@@ -30,8 +30,8 @@ export const commonFlags = {
   "--token TOKEN": "admin token or user key (default: SKYRING_TOKEN, saved login, local node)",
   "--json": "prints JSON, for scripts",
   "--quiet": "suppresses progress and notes, but not new secrets",
-  "--hide-names": "encrypts file names with a passphrase (SKYRING_PASSPHRASE or a prompt), in " +
-    "commands whose usage lists it",
+  "--hide-names": "encrypts names and content with a passphrase (SKYRING_PASSPHRASE or a " +
+    "prompt), in commands whose usage lists it",
 };
 
 /** A command line whose flags are still texts. */

@@ -6,6 +6,7 @@ import type { DecryptWith, EncryptFor } from "../../web/client/skyring_client.ts
 import { decodeText, readTextFile } from "../platform/disk/text_file.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
+import type { GivenFlags } from "./verb_flags.ts";
 
 const environmentName = "SKYRING_PASSPHRASE";
 const [interrupt, endOfText, backspace, rubout] = [0x03, 0x04, 0x08, 0x7f];
@@ -24,16 +25,21 @@ export function confirmPassphrase(): void {
   throw misuse("Cannot upload: the passphrases differ");
 }
 
-/** Who can read the pushed files; undefined without --encrypt. @throws {CliFailure} usage */
+/** Whether an upload encrypts. Hidden names imply that. */
+export function isEncrypting(flags: GivenFlags<{ encrypt: true; "hide-names": true }>): boolean {
+  return flags.has("encrypt") || flags.has("hide-names");
+}
+
+/** Who can read the uploaded files; undefined if they stay plain. @throws {CliFailure} usage */
 export function encryptionOf(
   { args: { flags }, userFolder }: Pick<
-    Command<{ encrypt: true; "key-pair": true; to: string }>,
+    Command<{ encrypt: true; "key-pair": true; to: string; "hide-names": true }>,
     "args" | "userFolder"
   >,
 ): EncryptFor | undefined {
   const to = flags.get("to");
-  const keyPair = flags.has("key-pair");
-  if (!flags.has("encrypt")) return undefined;
+  if (!isEncrypting(flags)) return undefined;
+  const keyPair = flags.has("key-pair") || !flags.has("encrypt");
   if (to === undefined) return { passphrase: readPassphrase(), keyPair };
   const recipients = to.startsWith("age1")
     ? to.split(",").map((key) => key.trim())
@@ -41,16 +47,18 @@ export function encryptionOf(
   return { recipients };
 }
 
-/** What opens the pulled files; undefined without --decrypt. @throws {CliFailure} usage */
+/** What opens the downloaded files; undefined if nothing is decrypted. @throws {CliFailure} usage */
 export function decryptionOf(
   { args: { flags }, userFolder }: Pick<
-    Command<{ decrypt: true; identity: string }>,
+    Command<{ decrypt: true; identity: string; "hide-names": true }>,
     "args" | "userFolder"
   >,
 ): DecryptWith | undefined {
   const file = flags.get("identity");
   if (file !== undefined) return { identities: linesOf(file, userFolder) };
-  return flags.has("decrypt") ? { passphrase: readPassphrase() } : undefined;
+  if (flags.has("decrypt")) return { passphrase: readPassphrase() };
+  // Releases up to 0.11.0 stored plain content under hidden names.
+  return flags.has("hide-names") ? { passphrase: readPassphrase(), isOptional: true } : undefined;
 }
 
 /** Keys in a file of the age program: one a line, and comments. */

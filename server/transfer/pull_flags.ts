@@ -15,4 +15,4 @@ export const pullFlags = {
   ...staleFlags,
   ...excludeFlags,
 };
-export type PullFlags = FlagsOf<typeof pullFlags>;
+export type PullFlags = FlagsOf<typeof pullFlags> & { "hide-names": true };

@@ -32,4 +32,4 @@ export const pushFlags = {
   "--include-trash": "also uploads recycle bins and snapshots, such as #recycle/",
 };
 /** The flags that both modes of `upload` have. */
-export type PushFlags = Omit<FlagsOf<typeof pushFlags>, "as">;
+export type PushFlags = Omit<FlagsOf<typeof pushFlags>, "as"> & { "hide-names": true };

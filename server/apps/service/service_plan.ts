@@ -221,11 +221,6 @@ function planSync(words: readonly string[], sources: PlanSources): Part {
   const { texts: flags, operands: [dir = "", name] } = args;
   syncOptionsOf({ args, userFolder: sources.userFolder });
   const secrets = loginOf(flags, sources);
-  if (flags.has("hide-names")) {
-    const passphrase = sources.environment["SKYRING_PASSPHRASE"];
-    if (!passphrase) throw misuse("Cannot use --hide-names: a service needs SKYRING_PASSPHRASE");
-    secrets["SKYRING_PASSPHRASE"] = passphrase;
-  }
   const folder = resolve(sources.userFolder, dir);
   const kept = words.slice(1).filter((word, index) =>
     !/^--token(?:=|$)/.test(word) && words[index] !== "--token"
@@ -284,7 +279,6 @@ function probeOf(flags: ReadonlyMap<string, string>, folder = ""): string[] {
   return [
     "ls",
     ...nodeFlagOf(flags),
-    ...flags.has("hide-names") ? ["--hide-names"] : [],
     ...folder.startsWith("-") ? ["--"] : [],
     `${folder}.skyring-probe`,
   ];

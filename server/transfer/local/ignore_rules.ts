@@ -204,24 +204,6 @@ export function ignoreRulesOf(
   };
 }
 
-/** The rules for names relative to a subfolder, such as "a/". `own` adds its --exclude patterns. */
-export function subfolderRules(
-  rules: IgnoreRules,
-  { folder, own }: { readonly folder: string; readonly own: IgnoreRules },
-): IgnoreRules {
-  return {
-    warnings: rules.warnings,
-    add: (inner, bytes, path) => rules.add(folder + inner, bytes, path),
-    // A default pattern of `own` must not overrule an ignore file.
-    ignores: (name) => rules.ignores(folder + name) || own.ignores(name) && !own.lists(name),
-    lists: (name) => rules.lists(folder + name),
-    sourceOf: (name) => rules.sourceOf(folder + name),
-    groupsOf: (inner) => rules.groupsOf(folder + inner),
-    reject: (name, why) => rules.reject(folder + name, why),
-    faultAbove: (name) => rules.faultAbove(folder + name),
-  };
-}
-
 /** Makes a function that tells whether any of these groups ignores a name. */
 export function groupMatcher(groups: readonly PatternGroup[]): (name: string) => boolean {
   const [single, others] = [groups.filter(isSingle), groups.filter((one) => !isSingle(one))];

@@ -2,7 +2,7 @@
 // govern an upload wherever it starts. Their patterns are rewritten to be relative to that path.
 
 import { basename, dirname, join, resolve } from "node:path";
-import { bare } from "../../../shared/base/paths.ts";
+import { bare, isFolder } from "../../../shared/base/paths.ts";
 import { type PatternLine, patternLinesOf } from "./ignore_file.ts";
 import {
   groupMatcher,
@@ -16,6 +16,7 @@ import { infoAt, realPathOf } from "./local_entry.ts";
 import { addIgnoreFile, rejectIfMisnamed } from "./local_tree.ts";
 import {
   formerPatternFinder,
+  listFaultAbove,
   readUnsent,
   type UnsentList,
   unsentListName,
@@ -116,7 +117,9 @@ function refusalOf({ rules, unsent }: Level, name: string): string | undefined {
   }
   const list = unsent.find(({ names }) => names.includes(bare(name))) ??
     formerPatternFinder(unsent)(name)?.list;
-  return list && `it was ${whyUnsent(list)}`;
+  if (list !== undefined) return `it was ${whyUnsent(list)}`;
+  // In a folder, an unusable line stops each file by itself.
+  return isFolder(name) ? undefined : rules.faultAbove(name) ?? listFaultAbove(unsent, name);
 }
 
 /** Makes the names and patterns of a folder relative to its subfolder `name`. */

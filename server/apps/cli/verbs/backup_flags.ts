@@ -38,6 +38,7 @@ export type TargetFlags = FlagsOf<typeof targetFlags>;
 /** The flags of `backup`. */
 export const backupFlags = {
   "--new-key": "creates the key file and starts an encrypted backup",
+  "--files-only": "makes an unencrypted backup, which cannot restore users, keys or links",
   ...targetFlags,
   "--keep RULE": {
     help: "prunes after the run: 7d,4w,12mo keeps 7 daily, 4 weekly and 12 monthly runs",
@@ -79,6 +80,7 @@ export function readRunOptions({ flags }: CliArguments<RunFlags>): Omit<JobOrder
   return {
     keep: keepRuleOf(flags),
     createsKey: flags.has("new-key"),
+    isFilesOnly: flags.has("files-only"),
     isForced: flags.has("force"),
     everyMs: flags.get("every"),
     checkedShare: flags.get("sample") ?? Number(flags.has("check")),

@@ -37,15 +37,16 @@ import {
 import { cacheFolderOf, removeCacheFolder } from "../../../backup/local_state.ts";
 import { backupStopMsMax } from "../../../../shared/backup/run_times.ts";
 
-const reachFlags = ["--key-file", "--id", "--secret-file", "--region", "--limit-rate"] as const;
+const storeFlags = ["--id", "--secret-file", "--region", "--limit-rate"] as const;
+const reachFlags = ["--key-file", ...storeFlags] as const;
 
 /** The verb `backup`. */
 export const backupVerb: Verb = defineVerb({
   name: "backup",
   group: "Backup",
   help: "backs up the pool to a folder or an S3 store, or restores it",
-  details: "TARGET is a folder or https://HOST/BUCKET/PREFIX. A key file encrypts the backup and" +
-    " is required for S3. Later runs copy only what has changed.",
+  details: "TARGET is a folder or https://HOST/BUCKET/PREFIX. A key file encrypts the backup." +
+    " Later runs copy only what has changed.",
   examples: [
     "backup --new-key --key-file key /mnt/usb/pool",
     "backup --key-file key --keep 7d,4w,12mo --id ID --secret-file secret https://host/bucket",
@@ -57,8 +58,8 @@ export const backupVerb: Verb = defineVerb({
     mode({
       operands: "TARGET",
       flags: [
-        ...reachFlags,
-        "--new-key",
+        ...storeFlags,
+        "--files-only | [--key-file] [--new-key]",
         "--check",
         "--sample",
         // Pruning after a forced or stale run could delete another pool's runs, or the good ones.

@@ -101,7 +101,7 @@ export const importVerb: Verb = defineVerb({
   examples: ["import site.car", "import site.car www", "import --id admin http://minio:9000"],
   flags: importFlags,
   modes: (mode) => [
-    mode({ operands: "FILE.car [NAME]", flags: ["--force", "--hide-names"], run: importCar }),
+    mode({ operands: "FILE.car [NAME]", flags: ["--force"], run: importCar }),
     mode({
       operands: "http://HOST:PORT[/BUCKET]",
       when: ([source = ""]) => isStoreUrl(source),

@@ -140,7 +140,7 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
     ? localPath(userFolder, lastSegment(folder))
     : resolve(userFolder, target);
   await Deno.mkdir(root, { recursive: true });
-  const placed = await targetsOf(command, { files, folder, root });
+  const placed = targetsOf(command, { files, folder, root });
   const plan = await planPull(command, placed.targets);
   const { targets, same } = plan;
   using _guard = guardPatterns(command, {
@@ -197,7 +197,7 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
   const count =
     [...placed.targets.map(({ file }) => file), ...placed.refused].filter(isFile).length;
   const ignored = files.filter(isFile).length - count;
-  if (ignored > 0) terminal.remark(`skipped by ignore patterns: ${counted(ignored, "file")}`);
+  if (ignored > 0) terminal.remark(`skipped by --exclude: ${counted(ignored, "file")}`);
   requireNoneFailed(command, { verb: "download", failed, count });
   requireNoneKept(plan);
   requireSure(command, { root, doubted, gap: holeWords(holes) });
@@ -251,7 +251,7 @@ async function targetPath(
 }
 
 async function pullToStdout(
-  command: Command<Pick<PullFlags, "decrypt" | "identity" | "stale">>,
+  command: Command<Pick<PullFlags, "decrypt" | "identity" | "stale" | "hide-names">>,
   [name]: [string, "-"],
 ): Promise<void> {
   const { client, terminal } = command;

@@ -1,7 +1,7 @@
 // `push`: stores files, folders (-r) and standard input. It sends only what the pool lacks
 // (push_plan.ts), streams from disk, and sends several files of a folder at once.
 
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { checkMark, checkName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -24,18 +24,16 @@ import {
   type IgnoreRules,
   ignoreRulesOf,
   litterMatcher,
-  misnamedIgnoreFiles,
   recycleBinMatcher,
-  subfolderRules,
 } from "../../../transfer/local/ignore_rules.ts";
+import { type Inherited, inheritedReader } from "../../../transfer/local/inherited_rules.ts";
 import { entryOf, infoAt, reasonOf } from "../../../transfer/local/local_entry.ts";
+import { type LocalTree, readTree } from "../../../transfer/local/local_tree.ts";
 import {
-  addIgnoreFile,
-  type LocalTree,
-  readTree,
-  rejectIfMisnamed,
-} from "../../../transfer/local/local_tree.ts";
-import { formerPatternFinder, whyUnsent } from "../../../transfer/local/unsent_list.ts";
+  formerPatternFinder,
+  listFaultAbove,
+  whyUnsent,
+} from "../../../transfer/local/unsent_list.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
 import { preparePassphrase } from "../../../transfer/passphrase_upload.ts";
 import { confirmPlaintextVersions } from "../../../transfer/plaintext_versions.ts";
@@ -43,7 +41,7 @@ import { pushLatest, type PushOptions, statLocal } from "../../../transfer/push_
 import { planPush, type PushPlan, type Source, type Task } from "../../../transfer/push_plan.ts";
 import { someOf } from "../../../command/question.ts";
 import { checkedNewName } from "../../../command/remote_file.ts";
-import { encryptionOf } from "../../../command/secrets.ts";
+import { encryptionOf, isEncrypting } from "../../../command/secrets.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
 import { type PushFlags, pushFlags } from "../../../transfer/push_flags.ts";
 
@@ -193,7 +191,7 @@ function tellAll(
     const what = isOne ? "this file" : counted(unsent, "file");
     terminal.remark(`no bytes were sent for ${what}: the pool already had the content`);
   }
-  if (same > 0 && flags.has("encrypt")) {
+  if (same > 0 && isEncrypting(flags)) {
     const what = counted(same, "unchanged file");
     terminal.remark(`skipped ${what}; use --force to encrypt with new keys`);
   }
@@ -228,10 +226,11 @@ async function collect(command: Command<PushFlags>, as: string | undefined): Pro
   const skipped: string[] = [];
   const bins: string[] = [];
   const refused: FailedFile[] = [];
-  const ignored: string[] = [];
+  const [excluded, notes] = [[] as string[], new Set<string>()];
+  const [inheritedAt, excludesAt] = [inheritedReader(), excludeReader(command)];
   // A shell turns `nas/*` into operands, which the user has not chosen one by one.
-  const isListed = given === undefined && operands.length > 1 && flags.has("recursive");
-  const rulesOf = listedRules(command);
+  const hasSeveral = given === undefined && operands.length > 1;
+  const isBin = flags.has("recursive") && !flags.has("include-trash") && recycleBinMatcher();
   for (const operand of given === undefined ? operands : [first]) {
     if (operand === "-") {
       if (given === undefined) {
@@ -244,16 +243,24 @@ async function collect(command: Command<PushFlags>, as: string | undefined): Pro
     const info = await statLocal(path);
     const name = (given ?? basename(path)).replace(/\/+$/, "");
     if (name === "") throw misuse(`Cannot upload ${path}: it has no name; add one with --as NAME`);
-    const outer = isListed ? rulesOf(dirname(path)) : undefined;
     const inner = name.normalize("NFC") + (info.isDirectory ? "/" : "");
-    const fault = outer?.faultAbove(inner);
-    if (outer?.ignores(inner)) (recycleBinMatcher()(inner) ? bins : ignored).push(inner);
-    else if (fault !== undefined) refused.push({ name: path, error: new Error(fault) });
-    else if (info.isDirectory) {
+    const isExcluded = (below: string) =>
+      hasSeveral && excludesAt(dirname(path)).ignores(inner + below);
+    const inherited = inheritedAt(path, info);
+    const { refusal } = inherited;
+    for (const note of inherited.notes) notes.add(note);
+    if (hasSeveral && isBin && isBin(inner)) bins.push(inner);
+    else if (isExcluded("")) excluded.push(inner);
+    else if (refusal !== undefined) {
+      if (!hasSeveral) {
+        throw new CliFailure(exitCodes.failed, `Cannot upload ${operand}: ${refusal}`);
+      }
+      refused.push({ name: path, error: new Error(refusal) });
+    } else if (info.isDirectory) {
       if (!flags.has("recursive")) {
         throw misuse(`Cannot upload ${operand}: it is a folder; use -r`);
       }
-      const found = collectFolder(command, { path, name, outer });
+      const found = collectFolder(command, { path, name, inherited, isExcluded });
       for (const each of found.bins) bins.push(each);
       for (const source of found.sources) sources.push(source);
       for (const each of found.skipped) skipped.push(each);
@@ -265,40 +272,37 @@ async function collect(command: Command<PushFlags>, as: string | undefined): Pro
       throw new CliFailure(exitCodes.failed, `Cannot upload ${operand}: it is not a regular file`);
     }
   }
-  if (ignored.length > 0) command.terminal.warn(`skipped by an ignore pattern: ${someOf(ignored)}`);
+  for (const note of notes) command.terminal.warn(note);
+  if (excluded.length > 0) command.terminal.remark(`skipped by --exclude: ${someOf(excluded)}`);
   requireDistinct(sources);
   return { sources, skipped, bins, refused, isGuess: second !== undefined && first !== "-" };
 }
 
-/** Makes a function that reads the patterns of a folder that contains operands, once. */
-function listedRules(command: Command<PushFlags>): (folder: string) => IgnoreRules {
+/** Makes a function that reads --exclude relative to a folder that contains operands, once. */
+function excludeReader(command: Command<PushFlags>): (folder: string) => IgnoreRules {
   const known = new Map<string, IgnoreRules>();
   return (folder) => {
-    const rules = known.get(folder) ?? uploadRules(command, folder);
-    if (known.has(folder)) return rules;
-    addIgnoreFile(rules, { folder, above: "" });
-    for (const name of misnamedIgnoreFiles) {
-      if (infoAt(join(folder, name))) rejectIfMisnamed(rules, { above: "", name });
-    }
-    for (const line of rules.warnings.splice(0)) command.terminal.warn(line);
+    const rules = known.get(folder) ??
+      ignoreRulesOf(excludesOf(command, folder), { hasLitter: false });
     known.set(folder, rules);
     return rules;
   };
 }
 
-function uploadRules(command: Command<PushFlags>, root: string): IgnoreRules {
-  const skipsBins = !command.args.flags.has("include-trash");
-  return ignoreRulesOf(excludesOf(command, root), { hasLitter: false, skipsBins });
-}
-
 function collectFolder(
   command: Command<PushFlags>,
-  { path, name, outer }: Record<"path" | "name", string> & { outer: IgnoreRules | undefined },
+  { path, name, inherited, isExcluded }: Record<"path" | "name", string> & {
+    readonly inherited: Inherited;
+    /** Whether --exclude, read from the folder above, matches a name inside this one. */
+    readonly isExcluded: (inner: string) => boolean;
+  },
 ): Omit<Collected, "isGuess"> {
   const skipsBins = !command.args.flags.has("include-trash");
-  const own = uploadRules(command, path);
-  const rules = outer ? subfolderRules(outer, { folder: `${name.normalize("NFC")}/`, own }) : own;
-  const tree = readTree(path, rules);
+  const options = { hasLitter: false, skipsBins, inherited: inherited.lines };
+  const own = ignoreRulesOf(excludesOf(command, path), options);
+  const rules = { ...own, ignores: (inner: string) => own.ignores(inner) || isExcluded(inner) };
+  const found = readTree(path, rules);
+  const tree = { ...found, unsent: [...inherited.unsent, ...found.unsent] };
   const { entries, left } = tree;
   for (const line of rules.warnings.splice(0)) command.terminal.warn(line);
   const withheld = withheldIn(command, tree);
@@ -330,7 +334,8 @@ function collectFolder(
       marked.add(whole);
     }
     const check = isFolder(whole) ? checkMark(whole) : checkName(whole);
-    const fault = rules.faultAbove(local.inner === "/" ? "" : local.inner);
+    const fault = rules.faultAbove(local.inner === "/" ? "" : local.inner) ??
+      listFaultAbove(tree.unsent, local.inner);
     if (!check.ok) refuse(local, check.message);
     else if (fault !== undefined) refused.push({ name: local.path, error: new Error(fault) });
     else sources.push({ name: check.name, local });

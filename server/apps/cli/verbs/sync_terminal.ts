@@ -41,7 +41,7 @@ export type SyncFlags = Omit<FlagsOf<typeof syncFlags>, "all" | "folders" | "pau
 /** Reads what does not depend on the saved state. @throws {SkyringError} bad_setting */
 export function syncOptionsOf(
   command: Pick<Command<SyncFlags>, "args" | "userFolder">,
-): Omit<SyncOptions, "isWholeView" | "hidesNames"> {
+): Omit<SyncOptions, "isWholeView"> {
   const { flags, operands: [typedRoot = ""] } = command.args;
   const root = resolve(command.userFolder, typedRoot);
   const rate = flags.get("limit-rate");

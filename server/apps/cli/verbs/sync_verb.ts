@@ -57,22 +57,21 @@ export const syncVerb: Verb = defineVerb({
   modes: (mode) => [
     mode({
       operands: "DIR [FOLDER]",
-      flags: [...runFlags, "--hide-names"],
+      flags: runFlags,
       keepsRunning,
-      run: (command) =>
-        sync(command, { isWholeView: false, hidesNames: command.args.flags.has("hide-names") }),
+      run: (command) => sync(command, { isWholeView: false }),
     }),
     mode({
       selector: "--all",
       operands: "DIR",
       flags: runFlags,
       keepsRunning,
-      run: (command) => sync(command, { isWholeView: true, hidesNames: false }),
+      run: (command) => sync(command, { isWholeView: true }),
     }),
     mode({
       selector: "--folders",
       operands: "DIR [FOLDER]",
-      flags: ["--all | --hide-names"],
+      flags: ["--all"],
       run: printFolders,
     }),
     // DIR remembers whether it syncs --all, but users add --pause to their usual command.
@@ -105,7 +104,7 @@ function setPaused(
 
 async function sync(
   command: Command<SyncFlags>,
-  scope: Pick<SyncOptions, "isWholeView" | "hidesNames">,
+  scope: Pick<SyncOptions, "isWholeView">,
 ): Promise<ExitCode | void> {
   const { args, args: { operands: [dir = ""], flags }, userFolder, terminal } = command;
   const given = { ...syncOptionsOf(command), ...scope };
@@ -133,7 +132,7 @@ async function sync(
       folder: poolNameOf(one, place),
     }))
   );
-  const isWholeView = given.isWholeView || args.operands.length === 1 && !given.hidesNames &&
+  const isWholeView = given.isWholeView || args.operands.length === 1 &&
       hasView(root) && saved?.folder === readView(root).user.name;
   const savedExcludes = remainingExcludes(command, { given, saved });
   const options = { ...given, choices, isWholeView, savedExcludes };

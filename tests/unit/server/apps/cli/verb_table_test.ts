@@ -115,7 +115,7 @@ Deno.test("the services that earlier releases have installed still start", () =>
   for (
     const line of [
       `sync --all /home/anna/Skyring ${sync} ${login}`,
-      `sync /home/anna/a b --hide-names ${sync} ${login}`,
+      `sync /home/anna/a b ${sync} ${login}`,
       `backup --every=1d ${target} --keep=7d --check --sample=5% ${login} https://host/bucket`,
     ]
   ) {

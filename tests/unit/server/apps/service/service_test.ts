@@ -205,7 +205,7 @@ Deno.test("planService() refuses what would fail or do harm at each boot", () =>
   assert.throws(() => plan(["sync", "a", "--force"]), /run the command with --force once/);
   assert.throws(() => plan(["sync"]), /usage is sync/);
   assert.throws(() => plan(["sync", "a", "--unexclude=b"]), /with --unexclude once/);
-  assert.throws(() => plan(["sync", "a", "--hide-names"]), /needs SKYRING_PASSPHRASE/);
+  assert.throws(() => plan(["sync", "a", "--hide-names"]), /Cannot use --hide-names/);
   assert.throws(() => plan(["sync", "a\nUser=root"]), /control character/);
 });
 

@@ -155,7 +155,7 @@ Deno.test("upload -r skips what patterns match, download -r only what --exclude 
     const { complaints } = await run("pull", "-r", "--exclude", ".DS_Store", "dir", "back");
     const downloaded = Object.keys(textsOf(join(folder, "back")));
     assert.deepEqual(downloaded, [".skyringignore", "a.txt", "sub/e.log"]);
-    assert.equal(complaints, "skipped by ignore patterns: 1 file");
+    assert.equal(complaints, "skipped by --exclude: 1 file");
   });
 });
 
@@ -245,5 +245,29 @@ Deno.test("upload -r dir/* obeys --exclude and the ignore file of dir", async ()
     change(folder, "dir/.skyringignore", "../key\n");
     await assert.rejects(run(...upload));
     assert.deepEqual(storedNames(bench), stored);
+  });
+});
+
+Deno.test("upload obeys the ignore files and lists above its operands", async () => {
+  await withVerbs(async (bench) => {
+    const work = join(bench.folder, "work");
+    change(work, ".skyringignore", ".env\n/one/key\n/build\n");
+    change(work, ".skyring-unsent", 'pattern ["*.pem"]\n/one/draft\n');
+    for (const name of ["main", ".env", "key", "a.pem", "draft"]) change(work, `one/${name}`, "");
+    for (const name of ["build/out", "two/key", "two/log"]) change(work, name, "");
+    const { complaints } = await bench.run("upload", "-r", "--as", "office", "work/one");
+    assert.match(complaints, /not sent: draft, a.pem: .*patterns of .*work\/.skyringignore/);
+    for (const name of ["one/.env", "one/a.pem", "one/draft", "build", "build/out"]) {
+      const told = await failureOf(bench, "upload", "-r", `work/${name}`);
+      assert.match(told, /^Cannot upload .*: it (is|was) ignored .*work\/.skyring/, name);
+    }
+    const several = ["upload", "-r", "work/build", "work/two", "--exclude=/two/log"];
+    assert.match(await failureOf(bench, ...several), /work\/build: it is ignored by .*line 3/);
+    await bench.run(...several, "--exclude=build");
+    change(work, ".skyring-unsent", "pattern [“*.pem”]\n");
+    for (const name of ["one", "one/a.pem"]) {
+      assert.match(await failureOf(bench, "upload", "-r", `work/${name}`), /line 1 is corrected/);
+    }
+    assert.deepEqual(storedNames(bench), ["office/main", "two/key"]);
   });
 });

@@ -56,6 +56,6 @@ Deno.test("failures and skipped names of a transfer count no empty folder as a f
     await new Deno.Command("sh", { args: ["-c", script], cwd: folder }).output();
     await assert.rejects(run("push", "-r", "dir"), /Cannot upload 1 of 3 files/);
     const { complaints } = await run("pull", "-r", "--exclude", "cache/", "dir", "back");
-    assert.equal(complaints, "skipped by ignore patterns: 1 file");
+    assert.equal(complaints, "skipped by --exclude: 1 file");
   });
 });
