@@ -119,7 +119,8 @@ Deno.test("a keyring does not encrypt to a key that was planted as an ordinary f
   const planted = await encrypted(`# skyring\n${identity}\n`, quickKeyring(), to);
   const forger = new Encrypter();
   forger.addRecipient(recipient);
-  forger.addRecipient({ wrapFileKey: () => [new Stanza(["skyring/key"], planted)] });
+  const [x25519, carrier] = [forger.recipients.pop(), new Stanza(["skyring/key"], planted)];
+  forger.addRecipient({ wrapFileKey: async (key) => [...await x25519.wrapFileKey(key), carrier] });
   const keyring = quickKeyring();
   await decrypted(await forger.encrypt("bait"), withKeyPair, keyring);
   const secret = await encrypted("secret", keyring);

@@ -57,7 +57,7 @@ export async function encryptedBody(
     const recipients = !("passphrase" in to)
       ? to.recipients
       : to.keyPair
-      ? await keyring.keyPairOf(to.passphrase)
+      ? [await keyring.keyPairOf(to.passphrase)]
       : [keyring.recipientOf(to.passphrase)];
     for (const recipient of recipients) encrypter.addRecipient(recipient);
   } catch (cause) {

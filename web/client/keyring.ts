@@ -66,14 +66,17 @@ export class Keyring {
   }
 
   /**
-   * The recipients for a passphrase's key pair: the first one unlocked, or else a new one.
+   * The recipient for a passphrase's key pair: the first one unlocked, or else a new one.
    * @internal
    */
-  async keyPairOf(passphrase: string): Promise<[string, Recipient]> {
+  async keyPairOf(passphrase: string): Promise<Recipient> {
     const create = () => this.#create(passphrase);
     const { recipient, protectedKey } = await remembered(this.#current, passphrase, create);
-    const carrier = { wrapFileKey: () => [new Stanza([keyStanza], protectedKey)] };
-    return [recipient, carrier];
+    // age-encryption refuses a separate recipient with an unknown stanza, as if it were
+    // post-quantum, so one recipient gives both stanzas.
+    const x25519 = parseRecipient(recipient);
+    const carrier = new Stanza([keyStanza], protectedKey);
+    return { wrapFileKey: async (fileKey) => [...await x25519.wrapFileKey(fileKey), carrier] };
   }
 
   /**
@@ -165,6 +168,13 @@ export class Keyring {
 
 async function pairOf(identity: string, protectedKey: Uint8Array): Promise<KeyPair> {
   return { recipient: await identityToRecipient(identity), protectedKey };
+}
+
+/** The library does not export its class for a public key, so an Encrypter creates the object. */
+function parseRecipient(publicKey: string): Recipient {
+  const encrypter = new Encrypter();
+  encrypter.addRecipient(publicKey);
+  return Reflect.get(encrypter, "recipients")[0];
 }
 
 function saltOf(identity: string): Uint8Array {
