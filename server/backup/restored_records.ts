@@ -35,7 +35,7 @@ interface Sending extends OwnRun, Pick<ChosenRun, "keys"> {
 /** A line of a run, which only the node checks. */
 type OwnLine = v.InferOutput<typeof savedRecordShape>;
 
-/** Sends the internal records of a run of the pool with the lineage `pool`. @throws as the client */
+/** Sends a run's internal records. `pool` is the saved pool's lineage. @throws as the client */
 export async function restoreOwn(
   run: OwnRun,
   { saved, pool }: { readonly saved: ChosenRun; readonly pool: string | undefined },

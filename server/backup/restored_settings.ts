@@ -1,6 +1,6 @@
 // Applies the pool settings of a backup. A restored record of settings can only raise a value
-// (pool_settings.ts), which protects a live pool. A pool without files has nothing to lose, so there
-// the backup's values replace the defaults, even if they are lower.
+// (pool_settings.ts), which protects a live pool. A pool without files has nothing to lose, so
+// there the backup's values replace the defaults, even if they are lower.
 
 import * as v from "valibot";
 import type { SkippedPart } from "../../shared/api/access_answers.ts";

@@ -8,7 +8,6 @@ import { lastSegment } from "../../../../shared/base/paths.ts";
 import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
 import type { PoolKeys } from "../../../../shared/api/backup_answers.ts";
 import type { givenRecordShape } from "../../../../shared/api/saved_records.ts";
-import { skippedPartsOf } from "../../../../shared/backup/skipped_parts.ts";
 import {
   isSecretName,
   linkFolder,
@@ -28,6 +27,7 @@ import {
 } from "../../files/own/own_backup.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { openIfThere } from "../../files/pool_reads.ts";
+import { skippedPartsOf } from "./skipped_parts.ts";
 
 interface RestorePorts {
   readonly own: OwnRecords;

@@ -2,9 +2,9 @@
 // lists the users, keys, permissions and settings of the backup that are therefore not restored.
 
 import * as v from "valibot";
-import type { SkippedPart } from "../api/access_answers.ts";
-import { bucketFolder, settingsFolder } from "../names/own_names.ts";
-import { subjectOfRecord } from "../names/own_subjects.ts";
+import type { SkippedPart } from "../../../../shared/api/access_answers.ts";
+import { bucketFolder, settingsFolder } from "../../../../shared/names/own_names.ts";
+import { subjectOfRecord } from "../../../../shared/names/own_subjects.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -41,7 +41,7 @@ const bucketNouns: Readonly<Record<string, string>> = {
 const removed = { reason: "deleted after the backup", wasRemoved: true };
 const differing = { reason: "this pool has a different one", wasRemoved: false };
 
-/** What the saved record `name` has that the pool's lacks. restored_settings.ts does the settings. */
+/** What the saved record `name` has that the pool's lacks, except for the pool settings. */
 export function skippedPartsOf(name: string, pair: RecordPair): SkippedPart[] {
   const { saved, present } = pair;
   const subject = subjectOfRecord(name, JSON.stringify(saved));
