@@ -47,7 +47,7 @@ export function encryptionOf(
   return { recipients };
 }
 
-/** What opens the downloaded files; undefined if nothing is decrypted. @throws {CliFailure} usage */
+/** What opens downloaded files; undefined if none is decrypted. @throws {CliFailure} usage */
 export function decryptionOf(
   { args: { flags }, userFolder }: Pick<
     Command<{ decrypt: true; identity: string; "hide-names": true }>,

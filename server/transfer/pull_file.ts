@@ -13,7 +13,13 @@ import type { DecryptWith } from "../../web/client/skyring_client.ts";
 import { measureSpace, type SpaceBudget } from "./local/space_budget.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { ChangedMeanwhile, infoAt, reasonOf } from "./local/local_entry.ts";
-import { type LinkTarget, makeLink, setAttributes, setMode } from "./local/local_files.ts";
+import {
+  linkBytesMax,
+  type LinkTarget,
+  makeLink,
+  setAttributes,
+  setMode,
+} from "./local/local_files.ts";
 import { type Claims, openPart, type PartFile } from "./local/part_file.ts";
 import type { Progress } from "../command/progress.ts";
 import { copyOf } from "./same_content.ts";
@@ -55,8 +61,6 @@ export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
 
 /** Smaller files are just tried. A larger one would fill the disk for all other programs. */
 const unmeasuredBytesMax = 1 * MiB;
-/** More than any system allows for the target of a link. */
-const linkBytesMax = 64 * 1024;
 const diagnosisMsMax = 3_000;
 const permissionsOfOwner = 0o600;
 

@@ -7,10 +7,11 @@ import type { KnownFile } from "../../web/client/file_info.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { type Command, type FailedFile, isFailureOfPool } from "../command/command.ts";
 import { entryAt, type LocalEntry, reasonOf, requireAsFound } from "./local/local_entry.ts";
-import { setAttributes } from "./local/local_files.ts";
+import { linkBytesMax, setAttributes } from "./local/local_files.ts";
 import { agrees, someOf } from "../command/question.ts";
 import { clockSlackMs, compare, hasContent, type Hashes, requireContent } from "./same_content.ts";
 import { transferContextOf } from "./transfer_context.ts";
+import { decryptionOf } from "../command/secrets.ts";
 import type { PullFlags } from "./pull_flags.ts";
 
 /** A file of the pool and its local path. */
@@ -99,14 +100,21 @@ function isDecrypting({ args: { flags } }: Command<PullFlags>): boolean {
 }
 
 /** The pool may have got other content with the same size and date since this file was written. */
-function likenessOf(command: Command<PullFlags>, { local, known }: Pair) {
+async function likenessOf(command: Command<PullFlags>, { local, known }: Pair) {
   const { flags } = command.args;
   // A hidden name may have plain content, which has the size of the local file.
   const isEncrypted = isDecrypting(command) || flags.has("hide-names") && known.size !== local.size;
+  const areLinks = kindOf(local) === "link" && kindOf(known) === "link";
+  if (isEncrypted && areLinks && known.size <= linkBytesMax) {
+    // A downloaded link does not get the pool's date, so only its target can be compared.
+    const options = { decrypt: decryptionOf(command), at: known.at };
+    const target = await (await command.client.files.get(known.name, options)).text();
+    return target === Deno.readLinkSync(local.path) ? "same" : "other";
+  }
   // Encrypted content has only its date to go by, and ctime is cut to whole seconds.
   const isNewer = known.modifiedAt > local.ctime + (isEncrypted ? 2_000 : -clockSlackMs);
   const isThorough = flags.has("force") || !(flags.has("recursive") || isEncrypted);
-  return compare(transferContextOf(command), {
+  return await compare(transferContextOf(command), {
     local,
     known,
     isEncrypted,

@@ -10,6 +10,9 @@ import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { removeFiles } from "./local_entry.ts";
 import { partName } from "./local_name.ts";
 
+/** More than any system allows for the target of a link. */
+export const linkBytesMax = 64 * 1024;
+
 /** Files must still fit into a folder that was read-only. */
 const permissionsOfOwner = 0o700;
 

@@ -238,8 +238,8 @@ Deno.test("upload -r dir/* obeys --exclude and the ignore file of dir", async ()
     change(folder, "dir/.skyringignore", "*.pem\n/sub/i\n");
     change(folder, "dir/sub/.skyringignore", "!h.pem\n");
     const upload = ["upload", "-r", ...["a", "b.pem", "c", "d", "sub"].map((one) => `dir/${one}`)];
-    const { complaints } = await run(...upload, "--exclude=c", "--exclude=d/", "--exclude=/j");
-    assert.match(complaints, /ignore pattern: b\.pem, c/);
+    const told = await failureOf(bench, ...upload, "--exclude=c", "--exclude=d/", "--exclude=/j");
+    assert.match(told, /by --exclude: c, d\/.*b\.pem: it is ignored by .*, line 1/s);
     const stored = ["a", "sub/.skyringignore", "sub/f", "sub/h.pem"];
     assert.deepEqual(storedNames(bench), stored);
     change(folder, "dir/.skyringignore", "../key\n");
