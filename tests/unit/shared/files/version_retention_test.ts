@@ -23,3 +23,9 @@ Deno.test("a floor from a fast clock never expires more than the earlier retenti
     assert.equal(versionRetention(() => [raisedFrom30], { now: () => time }).cutoff(time), cutoff);
   }
 });
+
+Deno.test("versionRetention() keeps a version while any of its rules does", () => {
+  const retention = versionRetention(() => [{ value: 10 }, { value: 40 }, { value: 20 }], { now });
+  assert.deepEqual([retention.cutoff(100), retention.purgeCutoff(100)], [60, 60]);
+  assert.deepEqual([retention.keptUntil(70), retention.periodMs()], [110, 40]);
+});
