@@ -73,6 +73,7 @@ if (reportPath !== undefined) {
   if (saved !== "") runs.unshift(...JSON.parse(saved));
   Deno.writeTextFileSync(reportPath, JSON.stringify(runs));
 }
-const code = conclude(runs.reduce(joinReports, emptyReport), Deno.args, { runs });
+const total = runs.reduce(joinReports, emptyReport);
+const code = conclude(total, Deno.args, { runs });
 // A change may affect none of the rest, and a shard may be empty.
-Deno.exit(jobs.length === 0 && reportPath === undefined ? 0 : code);
+Deno.exit(jobs.length === 0 && total.failed.length === 0 ? 0 : code);
