@@ -110,12 +110,6 @@ export function settleDeselected(state: SyncState, held: Survey["held"]): void {
   });
 }
 
-/** Converts the flags of the files that 0.8.0 has freed, which it stored as ignored. */
-export function upgradeFreedFlags(state: SyncState): void {
-  const sql = `UPDATE synced SET wasIgnored = ${freedValue} WHERE ${isInside} AND wasIgnored`;
-  for (const folder of state.freed.splice(0)) state.database.run(sql, ...rangeOf(folder));
-}
-
 /** Hides the deselected folders from the planner. */
 export function withoutDeselected({ deselected, database }: SyncState, sides: Listing): Listing {
   if (deselected.length === 0) return sides;

@@ -255,7 +255,7 @@ async function sentVersion(
   // A power failure may have undone the rename with which an editor replaced the synced file.
   if (found?.inner !== name && base && isSameIdentity(base, scanned.get(name))) return undefined;
   if (uploaded && isFlushed) return commonOf(local, uploaded);
-  // Without an operation ID, which 0.8.0 did not record, only size and mtime identify the upload.
+  // If the plan has no operation ID, only size and mtime identify the upload.
   // If a program preserves the mtime, another user's version can match both, and must be kept.
   if (found === undefined) return hasWriteTime ? commonOf(local, file) : undefined;
   const isEdited = hasWriteTime && found.mtime > local.mtime && found.size > 0;

@@ -56,10 +56,10 @@ import {
 import { readUnsent, type UnsentList, unsentListName } from "../transfer/local/unsent_list.ts";
 import { cachedByStamp } from "./file_cache.ts";
 import { conditions, type LocalRow, rangeOf, StateFailure, within } from "./state_database.ts";
-import { hasLegacyState } from "./state_file.ts";
 import { cannotSync, seeRoot } from "./sync_root.ts";
-import { containerMarker, identityOf, stateName, type SyncState } from "./sync_state.ts";
+import { containerMarker, stateName, type SyncState } from "./sync_state.ts";
 import type { SyncContext } from "./sync_context.ts";
+import { isLegacySubfolder } from "./state_migrations.ts";
 
 /** How much of a folder to scan: children reported as changed, all children, or all descendants. */
 type Reach = "reported" | "children" | "descendants";
@@ -508,12 +508,9 @@ function listFolder(
 /**
  * Whether a subfolder is synced on its own, so that this sync must skip it. That is the case if it
  * has its own sync state file, or is managed by `sync --all`.
- *
- * Exception: releases up to 0.6.0 did not skip such subfolders. One that has a state file from
- * those releases, and is already part of this sync, therefore stays included.
  */
 function isSyncedSeparately(
-  { database: { remote, synced, folders } }: Scan,
+  { database }: Scan,
   { name, path, children }: { name: string; path: string; children: readonly { name: string }[] },
 ): boolean {
   if (children.some((child) => child.name === containerMarker)) return true;
@@ -521,10 +518,7 @@ function isSyncedSeparately(
   // This process may be writing that database, as after a share was moved here. Reading its header
   // would then release SQLite's lock, and another reader could roll the transaction back.
   if (infoAt(join(path, `${stateName}-journal`)) !== undefined) return true;
-  if (!hasLegacyState(path)) return true;
-  const { inode, born } = identityOf(path);
-  return !remote.hasWithin(name) && !synced.hasWithin(name) &&
-    folders.names("inode = ? AND born = ?", inode, born).length === 0;
+  return !isLegacySubfolder(database, { name, path });
 }
 
 function knownChildren(

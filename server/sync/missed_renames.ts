@@ -1,5 +1,5 @@
-// Infers the folder renames in a gap of the change feed, if the pool cannot replay them: a node or
-// the state is from 0.8.0, the checkpoint is invalid, or the records have expired. Inference can
+// Infers the folder renames in a gap of the change feed, if the pool cannot replay them: the
+// checkpoint is missing or invalid, or the records have expired. Inference can
 // miss a rename, so replaced_folders.ts checks the folders that seem to have stayed.
 
 import {

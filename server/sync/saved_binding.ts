@@ -7,6 +7,7 @@ import { replaceText } from "../transfer/local/local_files.ts";
 import { outerPath, readOuter, readSettings } from "./state_file.ts";
 import { lockRoot } from "./sync_root.ts";
 import { identityOf, settingsShape } from "./sync_state.ts";
+import { syncStateFormat, type UpgradedState } from "../../shared/formats/records/sync_state.ts";
 
 const bindingShape = v.pick(settingsShape, [
   "pool",
@@ -18,8 +19,10 @@ const bindingShape = v.pick(settingsShape, [
   "root",
 ]);
 
+const bindingFormat = syncStateFormat(bindingShape);
+
 /** What a local folder was last synced with. */
-export type SavedBinding = v.InferOutput<typeof bindingShape>;
+export type SavedBinding = UpgradedState<v.InferOutput<typeof bindingShape>>;
 
 /**
  * Waits for the folder's lock, and reads its binding.
@@ -36,14 +39,16 @@ export async function readBinding(
 
 /** The binding in a folder's state, or the copy if the state has lost it. */
 export function bindingOf(root: string, state: SavedBinding | undefined): SavedBinding | undefined {
-  if (state?.pool) return v.parse(bindingShape, state);
+  if (state?.pool) return bindingFormat.upgrade(storedBindingOf(state));
   const [copy, { inode, born }] = [readOuter(root, "binding", bindingShape), identityOf(root)];
-  return copy?.root?.inode === inode && copy.root.born === born ? copy : undefined;
+  return copy?.root?.inode === inode && copy.root.born === born
+    ? bindingFormat.upgrade(copy)
+    : undefined;
 }
 
 /** Updates the copy of a committed state's binding. @throws never */
 export function copyBinding(root: string, state: SavedBinding): void {
-  const text = JSON.stringify(v.parse(bindingShape, state));
+  const text = JSON.stringify(storedBindingOf(state));
   if (text === JSON.stringify(readOuter(root, "binding", bindingShape))) return;
   const path = outerPath(root, "binding");
   try {
@@ -52,6 +57,10 @@ export function copyBinding(root: string, state: SavedBinding): void {
   } catch {
     // On a full or read-only disk, the state is the only copy.
   }
+}
+
+function storedBindingOf(state: SavedBinding): v.InferOutput<typeof bindingShape> {
+  return v.parse(bindingShape, bindingFormat.toStored(state));
 }
 
 function isReadableFolder(root: string): boolean {

@@ -3,7 +3,6 @@
 
 import { lineageBeginning } from "../../shared/base/ids.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import { upgradeFreedFlags } from "./deselected_folders.ts";
 import { addMissingSamples } from "./folder_samples.ts";
 import { detectRestore } from "./restored_folder.ts";
 import { bindingOf, type SavedBinding } from "./saved_binding.ts";
@@ -21,6 +20,7 @@ import {
   resetState,
   type SyncState,
 } from "./sync_state.ts";
+import { upgradeFreedFlags } from "./state_migrations.ts";
 
 /** Ends a pass until the user confirms that the pool with a new ID is still theirs. */
 export class PoolUnconfirmed extends CliFailure {}
@@ -46,7 +46,7 @@ export async function bindState(context: SyncContext, opening: Opening): Promise
   const followed = saved?.formerName === givenFolder ? saved.folder : undefined;
   const folder = session.folder = renamedTo ?? followed ?? givenFolder;
   const formerName = folder === givenFolder ? undefined : givenFolder;
-  const user = host.userId ? await host.userId() : saved?.user;
+  const user = host.userId ? await host.userId() : saved?.user ?? null;
   const binding = { pool, user, folder, formerName };
   if (!session.resets && await wasRenamedTo(context, { state, binding })) {
     Object.assign(state, { folder, isUnbound: true, cursor: undefined, checkpoint: undefined });
@@ -74,14 +74,14 @@ export async function bindState(context: SyncContext, opening: Opening): Promise
 
 /**
  * Refuses another user or pool folder, and a folder that an earlier release synced with hidden
- * names. A state of 0.6.0 may lack these fields.
+ * names. An unknown user or folder matches any.
  * @throws {CliFailure}
  */
 export function requireSameReaders(
   root: string,
   { saved, wanted }: { readonly saved: SavedBinding; readonly wanted: Partial<Binding> },
 ): void {
-  const { user = saved.user, folder = saved.folder } = wanted;
+  const [user, folder] = [wanted.user ?? saved.user, wanted.folder ?? saved.folder];
   const refusal = (why: string, remedy: string) =>
     cannotSync(
       root,

@@ -13,17 +13,18 @@ import { parseJsonSyncState } from "../../shared/formats/v0_6/sync_state.ts";
 import { StateDatabase, StateFailure } from "./state_database.ts";
 import {
   commitState,
+  decodeSettings,
   identityOf,
   loadState,
-  settingsKey,
-  settingsShape,
   stateName,
+  type SyncSettings,
 } from "./sync_state.ts";
+import { hasLegacyState, importLegacyState } from "./state_migrations.ts";
 
 /**
  * The metadata of a sync state that is stored outside the synced folder, as for a read-only disk.
  * - `inner`: a hash of the folder's own state file. If it changes, the outside state is outdated.
- * - `text`: the whole state as JSON, written only by releases up to 0.6.0.
+ * - `text`: the whole state as JSON, in the legacy format (state_migrations.ts).
  */
 const outerShape = v.object({
   inner: v.string(),
@@ -211,13 +212,14 @@ export class StateStore {
  * Reads a folder's state, without its file lists. The folder must be locked.
  * @returns undefined if it has none, or that is damaged
  */
-export function readSettings(root: string): v.InferOutput<typeof settingsShape> | undefined {
+export function readSettings(root: string): SyncSettings | undefined {
   try {
     const { path, text } = findSource(root);
-    if (text) return v.parse(settingsShape, parseJsonSyncState(text).settings);
+    if (text) return decodeSettings(parseJsonSyncState(text).settings);
     if (path === undefined) return undefined;
     using database = new StateDatabase(path);
-    return v.parse(settingsShape, loadState(database));
+    const { database: _database, common: _common, ...settings } = loadState(database);
+    return settings;
   } catch (error) {
     if (isDamage(error)) return undefined;
     throw error;
@@ -227,12 +229,6 @@ export function readSettings(root: string): v.InferOutput<typeof settingsShape> 
 /** Whether a folder has a state in it. */
 export function hasState(root: string): boolean {
   return infoAt(join(root, stateName)) !== undefined;
-}
-
-/** Whether a folder's state was last written by a release up to 0.6.0. */
-export function hasLegacyState(root: string): boolean {
-  const path = join(root, stateName);
-  return infoAt(path)?.isFile === true && readStart(path, 1)[0] === "{".charCodeAt(0);
 }
 
 /** Whether a folder has files, and the last one at its path could not be written. */
@@ -305,12 +301,4 @@ export function readOuter<Value>(
   } catch {
     return undefined;
   }
-}
-
-function importLegacyState(database: StateDatabase, text: string): void {
-  const { files, folders, settings } = parseJsonSyncState(text);
-  const json = JSON.stringify(v.parse(settingsShape, settings));
-  for (const [name, file] of files) database.synced.set(name, file);
-  for (const [name, inode, born] of folders) database.folders.set(name, { inode, born });
-  database.settings.set(settingsKey, { json });
 }

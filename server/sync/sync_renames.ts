@@ -52,7 +52,7 @@ export async function wasRenamedTo(
   context: SyncContext,
   { state, binding }: { readonly state: SyncState; readonly binding: Binding },
 ): Promise<boolean> {
-  const { folder = binding.folder } = state;
+  const folder = state.folder ?? binding.folder;
   if (folder === binding.folder || mismatchOf(state, { ...binding, folder })) return false;
   // Freed files count too. A new state would not recognize the folders in which they were.
   const freedAt = state.database.number(

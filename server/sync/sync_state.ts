@@ -7,12 +7,13 @@ import { lineageBeginning } from "../../shared/base/ids.ts";
 import { deletionWindowShape } from "../../shared/sync/mass_deletion.ts";
 import type { CommonFile } from "../../shared/sync/sides.ts";
 import type { StateDatabase } from "./state_database.ts";
+import { syncStateFormat, type UpgradedState } from "../../shared/formats/records/sync_state.ts";
 
 /** Which folder of which pool a state is about. */
 export interface Binding {
   readonly pool: string;
-  /** The user's ID, or "" for the admin token. */
-  readonly user: string | undefined;
+  /** The user's ID, "" for the admin token, or null if it is unknown. */
+  readonly user: string | null;
   readonly folder: string;
   /** The name on the command line, if `sync` has followed a rename of that folder. */
   readonly formerName?: string | undefined;
@@ -65,7 +66,7 @@ const renameShape = v.object({
 /** The schema of the sync state, without its file lists. It also accepts older releases' JSON. */
 export const settingsShape = v.object({
   pool: v.string(),
-  /** The ID of the user who last synced, or "" for the admin token. 0.6.0 did not record it. */
+  /** The ID of the user who last synced, or "" for the admin token. */
   user: text,
   folder: text,
   /** Releases up to 0.11.0 could sync under encrypted names. Such a state is refused. */
@@ -86,12 +87,12 @@ export const settingsShape = v.object({
   deselected: list(v.string()),
   /** The file servers' folders that were synced before they were freed, and so are not ignored. */
   spared: list(v.string()),
-  /** Written only by 0.8.0: the folders that it freed while their share was stopped. */
+  /** The freed folders whose files still need upgradeFreedFlags(). */
   freed: list(v.string()),
   /** The ID of the host's last `onlyFolder` request that `deselected` reflects. */
   selectionId: text,
-  /** The saved --exclude patterns. Absent in a state of 0.7.0. */
-  excludes: v.optional(v.array(v.string())),
+  /** The saved --exclude patterns. */
+  excludes: list(v.string()),
   /** Whether folders were selected, and sync has yet to check that they fit on the disk. */
   needsSpaceCheck: flag,
   /** Whether a mass deletion is waiting for confirmation. */
@@ -168,7 +169,7 @@ export const settingsShape = v.object({
    * `ids` has some of a folder's files, and `seenAt` is the pool's time of its last known change.
    */
   folderSamples: list(v.object({ name: v.string(), ids: list(v.string()), seenAt: v.number() })),
-  /** Whether all deselected folders were sampled. A state of 0.8.0 has no samples. */
+  /** Whether all deselected folders were sampled. */
   hasSamples: flag,
   /** The shares and links of the whole pool folder, as of `readAt` by this computer's clock. */
   rootAccess: v.optional(v.object({ entries: list(v.string()), readAt: v.number() })),
@@ -182,11 +183,16 @@ export const settingsShape = v.object({
   hasPlan: flag,
 });
 
+const settingsFormat = syncStateFormat(settingsShape);
+
+/** The sync state without its file lists, as the engine sees it. */
+export type SyncSettings = UpgradedState<v.InferOutput<typeof settingsShape>>;
+
 /** A folder rename in the pool. */
 export type PoolRename = v.InferOutput<typeof renameShape>;
 
 /** A folder's sync state during a pass: its stored settings and its open database. */
-export interface SyncState extends v.InferOutput<typeof settingsShape> {
+export interface SyncState extends SyncSettings {
   readonly database: StateDatabase;
   /**
    * The last synced version of each file in the current batch, by path. Changes to this map are
@@ -213,26 +219,34 @@ export function awaitsMissedRenames({ hasFeedGap, renames }: SyncState): boolean
   return hasFeedGap && renames.some(({ isCommitted }) => isCommitted);
 }
 
+/** Checks and upgrades the stored settings. @throws {v.ValiError} if they are damaged */
+export function decodeSettings(stored: unknown): SyncSettings {
+  return settingsFormat.upgrade(v.parse(settingsShape, stored));
+}
+
 /** Loads the state. `pool` is "" if the folder was never synced. */
 export function loadState(database: StateDatabase): SyncState {
   const json = database.settings.get(settingsKey)?.json ?? '{"pool":""}';
-  return { ...v.parse(settingsShape, JSON.parse(json)), database, common: new Map() };
+  return { ...decodeSettings(JSON.parse(json)), database, common: new Map() };
 }
 
 /** Commits the sync state. The caller must first flush every local file recorded as synced. */
 export function commitState(state: SyncState): void {
-  state.database.settings.set(settingsKey, { json: JSON.stringify(v.parse(settingsShape, state)) });
+  const json = JSON.stringify(v.parse(settingsShape, settingsFormat.toStored(state)));
+  state.database.settings.set(settingsKey, { json });
   state.database.commit();
 }
 
 /** Explains why a state is not valid for a folder. @returns undefined if it is valid */
 export function mismatchOf(state: SyncState, binding: Binding): string | undefined {
-  const { pool, folder = binding.folder } = state;
+  const { pool, folder } = state;
   if (pool === "") return undefined;
   if (lineageBeginning(pool) !== lineageBeginning(binding.pool)) {
     return "the local folder was synced with a different pool";
   }
-  if (folder !== binding.folder) return `the local folder was synced with ${folder}/`;
+  if (folder !== null && folder !== binding.folder) {
+    return `the local folder was synced with ${folder}/`;
+  }
   return state.hidesNames ? "the local folder was synced with --hide-names" : undefined;
 }
 

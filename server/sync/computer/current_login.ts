@@ -73,7 +73,7 @@ export class CurrentLogin implements AsyncDisposable {
       const account = await fetchAccount(this.contextWith({}));
       requireUser(account.user);
       const isReplaced = saved !== first && !options.hasExplicitToken;
-      if (isReplaced && (binding?.user === undefined || options.resets)) {
+      if (isReplaced && ((binding?.user ?? null) === null || options.resets)) {
         const why = "the new login cannot be verified as the same user's; restart sync to use it";
         throw cannotSync(root, why);
       }

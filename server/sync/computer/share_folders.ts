@@ -28,6 +28,7 @@ import { cannotSync } from "../sync_root.ts";
 import { containerMarker, identityOf, shareMarker, viewName } from "../sync_state.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 import { hostShape, isOtherHost, readHost } from "./machine_identity.ts";
+import { viewStateFormat } from "../../../shared/formats/records/sync_state.ts";
 
 const containerName = "Shared with me";
 const metadataNames = [".DS_Store", "desktop.ini", "Thumbs.db"];
@@ -66,18 +67,19 @@ const stateShape = v.object({
   user: v.object({ id: v.string(), name: v.string() }),
   /** The inode and creation time of the local top folder, used to detect a copy of the folder. */
   root: v.tuple([v.number(), v.number()]),
-  /** Identifies the machine to which `id` belongs. 0.7.0 did not record it. */
+  /** Identifies the machine to which `id` belongs. */
   machine: v.optional(v.string()),
-  /** Distinguishes machines that have the same `machine`. 0.8.0 did not record it. */
+  /** Distinguishes machines that have the same `machine`, if the system reveals enough. */
   host: v.optional(hostShape),
   container: v.string(),
   shares: v.array(shareShape),
 });
+const stateFormat = viewStateFormat(stateShape);
 
 /** The operation ID of a series of deletions, and the local times of its first and latest. */
 export type ShareDeletions = v.InferOutput<typeof deletionsShape>;
 export type LocalShare = v.InferOutput<typeof shareShape>;
-export type ViewState = v.InferOutput<typeof stateShape>;
+export type ViewState = ReturnType<typeof stateFormat.upgrade>;
 
 /**
  * The folders shared with the user at time `now` (by the pool's clock), and any change to
@@ -117,7 +119,7 @@ export function openView(
   const machine = machineId();
   const host = readHost();
   if (!isOtherUser && old?.root.some((part, index) => part === identity[index])) {
-    if (old.machine === undefined) return saveView(root, { ...old, machine, host });
+    if (old.machine === null) return saveView(root, { ...old, machine, host });
     // A cloned disk keeps its inodes. The ID is derived instead of saved, so that a disk that moves
     // between two machines does not become a new computer each time.
     if (old.machine !== machine) return { ...old, id: shortHash(old.id + machine) };
@@ -138,7 +140,7 @@ export function hasView(root: string): boolean {
 export function readView(root: string): ViewState {
   const text = readIfThere(join(root, viewName));
   const state = parseJsonAs(stateShape, text);
-  if (state) return state;
+  if (state) return stateFormat.upgrade(state);
   const why = text === undefined
     ? "it was replaced or unmounted; mount it again, or restart sync"
     : `its ${viewName} is damaged; delete that file to download the shared folders again`;
@@ -338,7 +340,10 @@ function isEmpty(path: string): boolean {
 }
 
 function saveView(root: string, state: ViewState): ViewState {
-  const [path, text] = [join(root, viewName), JSON.stringify(v.parse(stateShape, state))];
+  const [path, text] = [
+    join(root, viewName),
+    JSON.stringify(v.parse(stateShape, stateFormat.toStored(state))),
+  ];
   if (text !== readIfThere(path)) replaceText(path, text);
   return state;
 }

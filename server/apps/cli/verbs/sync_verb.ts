@@ -124,7 +124,8 @@ async function sync(
     if (!given.resets) requireItsDisk(root);
     return await readBinding(root, command.signal);
   });
-  const name = args.operands[1] ?? (given.resets ? undefined : saved?.formerName) ?? saved?.folder;
+  const name = args.operands[1] ?? (given.resets ? undefined : saved?.formerName) ??
+    saved?.folder ?? undefined;
   const place = { root, userFolder, folder: name ?? basename(root) };
   const choices = folderActions.flatMap((action) =>
     (flags.get(action) ?? []).map((one) => ({

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { upgradeFreedFlags } from "../../../../server/sync/deselected_folders.ts";
+import { upgradeFreedFlags } from "../../../../server/sync/state_migrations.ts";
 import { conditions, StateDatabase } from "../../../../server/sync/state_database.ts";
 import { loadState } from "../../../../server/sync/sync_state.ts";
 

@@ -1,12 +1,15 @@
 // What old records lack is explicit in memory, and is still absent when they are written back.
 
 import assert from "node:assert/strict";
+import * as v from "valibot";
 import { linkFormat } from "../../../../shared/formats/records/link.ts";
 import { assertUpgrade } from "./upgrades.ts";
 import { pendingCommandFormat } from "../../../../shared/formats/records/pending_command.ts";
 import { holdFormat } from "../../../../shared/formats/v0_5/hold_record.ts";
 import { folderRenameFormat } from "../../../../shared/formats/records/folder_rename.ts";
 import { withoutStaleRefusal } from "../../../../shared/formats/v0_10/user_refusal.ts";
+import { syncStateFormat } from "../../../../shared/formats/records/sync_state.ts";
+import { settingsShape } from "../../../../server/sync/sync_state.ts";
 
 Deno.test("a link without file IDs or a key mark says so in memory only", () => {
   const link = { subject: "", name: "", folder: "", names: [], files: 1, bytes: 1, createdAt: 1 };
@@ -76,4 +79,11 @@ Deno.test("only a later login drops a user's refusal", () => {
     withoutStaleRefusal({ refusedAt: 5, sso: { seenAt } })
   );
   assert.deepEqual(refusals.map(({ refusedAt }) => refusedAt), [5, 5, undefined]);
+});
+
+Deno.test("a sync state without a user differs from one of the admin token", () => {
+  const format = syncStateFormat(v.pick(settingsShape, ["user", "folder", "excludes"]));
+  assertUpgrade(format, {}, { user: null, folder: null, excludes: [] }, { excludes: [] });
+  const bound = { user: "", folder: "a", excludes: ["b"] };
+  assertUpgrade(format, bound, bound);
 });
