@@ -24,6 +24,8 @@ import { readTree, type Violation } from "./gate/source_tree.ts";
 import { entryPoints } from "./gate/entry_points.ts";
 import { uncontrolledEffects } from "./gate/effect_rules.ts";
 import { machineDependence } from "./gate/timing_rules.ts";
+import { migrations, oldReleases } from "./gate/release_rules.ts";
+import { oldestPeerVersion } from "../shared/base/version.ts";
 
 const sources = readTree(fileURLToPath(new URL("..", import.meta.url)));
 /** The attackers of SECURITY.md, each with the prevented attacks and the names of their tests. */
@@ -76,6 +78,8 @@ Deno.test("simulated code has only effects that the simulator controls", () =>
 Deno.test("tests of the gate do not measure their machine", () =>
   holds(machineDependence(sources)));
 Deno.test("files have a header and a name of their own", () => holds(badFiles(sources)));
+Deno.test("only formats and migrations name a release before the previous one", () =>
+  holds(oldReleases(sources, { previous: oldestPeerVersion, allowed: migrations })));
 Deno.test("exports say what they do", () => holds(undocumentedExports(sources)));
 
 Deno.test("tests import fast-check only through tests/property.ts, which fixes its seed", () => {

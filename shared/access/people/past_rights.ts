@@ -32,7 +32,7 @@ export interface Permission {
   readonly folder: string;
   /** Identifies the user or group. */
   readonly holder: string;
-  /** A hybrid time in ms. It is 0 for an owner, and for permissions of 0.10.0 and earlier. */
+  /** A hybrid time in ms. It is 0 for an owner, and if the permission stores none. */
   readonly givenAt: number;
   readonly isReadOnly?: boolean | undefined;
 }
