@@ -51,6 +51,7 @@ export const pausedKeysAndPublicAccess: Kind = {
 /** A group's permission is paused, except for the member who deleted its folder. */
 export const permissionKeptForOne: Kind = {
   since,
+  until: "0.11.0",
   async store({ pool }) {
     const node = pool.node(0);
     const keys = [await addUser(node, "anna"), await addUser(node, "ben")];
