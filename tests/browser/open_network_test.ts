@@ -37,6 +37,10 @@ Deno.test({
     await check(page, "network-closed");
     await follow(page.getByRole("button", { name: "Open to my network" }));
     await check(page, "network-confirm");
+    // All three nodes stay, so that they restart in turn.
+    for (const box of await page.locator("input[type=checkbox][name=retire]").all()) {
+      await box.uncheck();
+    }
     await follow(page.getByRole("button", { name: "Open it" }));
     await shoot(page, "network-progress");
     const command = await page.locator(".cmd code", { hasText: "--join" }).innerText();
