@@ -49,12 +49,6 @@ function wordsOf(verbs: Verbs): readonly Word[] {
     gateway: ["nodes"],
     service: ["user", "system", "run-as", "print"],
   };
-  const programs = Object.entries(programHelp).map(([name, help]) => ({
-    name,
-    help,
-    flags: [...Object.keys(settingFlags), ...programFlags[name] ?? []],
-    subcommands: new Map(),
-  }));
   const commands = Object.entries(verbs).map(([name, { help, modes }]) => ({
     name,
     help,
@@ -64,6 +58,13 @@ function wordsOf(verbs: Verbs): readonly Word[] {
         word,
       ) => [word, flagsIn(modes.filter((mode) => firstWordsOf(mode).includes(word)))]),
     ),
+  }));
+  const programs = Object.entries(programHelp).map(([name, help]) => ({
+    name,
+    help,
+    flags: [...Object.keys(settingFlags), ...programFlags[name] ?? []],
+    // `cluster` is both a program and a command that controls that program.
+    subcommands: commands.find((command) => command.name === name)?.subcommands ?? new Map(),
   }));
   return [...programs, ...commands.filter(({ name }) => !Object.hasOwn(programHelp, name))];
 }

@@ -51,3 +51,9 @@ Deno.test({
     assert.equal(await ask("skyring user invite anna --r"), "--revoke-keys\n--revoke-sessions");
   },
 });
+
+Deno.test("completionScript() knows the subcommands of cluster, which is also a program", () => {
+  const script = completionScript("bash", verbs);
+  assert.match(script, /"cluster "\*\) flags=".*--base-port.*"; next=".*\bkill\b/);
+  assert.match(script, /"cluster remove"\) flags="--force /);
+});
