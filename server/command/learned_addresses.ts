@@ -9,6 +9,7 @@ import { type FollowState, NodeList } from "../../web/client/node_list.ts";
 import { ifExists } from "../platform/disk/disk_errors.ts";
 import { parseJsonAs } from "../platform/work/json.ts";
 import { type Login, readLogin } from "./login_file.ts";
+import { retireIfReplaced } from "./saved_package_key.ts";
 
 const fileShape = v.object({
   /** Ties the addresses to one login, so that the key for another pool is never sent to them. */
@@ -59,6 +60,8 @@ export function saveLearned(
   try {
     const current = readLogin(home);
     if (!state || !current || fingerprintOf(current) !== fingerprint) return;
+    // This comes first, because the pool sends a saved list only once.
+    retireIfReplaced(home, state.packageKey);
     const text = `${JSON.stringify({ login: fingerprint, state }, undefined, 2)}\n`;
     try {
       Deno.writeTextFileSync(temporary, text, { mode: 0o600 });

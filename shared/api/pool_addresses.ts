@@ -32,6 +32,7 @@ const shape = v.object({
   urls: v.array(v.pipe(v.string(), v.url(), v.regex(/^https?:/))),
   id: hex,
   secret: hex,
+  packageKey: v.optional(hex),
 });
 
 /** The origins of a pool's nodes, and what one client needs to verify them. */
@@ -39,6 +40,8 @@ export interface PoolAddresses {
   readonly urls: readonly string[];
   readonly id: string;
   readonly secret: string;
+  /** The pool's public signing key. A node of 0.11.0 omits it. */
+  readonly packageKey?: string | undefined;
 }
 
 /** Validates a list from a response or a file. */

@@ -165,7 +165,10 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
       assert.equal((await connect()).said, "already logged in as anna");
       const keptKey = () => Deno.readTextFileSync(packageKeyPath(folder))[0];
       publicKey = "b".repeat(64);
-      assert.match((await connect()).complaints, /keeping the saved signing key/);
+      assert.match(
+        (await connect()).complaints,
+        /new signing key, which this login does not trust/,
+      );
       const received = new Set<string | null>();
       await using other = Deno.serve(
         { hostname: "127.0.0.1", port: 0, onListen() {} },

@@ -9,7 +9,8 @@ import {
   savePackageKey,
 } from "../../server/apps/cli/base/package_trust.ts";
 import { type Swap, swapProgram } from "../../server/apps/cli/base/program_swap.ts";
-import { packageKeyPath, writeLogin } from "../../server/command/login_file.ts";
+import { packageKeyPath, readLogin, writeLogin } from "../../server/command/login_file.ts";
+import { followLogin } from "../../server/command/login_proofs.ts";
 import { packageClaim } from "../../shared/api/package_answers.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { version } from "../../shared/base/version.ts";
@@ -71,7 +72,10 @@ Deno.test("a login over HTTP never replaces the signing key of the same address"
     describe = () => new Response(null, { status: 404 });
     await login();
     describe = () => Response.json({ version, publicKey: forged });
-    assert.match(await login(), /keeping the saved signing key.*connect --force/);
+    assert.match(
+      await login(),
+      /new signing key, which this login does not trust.*connect --force/,
+    );
     assert.equal(savedKey(), genuine);
 
     await writeLogin(folder, { urls: ["http://127.0.0.1:1"], tokens: {} });
@@ -83,6 +87,27 @@ Deno.test("a login over HTTP never replaces the signing key of the same address"
     assert.equal(savedKey(), genuine);
   }, ({ url }) => url.includes("/api/package") ? describe?.() : undefined);
 });
+
+Deno.test("once the pool shows another signing key, update refuses the old key's packages", () =>
+  withHome(async ({ run, url, folder }) => {
+    await run("login", url, "--token", testToken);
+    const login = readLogin(folder);
+    const { onChange } = followLogin(folder, { login });
+    const client = new SkyringClient(url, { token: testToken });
+    const offer = () => fetchOffer(folder, { client, addresses: login });
+    const list = { urls: [url], id: "a".repeat(32), secret: "b".repeat(64) };
+    const learn = (packageKey) =>
+      onChange({ ...list, packageKey, source: url, retired: [], first: list });
+    const old = Deno.readTextFileSync(packageKeyPath(folder));
+    for (const unchanged of [old, undefined]) learn(unchanged);
+    assert.equal((await offer()).version, version);
+
+    // From here on, the server stands for the lost machine, which still has the old key.
+    learn("c".repeat(64));
+    learn(old);
+    await run("login", url, "--token", testToken);
+    await assert.rejects(offer(), /signing key has changed since this login.*connect --force/);
+  }, () => undefined));
 
 Deno.test("update never installs an older release, even if the pool has signed it", () => {
   const secretKey = ed25519.utils.randomSecretKey();

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { readLearned } from "../../server/command/learned_addresses.ts";
-import { type Login, writeLogin } from "../../server/command/login_file.ts";
+import { type Login, packageKeyPath, writeLogin } from "../../server/command/login_file.ts";
+import { readPackageKey, retiredKey } from "../../server/command/saved_package_key.ts";
 import { followLogin, verifyLogin } from "../../server/command/login_proofs.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { type FollowOptions, SkyringClient } from "../../web/client/skyring_client.ts";
@@ -152,6 +153,11 @@ simulatedTest("a sync that was off during the first secret and a rotation resume
   await node.start();
   await assertAllResume();
 
+  const { publicKey } = await node.json("/api/package");
+  for (const { home, login } of laptops) {
+    assert.equal(readLearned(home, login)?.packageKey, publicKey);
+    Deno.writeTextFileSync(packageKeyPath(home), publicKey);
+  }
   const old = Deno.readTextFileSync(join(node.folder, "secret")).trim();
   const next = "the-new-secret-of-the-pool";
   for (const secrets of [`${next},${old}`, next]) {
@@ -161,4 +167,5 @@ simulatedTest("a sync that was off during the first secret and a rotation resume
     await waitFor(60_000);
   }
   await assertAllResume();
+  for (const { home } of laptops) assert.equal(readPackageKey(home), retiredKey);
 });

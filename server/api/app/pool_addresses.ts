@@ -12,6 +12,7 @@ import {
   tokenProofId,
 } from "../../../shared/api/pool_addresses.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { packageKeyOf } from "../../engine/access/auth/package_key.ts";
 import { isSame, sign } from "../../engine/access/auth/signing.ts";
 import { hostsOf, httpAt } from "../../platform/net/addresses/http_address.ts";
 import { isLoopback } from "../../platform/net/addresses/loopback.ts";
@@ -42,7 +43,11 @@ export function offerAddresses(services: Services, { request, response, caller, 
   const tag = request.headers.get(addressesHeader) ?? "";
   if (isSame(tag, tagOf(listFor(tag.split(".")[0] ?? "")))) return;
   // Always a new ID: the one in the request may be another client's.
-  response.headers.set(addressesHeader, JSON.stringify(listFor(newChallenge())));
+  const offer = {
+    ...listFor(newChallenge()),
+    packageKey: packageKeyOf(services.shareKey()).publicKey,
+  };
+  response.headers.set(addressesHeader, JSON.stringify(offer));
   response.headers.set("cache-control", "no-store");
 }
 

@@ -15,8 +15,8 @@ import type { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { packageKeyPath } from "../../../command/login_file.ts";
+import { readPackageKey, retiredKey } from "../../../command/saved_package_key.ts";
 import { writeAll, writeDurably } from "../../../platform/disk/durable_file.ts";
-import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
 
 const archiveBytesMax = 256 * MiB;
@@ -45,12 +45,12 @@ export async function savePackageKey(
     isSkyringError,
     callApi(client, pageApi.describePackage, { patienceMs: 0, quietMs: keyMsMax }),
   );
-  const saved = readKey(home);
+  const saved = readPackageKey(home);
   if (answer === undefined || answer.publicKey === saved) return;
   if (saved === undefined || isEncrypted(urls)) {
     return await writeDurably(packageKeyPath(home), answer.publicKey);
   }
-  warn(`keeping the saved signing key, although the pool now shows another one. ${changedKey}`);
+  warn(`the pool shows a new signing key, which this login does not trust. ${changedKey}`);
 }
 
 /** Asks the pool for its package. @throws {CliFailure} if the response could be forged */
@@ -64,10 +64,15 @@ export async function fetchOffer(
   if (archive === undefined) throw refusal("the node described no package");
   // One forged response over HTTP can make the client learn the HTTPS address of a stranger.
   if (addresses && isEncrypted(addresses.urls)) return { version, ...archive };
-  const key = readKey(home);
+  const key = readPackageKey(home);
   if (key === undefined) {
     const reason = "an address is not encrypted, and this login has no key to verify the package";
     throw refusal(`${reason}; ${advice("connect URL")}`);
+  }
+  if (key === retiredKey) {
+    throw refusal(
+      `the pool's signing key has changed since this login; ${advice("connect --force URL")}`,
+    );
   }
   const claim = packageClaim({ version, sha256: archive.sha256, nonce });
   if (ed25519.verify(fromString(archive.signature, "hex"), claim, fromString(key, "hex"))) {
@@ -92,10 +97,6 @@ export async function downloadOffer(
   }
   if (hash.digest("hex") === offer.sha256) return;
   throw refusal("the package does not match its digest; try again once all nodes are upgraded");
-}
-
-function readKey(home: string): string | undefined {
-  return /^[0-9a-f]{64}$/.exec(readTextFile(packageKeyPath(home))?.trim() ?? "")?.[0];
 }
 
 function isEncrypted(urls: readonly string[]): boolean {

@@ -7,11 +7,10 @@
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ed25519 } from "@noble/curves/ed25519.js";
 import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
 import { packageClaim } from "../../../../shared/api/package_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import { toHex } from "../../../../shared/base/hash.ts";
 import { version } from "../../../../shared/base/version.ts";
 import type { App } from "../../../api/app/routes.ts";
 import { serve } from "../../../api/app/serve.ts";
@@ -19,7 +18,8 @@ import type { Services } from "../../../api/app/services.ts";
 import { packagePath } from "../../../api/dashboard/access/devices.ts";
 import { urlOf } from "../../../api/http/plain_request.ts";
 import { jsonResponse } from "../../../api/http/responses.ts";
-import { isSame, sign } from "../../../engine/access/auth/signing.ts";
+import { packageKeyOf } from "../../../engine/access/auth/package_key.ts";
+import { isSame } from "../../../engine/access/auth/signing.ts";
 import { isManualPath } from "../../../platform/program/manual_files.ts";
 import { isCheckout, programFolder } from "../../../platform/program/program.ts";
 
@@ -34,13 +34,12 @@ const fileTimeSeconds = 499_162_500;
 /** Adds the routes. */
 export function routePackage(app: App, services: Services): void {
   serve(app, pageApi.describePackage, async ({ query: { nonce } }) => {
-    const secretKey = sha256Text(sign("package signing key", services.shareKey()));
-    const publicKey = toHex(ed25519.getPublicKey(secretKey));
+    const { privateKey, publicKey } = packageKeyOf(services.shareKey());
     if (nonce === undefined) return jsonResponse({ version, publicKey });
     const hash = createHash("sha256");
     for await (const block of tarBlocks()) hash.update(block);
     const sha256 = hash.digest("hex");
-    const signature = toHex(ed25519.sign(packageClaim({ version, sha256, nonce }), secretKey));
+    const signature = toHex(await privateKey.sign(packageClaim({ version, sha256, nonce })));
     const archive = { path: packagePath(services), sha256, signature };
     return jsonResponse(
       { version, publicKey, archive },
