@@ -46,6 +46,24 @@ Deno.test("a connection with more than 16 pending responses is closed, and only 
   });
 });
 
+Deno.test("refusals of a missing Host or an unknown Expect count as pending", async () => {
+  const refused = { 400: "", 417: "Host: x\r\nExpect: other\r\n" };
+  const handler: FetchHandler = ({ signal }) =>
+    new Promise((resolve) => signal.addEventListener("abort", () => resolve(text("late"))));
+  await withServer(handler, async (port) => {
+    for (const [status, headers] of Object.entries(refused)) {
+      const request = `GET / HTTP/1.1\r\n${headers}\r\n`;
+      const client = await rawSocket(port);
+      client.write(request);
+      await client.until(new RegExp(`^HTTP/1.1 ${status} `));
+      client.socket.destroy();
+      const flooder = await rawSocket(port);
+      flooder.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n" + request.repeat(16));
+      assert.equal(await flooder.closed(), "");
+    }
+  });
+});
+
 Deno.test("a client can keep 16 requests pipelined", async () => {
   let handled = 0;
   await withServer(() => text(`<${++handled}>`), async (port) => {

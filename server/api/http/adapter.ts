@@ -171,10 +171,10 @@ async function answer(exchange: Exchange, listener: Listener): Promise<void> {
 async function responseTo(exchange: Exchange, listener: Listener): Promise<Response> {
   const { incoming, connection } = exchange;
   const [{ s3, https }, { encrypted }] = [listener, connection];
-  const refusal = refuseTransferCoding(incoming.headers["transfer-encoding"]);
-  if (refusal !== undefined) return refusal;
   // HTTP/1.0 needs no Host, and load balancers' checks omit it. Source: RFC 9112, 3.3
   if (incoming.httpVersion === "1.0") incoming.headers.host ??= ownHostOf(incoming);
+  const refusal = refuseHeaders(incoming);
+  if (refusal !== undefined) return refusal;
   const intercepted = https && await interceptForHttps(exchange, { https, encrypted });
   if (intercepted !== undefined) return intercepted;
   const route = s3 && s3RouteOf(incoming, s3.domains);
@@ -189,6 +189,19 @@ async function responseTo(exchange: Exchange, listener: Listener): Promise<Respo
   } catch (error) {
     return problemResponse(error);
   }
+}
+
+/** The response to headers that no route can serve. Source: RFC 9112, 3.2; RFC 9110, 10.1.1 */
+function refuseHeaders({ headers, httpVersion }: IncomingMessage): Response | undefined {
+  const { host, expect = "100-continue" } = headers;
+  if (host === undefined) {
+    return problemResponse(new SkyringError("bad_request", "Cannot read Host: it is missing"));
+  }
+  if (httpVersion === "1.1" && !/\b100-continue\b/i.test(expect)) {
+    const text = "Cannot meet Expect: the only supported value is 100-continue";
+    return problemResponse(new SkyringError("bad_request", text), 417);
+  }
+  return refuseTransferCoding(headers["transfer-encoding"]);
 }
 
 function ownHostOf({ socket: { localAddress = "", localPort = 0 } }: IncomingMessage): string {

@@ -102,6 +102,8 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     maxHeaderSize: httpHeaderBytesMax,
     // Two Host headers are then one wrong value, and not the first of them.
     joinDuplicateHeaders: true,
+    // The listener refuses such requests. Refusals by node:http would not count as pending.
+    requireHostHeader: false,
     // Clients may offer another protocol, such as h2c. The server ignores the offer.
     shouldUpgradeCallback: (incoming: IncomingMessage) => {
       const { headers, socket } = incoming;
@@ -140,6 +142,8 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     serve(incoming, outgoing);
   });
   node.on("checkContinue", (incoming, outgoing) => serve(incoming, outgoing, true));
+  // Without a listener, node:http sends 417 itself, and that response would not count as pending.
+  node.on("checkExpectation", (incoming, outgoing) => serve(incoming, outgoing));
   node.on("clientError", (error, duplex) => {
     const socket = duplex as Socket;
     const connection = connectionOf(socket);
