@@ -38,7 +38,11 @@ export async function decodeStored(
   if (guess === undefined) return undefined;
   const { default: iconv } = await import("iconv-lite");
   const encoding = chosen ?? guess;
-  const text = iconv.decode(Buffer.from(bytes), encoding, { stripBOM: false });
+  const decoded = iconv.decode(Buffer.from(bytes), encoding, { stripBOM: false });
+  // iconv-lite decodes the unassigned bytes of Windows code pages as invisible control characters.
+  // They indicate a wrong encoding, so the reader must see them, and the editor must refuse them.
+  const isCodePage = /^(Windows-|CP874)/.test(encoding);
+  const text = isCodePage ? decoded.replace(/[\x80-\x9f]/g, "\ufffd") : decoded;
   return { text, encoding, isAssumed: true };
 }
 
