@@ -60,6 +60,8 @@ export async function encryptedBody(
       ? [await keyring.keyPairOf(to.passphrase)]
       : [keyring.recipientOf(to.passphrase)];
     for (const recipient of recipients) encrypter.addRecipient(recipient);
+    // The library refuses a mix of post-quantum and classic keys only when it encrypts.
+    if (recipients.length > 1) await encrypter.encrypt(new Uint8Array());
   } catch (cause) {
     throw new SkyringError("bad_setting", `Cannot encrypt: ${messageOf(cause)}`, { cause });
   }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateHybridIdentity, generateIdentity, identityToRecipient } from "age-encryption";
 import { encryptedBody } from "../../../../web/client/encryption.ts";
 import { bodyOf } from "../../../../web/client/sent_body.ts";
 import { identity, recipient } from "../../../client/encryption_cases.ts";
@@ -87,4 +87,10 @@ Deno.test("the client library refuses to encrypt for an empty list of keys", asy
     encryptedBody(bodyOf("text"), { to: { recipients: [] } }),
     /no key was given/,
   );
+});
+
+Deno.test("the client library refuses a mix of post-quantum and classic keys", async () => {
+  const recipients = [recipient, await identityToRecipient(await generateHybridIdentity())];
+  const refusal = { code: "bad_setting", message: /^Cannot encrypt: .*post-quantum/ };
+  await assert.rejects(encryptedBody(bodyOf("secret"), { to: { recipients } }), refusal);
 });
