@@ -55,15 +55,6 @@ export const planShape = v.object({
   nodesWanted: v.exactOptional(
     v.pipe(count, v.description("The nodes that some files need, if more than `copiesWanted`")),
   ),
-  colocation: v.exactOptional(v.object({
-    share: v.pipe(
-      v.number(),
-      v.description("Blocks with two copies in one zone afterwards, 0 to 1"),
-    ),
-    message: text,
-    action: text,
-    safeBytes: v.exactOptional(v.pipe(bytes, v.description("A capacity that avoids it"))),
-  })),
   endsBackups,
   refusal: v.exactOptional(v.pipe(text, v.description("Why the operation would be refused"))),
 });

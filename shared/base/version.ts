@@ -33,6 +33,9 @@ export const revocationFeature = "revocation";
 /** The feature of placement rule 2, which keeps a block's three copies from sharing a zone. */
 export const secondZoneFeature = "second-zone";
 
+/** The feature of placement rule 3, which spreads copies and shards evenly over the zones. */
+export const zonesFirstFeature = "zones-first";
+
 /** The feature of access that the deletion of its folder pauses. */
 export const deletionPausesFeature = "deletion-pauses";
 
@@ -74,7 +77,11 @@ export const oldestPeerFeatures: readonly string[] = [
  */
 export const knownFeatures: readonly string[] = [
   ...oldestPeerFeatures,
+  zonesFirstFeature,
 ];
+
+/** Features that only members use. A tab or an edge node that lacks them is still admitted. */
+export const memberOnlyFeatures: readonly string[] = [zonesFirstFeature];
 
 /** Compares major and minor numbers. False if either text is not a version. */
 export function isOlderRelease(one: string, { than }: { readonly than: string }): boolean {

@@ -9,12 +9,14 @@ import { featureNames } from "../base/feature_name.ts";
 import {
   isOlderRelease,
   knownFeatures,
+  memberOnlyFeatures,
   oldestPeerVersion,
   protocolOldest,
   protocolVersion,
   upgradeDetour,
   version,
 } from "../base/version.ts";
+import type { PeerRole } from "./caller.ts";
 
 const protocolNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
 const versionText = v.pipe(v.string(), v.regex(/^[0-9A-Za-z.+-]{1,32}$/));
@@ -71,6 +73,13 @@ const silent: Speaks = { protocol: 0, version: "" };
 /** What a program says once its pool has switched these features on. */
 export function needing(speaks: Speaks, needs: readonly string[]): Speaks {
   return needs.length === 0 ? speaks : { ...speaks, needs };
+}
+
+/** What a node says to a peer in this role. Open tabs outlive upgrades, so it asks less of them. */
+export function speechTo(role: PeerRole, speaks: Speaks): Speaks {
+  const { needs, ...rest } = speaks;
+  if (role === "member" || needs === undefined) return speaks;
+  return needing(rest, needs.filter((name) => !memberOnlyFeatures.includes(name)));
 }
 
 /** Why `other` cannot work with this program; undefined if it can. */

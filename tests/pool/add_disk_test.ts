@@ -1,4 +1,4 @@
-// Adds a large second disk to one of three machines, and follows the pool's advice.
+// Adds and resizes disks in a pool of several machines.
 
 import assert from "node:assert/strict";
 import { readProcessConfig } from "../../server/apps/launch/process_config.ts";
@@ -8,14 +8,12 @@ import { simulatedTest } from "../sim/world/simulate.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
-simulatedTest("the pool warns of two copies on one machine, and offers a safe size", async () => {
+simulatedTest("the dashboard shows the command that adds a disk", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const node = pool.node(0);
   const kitchen = await pool.add(["--zone=kitchen"]);
   await pool.add(["--zone=cellar", "--capacity=10GiB"]);
   await pool.settled();
-  const run = async (line: string) =>
-    (await runVerb(line.split(" "), { url: node.url, token: testToken, folder: pool.folder })).text;
   const page = async (path: string) => await (await node.fetch(path)).text();
 
   // The third node's capacity was chosen, so it gets no offer.
@@ -29,16 +27,7 @@ simulatedTest("the pool warns of two copies on one machine, and offers a safe si
   const flag = /--disk-capacity=[^\s<]+/.exec(steps)?.[0] ?? "";
   const capacityOf = (folder: string) => readProcessConfig([flag, `--data=${folder}`]).capacity;
   assert.deepEqual([capacityOf("/mnt/b"), capacityOf(kitchen.folder)], [60e9, 10 * 2 ** 30]);
-  assert.match(steps, /53 % of all blocks would have two.*zone kitchen.*>Use 3.00 GB</);
-  assert.match(await page(`${guide}&size=3.00 GB`), /no block has two copies on one machine/);
   assert.match(await page(`${guide}&size=much`), /Cannot use size/);
-
-  await pool.add(["--zone=kitchen"]);
-  await pool.settled();
-  await until("the advice", async () => /advice +35 % of all blocks/.test(await run("health")));
-  assert.match(await run("resize --dry-run n3 60GB"), /53 % of all.*limit n3 to 3.00 GB/s);
-  assert.match(await run("resize n3 60GB"), /53 % of all blocks have two/);
-  assert.doesNotMatch(await run("resize n3 3GB") + await run("health"), /of all blocks have two/);
 });
 
 simulatedTest("no resize puts every copy on one of two machines", async () => {

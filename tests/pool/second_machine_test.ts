@@ -83,3 +83,44 @@ simulatedTest("health counts the files that a full second machine lacks", async 
   }, { detail });
   assert.deepEqual(await rescueFrom(pool, [small, third]), files);
 });
+
+simulatedTest(
+  "a policy puts machines first under writes, and no machine takes files with it",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 2 });
+    const others = [await pool.add(["--zone=second"]), await pool.add(["--zone=third"])];
+    await pool.settled();
+    const node = pool.node(0);
+    const hasSwitched = () => node.report().status.roster.features.includes("zones-first");
+    const putPair = () => node.fetch("/api/files/pair?replicas=2", { method: "PUT", body: "two" });
+    const files = await storeFiles(node, 10);
+    const refused = await putPair();
+    assert.equal(refused.status, 409);
+    assert.match(await refused.text(), /losing one machine could destroy it/);
+    assert.equal(hasSwitched(), false);
+
+    const put = async (bytes: number) => {
+      const [name, body] = [`file-${files.size}`, randomBytes(bytes)];
+      files.set(name, new Uint8Array(body));
+      await node.json(`/api/files/${name}`, { method: "PUT", body });
+    };
+    const policy = await run(pool, "policy 2+1 --force --detach");
+    assert.equal(policy.code, 0, policy.text);
+    assert.doesNotMatch(policy.text, /Files would be lost/);
+    for (let count = 0; count < 6; count++) await put(1_100 * KiB);
+    await until("the switch", () => put(KiB).then(hasSwitched), { detail: () => pool.logs() });
+    await put(1_100 * KiB);
+    assert.ok((await putPair()).ok);
+    files.set("pair", new TextEncoder().encode("two"));
+
+    await pool.settled();
+    const { code, text } = await run(pool, "heal");
+    assert.equal(code, 0, text);
+    assert.doesNotMatch((await run(pool, "health")).text, /files are lost/);
+    for (const disk of [node, pool.node(1)]) disk.kill();
+    for (const [name, body] of files) {
+      const response = await others[0].fetch(`/api/files/${name}`);
+      assert.deepEqual(await response.bytes(), body, name);
+    }
+  },
+);

@@ -10,6 +10,8 @@ const breaks: readonly string[] = [
   "/paths//api/copy/{id}",
   "/paths//api/undo/{id}",
   "/components/schemas/PoolKeys/required",
+  // The optional field `colocation` of a plan.
+  "/components/schemas/Ordered/anyOf",
 ];
 
 Deno.test({

@@ -11,7 +11,10 @@ import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 export interface RingView {
   readonly self: NodeId;
   /** The placement under the present roster. Each call may return another object. */
-  placement(): Pick<Placement, "rule" | "members" | "ownersOf" | "isOwner" | "walk">;
+  placement(): Pick<
+    Placement,
+    "rule" | "members" | "ownersOf" | "isOwner" | "walk" | "mostInOneZone"
+  >;
   /** Whether this node can reach a member now. This node itself is always usable. */
   isUsable(id: NodeId): boolean;
   /** Whether a member cannot be reached now, but is neither stopped nor declared dead. */

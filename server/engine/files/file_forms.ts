@@ -20,6 +20,7 @@ import {
   formForSize,
   formText,
   formWords,
+  isSameForm,
 } from "../../../shared/upkeep/policies/form.ts";
 import {
   type Chosen,
@@ -28,6 +29,7 @@ import {
   type WantedForm,
   type WriteFacts,
 } from "../../../shared/upkeep/policies/policy.ts";
+import { needsZonesFirst } from "../../../shared/upkeep/policies/zone_risk.ts";
 import { linkContent, type LinkOptions } from "../blocks/link.ts";
 import { hasShards } from "../blocks/place.ts";
 import type { PullPorts } from "../blocks/pull.ts";
@@ -49,8 +51,8 @@ type Asked = Pick<NameOptions, "need" | "replicas" | "signal" | "isMember" | "by
 
 /**
  * Applies the rule to a write. `cid` is that of content which the pool has already.
- * @throws {SkyringError} bad_setting; conflict: too few members, or one of an older release;
- * forbidden: a member asks for the pool's first code
+ * @throws {SkyringError} bad_setting; conflict: too few members, one of an older release, or a
+ * form that one machine's loss could destroy; forbidden: a member asks for the pool's first code
  */
 export async function formFor(
   ports: PoolPorts,
@@ -66,7 +68,8 @@ export async function formFor(
   const readValue = () => ports.catalog.getAny(fileKey(partOf ?? name))?.value;
   const known = write.entry ?? decodeEntry(await ports.catalog.whenCached(readValue));
   const policy = ports.policies.policyFor(partOf ?? name);
-  const wanted = allowedForm(name, {
+  const wanted = allowedForm(ports, {
+    name,
     asked: write,
     source: (cid && contentIn(known, cid)) ?? write.like,
     policy,
@@ -77,14 +80,26 @@ export async function formFor(
   return { ...wanted, fieldsOf: (stored) => storedForm(wanted, { ...stored, policy }) };
 }
 
-/** Outside of their own folder, a member cannot make a file that is there bear fewer losses. */
-function allowedForm(name: string, facts: WriteFacts & { readonly asked: Asked }): WantedForm {
-  const { asked: { isMember, by, inherited }, source, replaced } = facts;
+/**
+ * Refuses a form that the pool does not place safely, since one request cannot switch its placement
+ * rule. Outside of their own folder, a member cannot make a file that is there bear fewer losses.
+ */
+function allowedForm(
+  { ring }: PoolPorts,
+  facts: WriteFacts & { readonly name: string; readonly asked: Asked },
+): WantedForm {
+  const { name, asked: { isMember, by, inherited }, source, replaced } = facts;
   const wanted = formOfWrite(facts);
+  const usual = formOfWrite({ ...facts, asked: {} });
+  if (!isSameForm(wanted, usual) && needsZonesFirst(ring.placement(), wanted)) {
+    const text = `Cannot store ${name} as ${formWords(wanted)}: losing one machine could destroy ` +
+      "it. Keep three copies, or have an admin set a policy for its folder with `skyring policy`";
+    throw new SkyringError("conflict", text, { data: { name } });
+  }
   if (!isMember || owns({ name: by, inherited }, name) || (source ?? replaced) === undefined) {
     return wanted;
   }
-  if (wanted.replicas >= formOfWrite({ ...facts, asked: {} }).replicas) return wanted;
+  if (wanted.replicas >= usual.replicas) return wanted;
   const text =
     `Cannot reduce the copies of ${name}: only admins can do that outside of your own folder`;
   throw new SkyringError("forbidden", text, { data: { name } });
@@ -138,7 +153,8 @@ export async function changeForm(
   let sleptMs = ports.sleptMs();
   const { file } = fileOf(name, (await ports.histories.renames.read(name)).value);
   const policy = ports.policies.policyFor(name);
-  const wanted = allowedForm(name, {
+  const wanted = allowedForm(ports, {
+    name,
     asked,
     source: file,
     policy,

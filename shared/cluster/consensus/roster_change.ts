@@ -8,12 +8,13 @@ import { featuresMax } from "../../base/feature_name.ts";
 import { sha256Text, toHex } from "../../base/hash.ts";
 import { asLineage, type Lineage, type NodeId } from "../../base/ids.ts";
 import { councilMax, forcesKept, rosterMembersMax } from "../../base/limits.ts";
-import { revocationFeature, secondZoneFeature, votersFeature } from "../../base/version.ts";
+import { revocationFeature, votersFeature } from "../../base/version.ts";
 import { hasPoints, withPoints } from "../ring/points.ts";
 import {
   type Feature,
   generationOf,
   type Member,
+  placementRuleOf,
   type Roster,
   type VoterRule,
 } from "../ring/roster.ts";
@@ -185,7 +186,7 @@ export function nextRoster(
   const council = councilOf(seated.length === 0 ? members : seated, alive);
   const { lost, features, voters, revocation } = draft;
   // R12. A proposer that was just downgraded may have enabled the feature, and kept the rule.
-  const placement = features.some(({ name }) => name === secondZoneFeature) ? 2 : 1;
+  const placement = placementRuleOf(features.map(({ name }) => name));
   const isChanged = applied > 0 || placement !== roster.placement;
   if (!isChanged && !isBetterCouncil(council, roster)) return undefined;
   const next: Roster = { ...roster, epoch, placement, members, council, lost };

@@ -53,7 +53,7 @@ const rosterObject = v.pipe(
     lineage: lineageText,
     epoch: v.pipe(whole, v.minValue(1)),
     // Old rosters name no rule, since there was only one.
-    placement: v.optional(v.picklist([1, 2]), 1),
+    placement: v.optional(v.picklist([1, 2, 3]), 1),
     members: v.pipe(v.array(member), v.minLength(1), v.maxLength(rosterMembersMax)),
     council: v.pipe(v.array(nodeIdText), v.minLength(1), v.maxLength(councilMax)),
     lost: lostNodes,

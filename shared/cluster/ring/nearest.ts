@@ -35,6 +35,15 @@ export function zoneOfAll(spread: Spread, slot: Slot): number | undefined {
   return zonesSpanned(spread, slot) === 1 ? zoneOfCopy(spread, slot * ownersMax) : undefined;
 }
 
+/** The copies of a slot so far in the zone of a member. @throws never */
+export function copiesBeside(
+  spread: Spread,
+  { slot, member }: { readonly slot: Slot; readonly member: number },
+): number {
+  const zone = spread.table.zoneOf[member] as number;
+  return copiesBefore(spread, { slot, zone, depth: spread.depth });
+}
+
 /**
  * The nearest member with room that does not have the slot yet, in a zone that the slot uses least.
  * @returns its index, or undefined when no member has room

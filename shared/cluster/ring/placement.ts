@@ -35,14 +35,16 @@ export interface Placement {
   votersOf(slot: Slot, count: VoterCount): readonly NodeId[];
   /** Each member's share of all copies. The shares sum to 1. */
   shares(replicas: number): ReadonlyMap<NodeId, number>;
+  /** The most owners of one slot that share a zone. */
+  mostInOneZone(replicas: number): number;
   /** Number of a member's tokens. */
   tokenCountOf(id: NodeId): number;
 }
 
-/** The rule to which a pool switches as soon as it needs to (CONSENSUS.md R12). */
-export const newestRule = 2;
+/** The rule to which every pool switches as soon as it makes a difference (CONSENSUS.md R12). */
+export const usualRule = 2;
 
-/** Members and the rule that places them. A planned pool names no rule, and gets the newest. */
+/** Members and the rule that places them. A planned pool that names no rule gets the usual one. */
 export type Placed = Pick<Roster, "members" | "voters"> & Partial<Pick<Roster, "placement">>;
 
 const placements = new WeakMap<readonly Member[], Partial<Record<PlacementRule, Placement>>>();
@@ -52,18 +54,18 @@ const recentSpreads = new RecentMap<string, Spread>(4);
 let slots: readonly Slot[] | undefined;
 
 /** Placement under a roster, made once for each members list. @throws {AssertionError} on none */
-export function placement({ members, placement: rule = newestRule }: Placed): Placement {
+export function placement({ members, placement: rule = usualRule }: Placed): Placement {
   let known = placements.get(members);
   if (known === undefined) placements.set(members, known = {});
   return known[rule] ??= createPlacement(members, rule);
 }
 
-/** Whether a roster has an earlier rule, which some capacities would make unsafe. */
-export function needsNewestRule({ members, placement: rule = newestRule }: Placed): boolean {
-  return rule !== newestRule && mayRulesDiffer(members);
+/** Whether a roster has rule 1, and some capacities would put three copies into one zone. */
+export function needsSecondZone({ members, placement: rule }: Placed): boolean {
+  return rule === 1 && mayRulesDiffer(members);
 }
 
-/** The rules differ only if one of several zones has enough members for all three copies. */
+/** Rules 1 and 2 differ only if one of several zones has enough members for all three copies. */
 function mayRulesDiffer(members: readonly Member[]): boolean {
   const zones = Map.groupBy(members, ({ zone }) => zone);
   return zones.size > 1 && zones.values().some(({ length }) => length >= separatedCopies);
@@ -97,7 +99,7 @@ function byStanding(one: Member, other: Member): number {
 
 function spreadOf(members: readonly Member[], rule: PlacementRule): Spread {
   const sizes = members.map(({ id, zone, capacity }) => [id, zone, capacity]);
-  const key = JSON.stringify([mayRulesDiffer(members) && rule, sizes]);
+  const key = JSON.stringify([(rule === 3 || mayRulesDiffer(members)) && rule, sizes]);
   const spread = recentSpreads.get(key) ?? createSpread(createTokenTable(members), rule);
   recentSpreads.set(key, spread);
   return spread;
@@ -108,6 +110,7 @@ function createPlacement(members: readonly Member[], rule: PlacementRule): Place
   const { table } = spread;
   const indexOf = new Map(table.members.map((member, index) => [member.id, index]));
   const shares = new Map<number, ReadonlyMap<NodeId, number>>();
+  const mostInOneZone: number[] = [];
   // A pool without points may have nodes that know nine owners. All must walk in the same order.
   const walkOwners = members.some(({ point }) => point !== undefined) ? ownersMax : replicasMax;
   const copiesOf = (replicas: number) => {
@@ -146,6 +149,10 @@ function createPlacement(members: readonly Member[], rule: PlacementRule): Place
       const made = shares.get(copies) ?? sharesOf(spread, copies);
       shares.set(copies, made);
       return made;
+    },
+    mostInOneZone: (replicas) => {
+      const copies = copiesOf(replicas);
+      return mostInOneZone[copies] ??= countMostInOneZone(spread, copies);
     },
     tokenCountOf: (id) => {
       const index = indexOf.get(id);
@@ -196,6 +203,19 @@ function sharesOf(spread: Spread, copies: number): ReadonlyMap<NodeId, number> {
   return new Map(
     spread.table.members.map((member, index) => [member.id, (counts[index] as number) / total]),
   );
+}
+
+function countMostInOneZone({ chosen, table }: Spread, copies: number): number {
+  const counts = new Uint8Array(table.zones.length);
+  let most = 0;
+  for (let first = 0; first < chosen.length; first += ownersMax) {
+    counts.fill(0);
+    for (let copy = 0; copy < copies; copy++) {
+      const zone = table.zoneOf[chosen[first + copy] as number] as number;
+      most = Math.max(most, counts[zone] = (counts[zone] as number) + 1);
+    }
+  }
+  return most;
 }
 
 /** The owners, then all others clockwise. Most callers stop early, and spare the later rounds. */

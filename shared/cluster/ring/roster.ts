@@ -3,6 +3,7 @@
 
 import { sha256Text, toHex } from "../../base/hash.ts";
 import type { Lineage, NodeId } from "../../base/ids.ts";
+import { secondZoneFeature, zonesFirstFeature } from "../../base/version.ts";
 
 /** One admitted node. A member that comes back gets a new `since`. */
 export interface Member {
@@ -23,10 +24,10 @@ export interface Member {
 
 /**
  * The number of a placement rule. Under rule 1, fair shares come before zones. Under rule 2, no
- * slot has its first three copies in one zone. A released rule never changes, because the voters of
- * earlier rosters must still be found.
+ * slot has its first three copies in one zone. Under rule 3, zones come before fair shares. A
+ * released rule never changes, because the voters of earlier rosters must still be found.
  */
-export type PlacementRule = 1 | 2;
+export type PlacementRule = 1 | 2 | 3;
 
 /** One link of the roster chain. Members are ordered by `since`, then by id. */
 export interface Roster {
@@ -124,6 +125,12 @@ export function rosterName(roster: Roster): string {
   const name = toHex(sha256Text(JSON.stringify(content)));
   names.set(roster, name);
   return name;
+}
+
+/** The placement rule of a pool with these features (CONSENSUS.md R12). */
+export function placementRuleOf(features: readonly string[]): PlacementRule {
+  if (features.includes(zonesFirstFeature)) return 3;
+  return features.includes(secondZoneFeature) ? 2 : 1;
 }
 
 /** Whether a node is its pool's only member. A joining node has the roster, but is not in it. */

@@ -4,11 +4,11 @@
 //
 // In a round, a node takes at most its fair share by capacity, and `placementSlack` more. A slot
 // takes the clockwise nearest node with room, in a zone that it uses least. Slots that span the
-// fewest zones choose first, then in bit-reversed order: so the few copies of a small zone spread
-// evenly.
+// fewest zones choose first, then in bit-reversed order, which spreads a small zone's copies.
 //
 // Under rule 2, a third copy that would join the first two in one zone goes to the other zones,
-// beyond their fair shares. If no slot has such a copy, both rules give the same owners.
+// beyond their fair shares. Under rule 3, every copy goes to a zone that its slot uses least, even
+// if no member there has room: capacity decides only among those zones, and within each.
 //
 // The owners of R copies are the first R owners of R + 1 copies. A join or leave moves little.
 // Source: Mirrokni, Thorup, Zadimoghaddam, Consistent Hashing with Bounded Loads, SODA 2018; zones
@@ -18,7 +18,14 @@ import { assert } from "../../base/assert.ts";
 import { ownersMax, placementSlack, slotCount } from "../../base/limits.ts";
 import { asSlot, type Slot } from "../../base/ids.ts";
 import type { Round, Spread } from "./dealing.ts";
-import { nearestMember, nearestWithRoom, zoneOfAll, zonesSpanned } from "./nearest.ts";
+import { evenSpreadOf, fairCopies, fairCopiesByZone } from "./fair_shares.ts";
+import {
+  copiesBeside,
+  nearestMember,
+  nearestWithRoom,
+  zoneOfAll,
+  zonesSpanned,
+} from "./nearest.ts";
 import type { PlacementRule } from "./roster.ts";
 import type { TokenTable } from "./token_table.ts";
 
@@ -42,38 +49,34 @@ export function deepen(spread: Spread, depth: number): void {
   const target = Math.min(depth, ownersMax, spread.table.members.length);
   while (spread.depth < target) {
     if (spread.depth === spread.table.members.length - 1) dealLastRound(spread);
-    else dealRound(spread);
+    else if (spread.rule === 3) dealZonesFirst(spread);
+    else dealCapacityFirst(spread);
   }
 }
 
-/**
- * Fair number of copies of a slot on each member, when each slot gets `copies`. It follows the
- * capacity, but is at most 1. The other members take what the largest cannot.
- * @returns numbers that sum to `copies`
- */
-export function fairCopies(capacities: readonly number[], copies: number): Float64Array {
-  const fair = new Float64Array(capacities.length);
-  const byCapacity = capacities.map((_, index) => index)
-    .sort((a, b) => (capacities[b] as number) - (capacities[a] as number) || a - b);
-  let left = Math.min(copies, capacities.length);
-  let weight = capacities.reduce((sum, capacity) => sum + capacity, 0);
-  let members = capacities.length;
-  for (const index of byCapacity) {
-    const capacity = capacities[index] as number;
-    const even = weight > 0 ? (left * capacity) / weight : left / members;
-    fair[index] = Math.min(1, even);
-    left -= fair[index] as number;
-    weight -= capacity;
-    members -= 1;
+function dealZonesFirst(spread: Spread): void {
+  const { table, depth } = spread;
+  const fair = fairCopiesByZone(table.members, depth + 1);
+  const round = createRound(spread, fair.map((copies) => roomFor(copies * slotCount)));
+  const unbounded = createRound(spread, fair.map(() => Infinity));
+  // Every slot is spread evenly so far, so the zones that it uses least have this many copies.
+  const least = evenSpreadOf(table.members, depth + 1).each;
+  for (const slot of dealingOrder(spread)) {
+    let member = nearestWithRoom(round, slot);
+    if (member === undefined || copiesBeside(spread, { slot, member }) > least) {
+      member = nearestWithRoom(unbounded, slot);
+    }
+    assert(member !== undefined, "copies are never more than members");
+    give(round, { slot, member });
   }
-  return fair;
+  spread.depth = depth + 1;
 }
 
-function dealRound(spread: Spread): void {
+function dealCapacityFirst(spread: Spread): void {
   const { table, depth, rule } = spread;
   const fair = fairCopies(table.members.map((member) => member.capacity), depth + 1);
   const round = createRound(spread, fair.map((copies) => roomFor(copies * slotCount)));
-  const separates = rule >= 2 && depth === separatedCopies - 1 && table.zones.length > 1;
+  const separates = rule === 2 && depth === separatedCopies - 1 && table.zones.length > 1;
   const confined: Slot[] = [];
   for (const slot of dealingOrder(spread)) {
     const member = nearestWithRoom(round, slot) ?? nearestMember(spread, slot);

@@ -3,15 +3,10 @@
 // copies, and no more votes than a machine with one small disk.
 
 import type { NodeId } from "../../base/ids.ts";
+import { evenSpreadOf } from "./fair_shares.ts";
 import type { Member, Roster } from "./roster.ts";
 
 type Zoned = Pick<Member, "id" | "zone">;
-
-/** How the votes on one name are shared: each zone gets `each`, and `extra` zones one more. */
-interface Seats {
-  readonly each: number;
-  readonly extra: number;
-}
 
 /** How many members vote on each name. It may be fewer than the roster asks for. @throws never */
 export function voterCount({ members, voters }: Pick<Roster, "members" | "voters">): number {
@@ -39,7 +34,7 @@ export function voterChooser(
   count: number,
 ): (candidates: Iterable<NodeId>) => NodeId[] {
   const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
-  const seats = seatsOf(members, count);
+  const seats = evenSpreadOf(members, count);
   return (candidates) => {
     const chosen: NodeId[] = [];
     let { extra } = seats;
@@ -51,12 +46,4 @@ export function voterChooser(
     }
     return chosen;
   };
-}
-
-function seatsOf(members: readonly Zoned[], count: number): Seats {
-  const sizes = [...Map.groupBy(members, ({ zone }) => zone).values()].map(({ length }) => length);
-  const filled = (each: number) => sizes.reduce((sum, size) => sum + Math.min(size, each), 0);
-  let each = 0;
-  while (each < count && filled(each + 1) < count) each += 1;
-  return { each, extra: count - filled(each) };
 }

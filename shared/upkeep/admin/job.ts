@@ -3,7 +3,6 @@
 
 import * as v from "valibot";
 import { whole } from "../../cluster/consensus/register_value.ts";
-import type { ColocationWarning } from "./colocation_warning.ts";
 
 /** A text of at most so many characters. */
 export const text = (most: number) => v.pipe(v.string(), v.maxLength(most));
@@ -124,8 +123,6 @@ export interface RoomChange {
   /** For a leave: the copies that files should have, and the nodes that some need, if more. */
   readonly copiesWanted?: number;
   readonly nodesWanted?: number;
-  /** Present if some blocks would then have two copies on one machine. */
-  readonly colocation?: ColocationWarning;
 }
 
 /**

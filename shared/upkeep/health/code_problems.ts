@@ -2,13 +2,16 @@
 // shards, and a zone that has more shards of a block than the code can lose.
 
 import { capital, counted, listed, percent } from "../../base/words.ts";
+import { evenZoneCopies } from "../../cluster/ring/fair_shares.ts";
 import { formText, nodesOfForm } from "../policies/form.ts";
-import type { CodeFacts } from "./facts.ts";
+import type { CodeFacts, MemberFacts } from "./facts.ts";
 import { shareOf } from "./layout.ts";
 import { type Problem, problem } from "./problem.ts";
-import type { Survey } from "./survey.ts";
+import { isFull } from "./room.ts";
+import { namesOf, type Survey, verbFor } from "./survey.ts";
 import { withZoneNames } from "../../cluster/membership/zone_names.ts";
-import { orAccept, tools } from "./remedy.ts";
+import { links, orAccept, tools } from "./remedy.ts";
+import { switchAdvice } from "./zones_first.ts";
 
 /** Folders in one sentence. */
 const namedMax = 3;
@@ -48,10 +51,11 @@ export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
 }
 
 /** Zones whose loss leaves fewer than k shards of some blocks. */
-export function codeZoneProblems({ codes, members }: Survey): Problem[] {
+export function codeZoneProblems({ codes, members, pendingSwitch }: Survey): Problem[] {
   const zones = Map.groupBy(members, ({ zone }) => zone);
   // Other problems say enough of a single zone, and of a pool that is too small.
   const fitting = codes.filter((code) => zones.size > 1 && nodesOfForm(code) <= members.length);
+  const full = members.filter(isFull);
   return [...zones].flatMap(([zone, nodes]) => {
     const ids = new Set(nodes.map(({ id }) => id));
     const [worst] = fitting.map((code) => {
@@ -60,22 +64,56 @@ export function codeZoneProblems({ codes, members }: Survey): Problem[] {
       );
       return { code, share: shareOf(lost) };
     }).sort((one, other) => other.share - one.share);
-    if (worst === undefined || worst.share === 0) return [];
     const place = withZoneNames(`zone ${zone}`, nodes);
+    if (worst === undefined || worst.share === 0) {
+      const code = full.length > 0 && fitting.find((code) => takesStandIns(zone, { code, zones }));
+      return !code ? [] : [problem("zone_breaks_code", {
+        nodes,
+        message: `${describeCode(code)}, but ${place} may store more than that, because ` +
+          `${namesOf(full)} ${verbFor(full, ["is", "are"])} full. If that zone fails, the ` +
+          "affected files are lost.",
+        link: links.capacities,
+        action: [
+          `Enlarge ${namesOf(full)}, start a node on another machine, or delete files.`,
+          orAccept,
+        ],
+      })];
+    }
     return [problem("zone_breaks_code", {
       nodes,
-      message: `Erasure code ${formText(worst.code)}${usedIn(worst.code)} can lose ` +
-        `${counted(worst.code.replicas - 1, "shard")} per block, but ${place} stores more ` +
-        `than that for ${percent(worst.share)} of the blocks. If that zone fails, the affected ` +
-        "files are lost.",
-      action: [
-        `Add nodes outside of ${place}, or choose another code with `,
-        tools.policy,
-        ".",
-        orAccept,
-      ],
+      message: `${describeCode(worst.code)}, but ${place} stores more than that for ` +
+        `${percent(worst.share)} of the blocks. If that zone fails, the affected files are lost.`,
+      action:
+        pendingSwitch && evenZoneCopies(members, nodesOfForm(worst.code)) < worst.code.replicas
+          ? [switchAdvice(pendingSwitch), orAccept]
+          : [
+            `Add nodes outside of ${place}, or choose another code with `,
+            tools.policy,
+            ".",
+            orAccept,
+          ],
     })];
   });
+}
+
+/** Whether the shards of full nodes have too few safe places, and this zone can take too many. */
+function takesStandIns(
+  zone: string,
+  { code, zones }: {
+    readonly code: CodeFacts;
+    readonly zones: ReadonlyMap<string, readonly MemberFacts[]>;
+  },
+): boolean {
+  const takersIn = (nodes: readonly MemberFacts[] = []): number =>
+    nodes.filter((node) => !isFull(node)).length;
+  const safePlaces = [...zones.values()]
+    .reduce((sum, nodes) => sum + Math.min(takersIn(nodes), code.replicas - 1), 0);
+  return safePlaces < nodesOfForm(code) && takersIn(zones.get(zone)) >= code.replicas;
+}
+
+function describeCode(code: CodeFacts): string {
+  return `Erasure code ${formText(code)}${usedIn(code)} can lose ` +
+    `${counted(code.replicas - 1, "shard")} per block`;
 }
 
 function usedIn({ folders }: CodeFacts): string {

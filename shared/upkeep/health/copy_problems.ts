@@ -3,7 +3,6 @@
 import { agreeing } from "../../base/plurals.ts";
 import { capital, counted, listed, percent, sinceText, whole } from "../../base/words.ts";
 import { zoneWithMajority } from "../../cluster/consensus/council_zones.ts";
-import { separatedCopies } from "../../cluster/ring/spread.ts";
 import { nodesOfForm } from "../policies/form.ts";
 import type { MemberFacts } from "./facts.ts";
 import { shareOf } from "./layout.ts";
@@ -12,6 +11,7 @@ import { isFull } from "./room.ts";
 import { namesOf, shortSoFar, type Survey, verbFor } from "./survey.ts";
 import { withZoneNames } from "../../cluster/membership/zone_names.ts";
 import { links, orAccept, run, tools, type Wording } from "./remedy.ts";
+import { switchAdvice } from "./zones_first.ts";
 
 /** Blocks that cannot be read, have too few copies, or move. */
 export function copyProblems(pool: Survey): Problem[] {
@@ -201,8 +201,11 @@ function elderWords({ members, layout }: Survey): string | undefined {
 }
 
 function singleZone(pool: Survey): Problem[] {
-  const { members, layout, replicas } = pool;
-  if (members.length < 2 || replicas < 2) return [];
+  const { members, pairLayout, pendingSwitch, replicas } = pool;
+  const isOneZone = members.every(({ zone }) => zone === members[0]?.zone);
+  if (members.length < 2 || (replicas < 2 && !pairLayout)) return [];
+  const layout = pairLayout ?? pool.layout;
+  const blocks = pairLayout ? "the blocks with two copies" : "all blocks";
   const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
   const alone = layout.owners.filter(({ nodes }) =>
     nodes.every((id) => zoneOf.get(id) === zoneOf.get(nodes[0] ?? ""))
@@ -210,20 +213,19 @@ function singleZone(pool: Survey): Problem[] {
   return [...Map.groupBy(alone, ({ nodes }) => zoneOf.get(nodes[0] ?? ""))].map(
     ([zone, groups]) => {
       const nodes = members.filter((one) => one.zone === zone);
-      const isAll = nodes.length === members.length;
       const place = withZoneNames(`zone ${zone}`, nodes);
       return problem("single_zone", {
         nodes,
-        message: isAll
+        message: isOneZone
           ? "All nodes are on one machine or in one zone: if it fails, all files are lost."
-          : `${capital(percent(shareOf(groups)))} of all blocks have every copy in ${place}: ` +
+          : `${capital(percent(shareOf(groups)))} of ${blocks} have every copy in ${place}: ` +
             "if it fails, the affected files are lost.",
-        link: isAll ? undefined : links.capacities,
+        link: isOneZone ? undefined : links.capacities,
         action: [
-          isAll
+          isOneZone
             ? "Start a node on another machine."
-            : replicas < separatedCopies
-            ? "Keep three copies, or add space on other machines."
+            : pendingSwitch
+            ? switchAdvice(pendingSwitch)
             : "Copies move to another machine once all nodes are upgraded and online.",
           orAccept,
         ],

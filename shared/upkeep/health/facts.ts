@@ -51,6 +51,12 @@ export interface CodeFacts extends Form {
   readonly layout: Layout;
 }
 
+/** A switch to zones-first placement that the pool needs. */
+export interface PendingSwitch {
+  /** The capacity that members lack for it. Without any, it waits only for offline or old nodes. */
+  readonly shortages: readonly { readonly name: string; readonly bytes: number }[];
+}
+
 /** The pool as one node knows it. */
 export interface PoolFacts {
   /** Milliseconds since the epoch. */
@@ -70,6 +76,9 @@ export interface PoolFacts {
   /** The copies that a file should have. With a code for the pool, those of its small files. */
   readonly replicas: number;
   readonly codes: readonly CodeFacts[];
+  /** The layout of two copies, if only the policies of folders use them. */
+  readonly pairLayout?: Layout | undefined;
+  readonly pendingSwitch?: PendingSwitch | undefined;
   /** Whether blocks may be stored as shards. */
   readonly hasShards: boolean;
   readonly expelled: readonly ExpelledNode[];

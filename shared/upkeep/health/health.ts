@@ -27,7 +27,7 @@ import {
   sleepAdvice,
   timeGapAdvice,
 } from "./schedule_problems.ts";
-import { colocationAdvice, emptiedAdvice, serviceAdvice } from "./disk_advice.ts";
+import { emptiedAdvice, serviceAdvice } from "./disk_advice.ts";
 import { revocationProblems } from "./revocation_problems.ts";
 import { recordProblems } from "./record_problems.ts";
 import { computerProblems } from "./computer_problems.ts";
@@ -68,7 +68,6 @@ export function healthOf(facts: PoolFacts): HealthReport {
     ...sleepAdvice(pool),
     ...timeGapAdvice(pool),
     ...quotaPurgeAdvice(facts),
-    ...isKnown ? colocationAdvice(facts) : [],
     ...emptiedAdvice(pool),
     ...serviceAdvice(pool),
   ];

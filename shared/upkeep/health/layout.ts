@@ -20,6 +20,8 @@ export interface Layout {
   readonly deciders: readonly Group[];
   /** For each member, the bytes that it gets of one byte of a file: 0 to 1. */
   readonly loads: ReadonlyMap<string, number>;
+  /** Each member's zone, if zones come before capacity and therefore limit the free space. */
+  readonly zoneOf?: ReadonlyMap<string, string> | undefined;
 }
 
 /** The layout of a roster whose files have `replicas` copies. */
@@ -37,7 +39,13 @@ export function layoutOf(roster: Placed, replicas: number): Layout {
   const deciders = replicas === decidersUsual && second !== undefined && !roster.voters
     ? owners
     : groupsOf(allSlots(), (slot) => decidersOf(roster, slot));
-  return { soleDecider: second === undefined ? first : undefined, owners, deciders, loads };
+  const soleDecider = second === undefined ? first : undefined;
+  return { soleDecider, owners, deciders, loads, zoneOf: limitingZones(roster) };
+}
+
+/** Each member's zone, if the roster's rule puts zones before capacity. */
+export function limitingZones({ members, placement: rule }: Placed): Layout["zoneOf"] {
+  return rule === 3 ? new Map(members.map(({ id, zone }) => [id, zone])) : undefined;
 }
 
 /** The distinct sets of nodes that slots have. */

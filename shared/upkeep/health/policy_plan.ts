@@ -1,12 +1,14 @@
 // What a form means on the real roster: how much the pool holds, and what may fail. Neither follows
 // from k and m alone. Each of k+m owners gets an equal part of a leaf, so small disks limit a wide
-// code. And the placement puts capacity before zones, so one zone may get more than m shards.
+// code. And a zone may get more than m shards, if zones are few or do not come first.
 
 import { formatSize } from "../../base/units.ts";
 import { counted, listed } from "../../base/words.ts";
 import { needPossible } from "../replication/push_rule.ts";
 import { allSlots, type Placement, placement } from "../../cluster/ring/placement.ts";
 import type { Member } from "../../cluster/ring/roster.ts";
+import { limitingZones } from "./layout.ts";
+import { afterSwitch } from "./zones_first.ts";
 import { emptyRoomOf, type Holder } from "./room.ts";
 import { type Form, formWords, isForm, isThinner, nodesOfForm } from "../policies/form.ts";
 import { whyFull } from "../policies/room.ts";
@@ -59,6 +61,10 @@ export interface PlannedPool extends Voting {
   readonly nameOf: (id: Member["id"]) => string;
   /** What a member has reported about its disk, which may hold less than its capacity. */
   readonly diskOf?: (id: Member["id"]) => Pick<Holder, "used" | "report">;
+  /** The forms that the pool uses now. */
+  readonly forms?: readonly Form[];
+  /** Set if some member's release cannot put zones first. */
+  readonly hasOldNodes?: boolean;
 }
 
 /** The placement is not exact, so a smaller difference in room means nothing. */
@@ -70,20 +76,22 @@ const suggestedNeeds = [2, 3, 4];
 
 const zoneLosses = new WeakMap<Placement, Map<string, Outlook["zones"]>>();
 
-/** What a pool with at least one member holds and bears in a form. */
-export function outlookOf(pool: PlannedPool, form: Form): Outlook {
-  const { members, nameOf, diskOf } = pool;
+/** What a pool with at least one member holds and bears in a form, once it has adapted to it. */
+export function outlookOf(now: PlannedPool, form: Form): Outlook {
+  const { members, nameOf, diskOf, forms = [], hasOldNodes } = now;
+  const disks = members.map(({ id, capacity }) => (
+    { id, name: nameOf(id), capacity, used: 0, ...diskOf?.(id) }
+  ));
+  const pool = hasOldNodes ? now : afterSwitch(now, { forms: [...forms, form], disks });
   const { need } = form;
   const width = Math.min(nodesOfForm(form), members.length);
   // A pool that has shrunk too far for its code stores new files as copies.
   const isCoded = needPossible(form, members.length) > 1;
   const holders = isCoded ? width : Math.min(form.replicas, members.length);
   const cost = isCoded ? holders / need : holders;
-  const layout = { loads: placement(pool).shares(holders) };
+  const layout = { loads: placement(pool).shares(holders), zoneOf: limitingZones(pool) };
   const { free, limitedBy } = emptyRoomOf({
-    members: members.map(({ id, capacity }) => (
-      { id, name: nameOf(id), capacity, used: 0, ...diskOf?.(id) }
-    )),
+    members: disks,
     replicas: form.replicas,
     layout,
     codes: isCoded ? [{ need, folders: [""], layout }] : [],

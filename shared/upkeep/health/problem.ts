@@ -38,7 +38,6 @@ export interface Problem {
 export const adviceLinks: Readonly<Record<string, Link>> = {
   blocks_emptied: links.nodes,
   clock_unconfirmed: links.nodes,
-  copies_colocated: links.capacities,
   name_conflict: links.address,
   node_sleeps: links.settings,
   not_a_service: links.nodes,

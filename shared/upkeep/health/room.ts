@@ -8,7 +8,7 @@ import type { MemberFacts, PoolFacts } from "./facts.ts";
 import type { Room } from "./problem.ts";
 
 /** The rest of each node stays free for repair. */
-const usableShare = 0.9;
+export const usableShare = 0.9;
 /** A node limits the room if more than this part of the free space is left over. */
 const strandedShareMax = 0.2;
 
@@ -18,7 +18,7 @@ export type Holder = Pick<MemberFacts, "id" | "name" | "capacity" | "used" | "re
 interface RoomFacts<Member> {
   readonly members: readonly Member[];
   readonly replicas: number;
-  readonly layout: Pick<PoolFacts["layout"], "loads">;
+  readonly layout: Pick<PoolFacts["layout"], "loads" | "zoneOf">;
   readonly codes: readonly {
     readonly need: number;
     readonly folders: readonly string[];
@@ -38,9 +38,10 @@ export function roomOf({ members, layout, replicas, codes }: RoomFacts<Taker>): 
   const code = pools && alive.length > pools.need ? pools : undefined;
   const need = code?.need ?? 1;
   const form = { need, replicas: Math.min(replicas, Math.max(1, alive.length - need + 1)) };
-  const { loads } = code?.layout ?? layout;
+  const { loads, zoneOf } = code?.layout ?? layout;
   const nodes = alive.map((node) => {
-    return { name: node.name, load: loads.get(node.id) ?? 0, free: freeOf(node) };
+    const { id, name } = node;
+    return { name, load: loads.get(id) ?? 0, free: freeOf(node), zone: zoneOf?.get(id) };
   });
   const { bytes, last, stranded } = fillingOf(nodes, form);
   const isLimited = stranded > sum(nodes.map(({ free }) => free)) * strandedShareMax;

@@ -1,10 +1,10 @@
 // How many bytes of files fit on some nodes in one form. Nodes fill at the pace that the placement
 // gives them. When one is full, stand-ins take its part, until fewer nodes have space than the form
-// needs.
+// needs. If zones come first, space counts only while files survive the loss of a zone.
 
 import { fullEndsBelow } from "../../base/limits.ts";
 import { listed, percent } from "../../base/words.ts";
-import { fairCopies } from "../../cluster/ring/spread.ts";
+import { evenZoneCopies, fairCopies, fairCopiesByZone } from "../../cluster/ring/fair_shares.ts";
 import { type Form, nodesOfForm } from "./form.ts";
 
 /** A node that takes blocks. */
@@ -13,6 +13,8 @@ export interface NodeRoom {
   /** Its part of all blocks, in any unit. */
   readonly load: number;
   readonly free: number;
+  /** Set if the pool puts zones before capacity. */
+  readonly zone?: string | undefined;
 }
 
 /** What fits, the node that is full last, and the bytes that then stay free on the others. */
@@ -38,12 +40,19 @@ export function whyFull(
 /** Fills the nodes. */
 export function fillingOf(given: readonly NodeRoom[], form: Form): Filling {
   const width = nodesOfForm(form);
-  const nodes = given.map((node) => ({ ...node })).sort((one, other) => one.free - other.free);
+  const isZonesFirst = given.some(({ zone }) => zone !== undefined);
+  const nodes = given.map(({ name, load, free, zone = "" }) => (
+    { name, capacity: load + Number.EPSILON, free, zone }
+  )).sort((one, other) => one.free - other.free);
+  // A zone may also take more than an even spread gives it, as long as files survive its loss.
+  const zoneCopiesMax = Math.max(evenZoneCopies(nodes, width), form.replicas - 1);
   let open = nodes.filter(({ free }) => free > 0);
   let last = nodes[0];
   let bytes = 0;
-  while (open.length >= width) {
-    const paces = fairCopies(open.map(({ load }) => load + Number.EPSILON), width);
+  while (open.length >= width && evenZoneCopies(open, width) <= zoneCopiesMax) {
+    const paces = isZonesFirst
+      ? fairCopiesByZone(open, width)
+      : fairCopies(open.map(({ capacity }) => capacity), width);
     const lasts = open.map((node, index) => node.free / (paces[index] ?? 1));
     const step = Math.min(...lasts);
     last = open[lasts.indexOf(step)];

@@ -234,14 +234,6 @@ Deno.test("a full second machine gets one remedy, with the number of files that 
   assert.match(step, /href="\/ui\/nodes">Review capacities/);
 });
 
-Deno.test("the overview offers no more space on a machine that has two copies of some blocks", () => {
-  const of = { a: { zone: "vm" }, b: { zone: "vm" }, c: { zone: "vm" } };
-  const pool = viewOf({ facts: poolOf("a b c d e", { of }), outage: null });
-  const spareSpace = pool.nodes.map(({ id, name }) => ({ id, name, possibleBytes: 7e10 }));
-  const offer = String(NextSteps({ view: pool, headline: { others: [] }, spareSpace }));
-  assert.match(offer, /<b>d could store.* 1 other node has unused space/s);
-});
-
 Deno.test("headlineOf() keeps one sentence while a new node fetches its copies", () => {
   const incidents = [{ kind: "joined", name: "c", from: now }] as const;
   const filling = { of: { c: fetching(4) } };

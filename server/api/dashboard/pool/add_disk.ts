@@ -2,8 +2,6 @@
 
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
-import { colocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
 import { AddDiskPage, type DiskPlan } from "../../../../web/pages/pool/nodes/add_disk.tsx";
 import type { App } from "../../app/routes.ts";
 import { page, refusalText, type Ui } from "../base/page_routes.ts";
@@ -52,9 +50,5 @@ async function planDisk(
     "folder",
     services.callNode(node.id, "disk.command", { folder, bytes }),
   );
-  const added = { id: "new", name: "the new disk", zone: node.zone, capacity: bytes, used: 0 };
-  const nodes = [...services.nodes(), added];
-  const question = { replicas: services.poolSettings.get("replicas"), changed: added.id };
-  const warning = colocationWarning(colocationOf(nodes, question), { ...question, nodes });
-  return { ...start, name: node.name, bytes, warning };
+  return { ...start, name: node.name, bytes };
 }

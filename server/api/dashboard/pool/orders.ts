@@ -23,7 +23,7 @@ import { assertFits } from "../../../engine/upkeep/admin/resize.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { App } from "../../app/routes.ts";
 import { page, refusalText, type Ui } from "../base/page_routes.ts";
-import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
+import { bytesOf, placementOf, possibleSizes, type SizedPool } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 import { startForm, StartPage, startPath } from "../../../../web/pages/pool/nodes/start_help.tsx";
 import {
@@ -168,7 +168,8 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
     canForce: true,
   };
   const dry = { dryRun: true, force: false };
-  const nodes = ui.services.nodes();
+  const features = ui.services.status().roster?.features ?? [];
+  const pool = { nodes: ui.services.nodes(), features };
   let view = base;
   try {
     if (kind === "forget") {
@@ -181,7 +182,7 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
       return { ...base, checking: job?.note ?? "starting" };
     }
     if (kind === "resize" && !isPlanOnly) {
-      view = { ...base, steps: await possibleSizes(node, { nodes, actions }) };
+      view = { ...base, steps: await possibleSizes(node, { ...pool, actions }) };
     }
     const bytes = kind === "resize" && size !== "" ? bytesOf(size, node) : node.capacity;
     if (kind === "resize" && bytes === node.capacity) return view;
@@ -198,7 +199,7 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
       const refusal = plan.refusal ? `${plan.refusal}.` : null;
       return { ...view, plan, refusal, canRestart: timed !== undefined };
     }
-    const after = sharesAfter(nodes, { kind, id: node.id, bytes });
+    const after = sharesAfter(pool, { kind, id: node.id, bytes });
     return {
       ...view,
       plan,
@@ -228,12 +229,12 @@ function verdictOn(plan: MovePlan, bytes: number): Pick<OrderView, "refusal" | "
 
 /** How many slots each node would own after the order. */
 function sharesAfter(
-  nodes: readonly NodeSnapshot[],
+  { nodes, features }: SizedPool,
   { kind, id, bytes }: { readonly kind: OrderKind; readonly id: string; readonly bytes: number },
 ): SharesAfter | null {
   const rest = kind === "leave" ? nodes.filter((node) => node.id !== id) : nodes;
   if (kind === "stop" || rest.length === 0) return null;
-  const placed = placementOf(rest, { id, bytes });
+  const placed = placementOf({ nodes: rest, features }, { id, bytes });
   const before = new Map(nodes.map(({ id, share }) => [id, share]));
   // The netmap calculates `before` with the default too, whatever the pool's setting is.
   return { before, all: placed.shares(replicasDefault) };

@@ -6,16 +6,23 @@ import { asNodeId } from "../../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
 import { formatSize, parseSize, sizeAdvice, sizeSlip } from "../../../../shared/base/units.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
-import { type Placement, placement } from "../../../../shared/cluster/ring/placement.ts";
+import { type Placement, placement, usualRule } from "../../../../shared/cluster/ring/placement.ts";
+import { placementRuleOf } from "../../../../shared/cluster/ring/roster.ts";
 import type { NodeActions } from "../../../engine/upkeep/admin/node_actions.ts";
 import { capacityMin } from "../../../engine/upkeep/admin/resize.ts";
 
 /** A node takes no new blocks beyond this share of its capacity. */
 const fullShare = .9;
 
+/** The nodes of a pool, and the features that it has enabled. */
+export interface SizedPool {
+  readonly nodes: readonly NodeSnapshot[];
+  readonly features: readonly string[];
+}
+
 /** The placement among these nodes, if one of them had another capacity. */
 export function placementOf(
-  nodes: readonly NodeSnapshot[],
+  { nodes, features }: SizedPool,
   changed?: { readonly id: string; readonly bytes: number },
 ): Placement {
   const members = nodes.map(({ id, capacity, zone }) => ({
@@ -24,7 +31,8 @@ export function placementOf(
     zone,
     capacity: id === changed?.id ? changed.bytes : capacity,
   }));
-  return placement({ members });
+  const rule = placementRuleOf(features);
+  return placement({ members, placement: rule === 1 ? usualRule : rule });
 }
 
 /**
@@ -33,17 +41,17 @@ export function placementOf(
  */
 export async function possibleSizes(
   node: NodeSnapshot,
-  { nodes, actions }: { readonly nodes: readonly NodeSnapshot[]; readonly actions: NodeActions },
+  { actions, ...pool }: SizedPool & { readonly actions: NodeActions },
 ): Promise<number[]> {
   const { id, used, capacity: present } = node;
-  const others = nodes.filter((other) => other.id !== id && other.state === "alive");
+  const others = pool.nodes.filter((other) => other.id !== id && other.state === "alive");
   const free = others.reduce(
     (sum, one) => sum + Math.max(0, one.capacity * fullShare - one.used),
     0,
   );
   const fits = (bytes: number) => {
     if (bytes >= present || used === 0) return true;
-    const share = placementOf(nodes, { id, bytes }).shares(replicasDefault).get(asNodeId(id)) ?? 0;
+    const share = placementOf(pool, { id, bytes }).shares(replicasDefault).get(asNodeId(id)) ?? 0;
     const kept = used * Math.min(1, share / node.share);
     return kept <= bytes * fullShare && used - kept <= free;
   };

@@ -28,7 +28,6 @@ import {
   forgottenAccessWarning,
   unreadCopiesWarning,
 } from "../../../../shared/words/removal_words.ts";
-import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
 import { downtimeShape } from "../../../../shared/upkeep/admin/drill.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 import { warningOf } from "../../../../shared/base/consent.ts";
@@ -191,16 +190,14 @@ async function resize(command: Command<HandOverFlags>, [, text]: [string, string
   if (warning !== undefined) terminal.warn(warning);
 }
 
-/** The pool's warning that its capacities put too many copies on one machine, if any. */
+/** The pool's warning that its capacities put too many copies or shards on one machine, if any. */
 async function placementWarning({ client }: Command): Promise<string | undefined> {
   const members = await listApi(client, nodeApi.listNodes);
   // If all nodes are in one zone, no capacity would separate the copies.
   if (new Set(members.map(({ zone }) => zone)).size < 2) return undefined;
   const health = await callApi(client, healthApi.getHealth);
-  const warning = [
-    ...health.advice ?? [],
-    ...health.problems,
-  ].find(({ code }) => code === colocatedCode || code === "single_zone");
+  const warning = health.problems
+    .find(({ code }) => code === "single_zone" || code === "zone_breaks_code");
   return warning && `${warning.message} ${warning.action}`;
 }
 
@@ -355,9 +352,6 @@ function rowsOf(plan: Plan): string[][] {
   const [copies, gain] = [describeLostCopies(plan), describeGain(plan)];
   if (copies !== undefined) rows.push(["copies afterwards", copies]);
   if (gain !== undefined) rows.push(["will fetch", gain]);
-  if (plan.colocation) {
-    rows.push(["warning", plan.colocation.message], ["", `-> ${plan.colocation.action}`]);
-  }
   rows.push(...backupRows(plan));
   if (plan.estimated) rows.push(["accuracy", "estimated, since an exact count takes too long"]);
   if (plan.refusal !== undefined) rows.push(["it would be refused", plan.refusal]);

@@ -85,6 +85,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     replicas: () => parts.live.get("replicas"),
     policies: engines.policies.table,
     file: network.healthFile,
+    features: network.features,
     history: () => network.consensus.history(),
     // A busy member may miss other questions, and still answer probes.
     isCut: (id) =>

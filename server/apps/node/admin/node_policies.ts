@@ -1,8 +1,9 @@
 // Connects the policies to a node: their orders, the job that converts, and their worker.
 
 import { asNodeId } from "../../../../shared/base/ids.ts";
-import { erasureFeature } from "../../../../shared/base/version.ts";
+import { erasureFeature, zonesFirstFeature } from "../../../../shared/base/version.ts";
 import { capacityOf, withSharedDisks } from "../../../../shared/upkeep/health/room.ts";
+import { formsInUse } from "../../../../shared/upkeep/health/zones_first.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { Form } from "../../../../shared/upkeep/policies/form.ts";
 import { fillingOf, whyFull } from "../../../../shared/upkeep/policies/room.ts";
@@ -36,7 +37,8 @@ export function makePolicies(parts: PolicyParts): Policies & { readonly worker: 
         .map((node) => ({ ...node, report: netmap.profileOf(asNodeId(node.id))?.report })),
     ).map((node) => {
       const free = node.phase.phase === "full" ? 0 : Math.max(0, capacityOf(node) - node.used);
-      return { name: node.name, load: node.capacity, free };
+      const zone = netmap.roster()?.placement === 3 ? node.zone : undefined;
+      return { name: node.name, load: node.capacity, free, zone };
     });
   const roomFor = (form: Form) => {
     const copies = Math.min(form.replicas, netmap.roster()?.members.length ?? 1);
@@ -78,7 +80,9 @@ export function makePolicies(parts: PolicyParts): Policies & { readonly worker: 
     pool: () => {
       const roster = netmap.roster();
       const freeBytes = takers().reduce((sum, { free }) => sum + free, 0);
-      return roster && { ...roster, nameOf, diskOf, freeBytes, full: full() };
+      const forms = formsInUse(engines.policies.table(), parts.live.get("replicas"));
+      const hasOldNodes = !features.isSupported(zonesFirstFeature);
+      return roster && { ...roster, nameOf, diskOf, forms, hasOldNodes, freeBytes, full: full() };
     },
   };
   registerConversions(jobs, ports);

@@ -5,7 +5,7 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { operationDeadlineMs } from "../../../../shared/base/limits.ts";
-import { oldestPeerFeatures } from "../../../../shared/base/version.ts";
+import { oldestPeerFeatures, zonesFirstFeature } from "../../../../shared/base/version.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
@@ -42,6 +42,11 @@ export class Features {
     return hasFeature(this.#ports.consensus.roster(), name);
   }
 
+  /** Whether every member has shown that it supports a feature. */
+  isSupported(name: string): boolean {
+    return this.#lacking(name).length === 0;
+  }
+
   /**
    * Resolves once the feature is on.
    * @throws {SkyringError} conflict (data.upgrade names the nodes that lack it), not_ready,
@@ -74,7 +79,7 @@ export class Features {
    */
   ask(name: string): boolean {
     if (this.isOn(name)) return true;
-    if (this.#lacking(name).length === 0) this.#propose(name);
+    if (this.isSupported(name)) this.#propose(name);
     return false;
   }
 
@@ -83,7 +88,8 @@ export class Features {
    * pool with features has joined one without (CONSENSUS.md F2). Call it now and then.
    */
   carryOver(): void {
-    for (const name of this.#ports.marked()) this.ask(name);
+    // No data need zones-first placement, and the other pool's files may not fit with it.
+    for (const name of this.#ports.marked()) if (name !== zonesFirstFeature) this.ask(name);
   }
 
   /** Whether a member has only just started, so that its version is not known yet. */

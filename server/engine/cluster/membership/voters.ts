@@ -14,7 +14,7 @@ import {
   writingOf,
   zonesFreedByVoters,
 } from "../../../../shared/upkeep/policies/writing.ts";
-import { needsNewestRule } from "../../../../shared/cluster/ring/placement.ts";
+import { needsSecondZone } from "../../../../shared/cluster/ring/placement.ts";
 import type { Roster, VoterCount } from "../../../../shared/cluster/ring/roster.ts";
 import { whyNotFive } from "../../../../shared/cluster/ring/voters.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
@@ -83,7 +83,7 @@ export function createVoters(ports: VoterPorts): Voters & { follow(): void } {
     follow() {
       const roster = consensus.roster();
       if (roster === undefined || idsOf(roster).some(isOffline)) return;
-      if (needsNewestRule(roster)) features.ask(secondZoneFeature);
+      if (needsSecondZone(roster)) features.ask(secondZoneFeature);
       // A pool that grows onto three machines should survive the loss of each without a command.
       // An upgrade or a restart does not set the voters.
       if (roster.voters !== undefined || idsOf(roster).every((id) => earlierMembers.has(id))) {

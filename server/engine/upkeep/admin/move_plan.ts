@@ -223,7 +223,7 @@ function count(plan: Counts, group: BlockGroup, codes: Codes): void {
  * @throws {SkyringError} conflict (409), full (507)
  */
 export function assertPlan(plan: MovePlan, { force }: { readonly force: boolean }): void {
-  const { colocation: _, ...data } = plan;
+  const data = { ...plan };
   const doing = plan.action === "leave" ? "leave" : "shrink";
   if (plan.lost > 0) {
     const text = `Cannot ${doing}: ${lostText(plan)}`;

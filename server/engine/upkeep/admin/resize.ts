@@ -73,9 +73,8 @@ export function assertFits(plan: MovePlan, bytes: number): void {
   if (plan.keptBytes <= bytes) return;
   const text = `Cannot shrink to ${formatSize(bytes)}: the node would still have to store ` +
     formatSize(plan.keptBytes);
-  const { colocation: _, ...counts } = plan;
   throw new SkyringError("full", text, {
-    data: { ...counts, needed: plan.keptBytes, have: bytes },
+    data: { ...plan, needed: plan.keptBytes, have: bytes },
   });
 }
 

@@ -1,6 +1,6 @@
 // The health of the pool as this node sees it: gathers the facts for shared/upkeep/health/, and
 // keeps what must outlive a restart. A report is made when somebody asks, so it is never older than
-// the facts.
+// the facts. It also starts the switch to zones-first placement, which depends on the same facts.
 
 import { counted } from "../../../../shared/base/words.ts";
 import type { RoomChange } from "../../../../shared/upkeep/admin/job.ts";
@@ -17,6 +17,14 @@ import { healthOf } from "../../../../shared/upkeep/health/health.ts";
 import { type Layout, layoutOf } from "../../../../shared/upkeep/health/layout.ts";
 import type { HealthReport } from "../../../../shared/upkeep/health/problem.ts";
 import { freeRoomAfter, gainedShare, roomOf } from "../../../../shared/upkeep/health/room.ts";
+import {
+  afterSwitch,
+  formsInUse,
+  pendingSwitchOf,
+  type PoolUse,
+} from "../../../../shared/upkeep/health/zones_first.ts";
+import { zonesFirstFeature } from "../../../../shared/base/version.ts";
+import type { Features } from "../../cluster/membership/features.ts";
 import { repairBacklog } from "../../../../shared/upkeep/health/copy_problems.ts";
 import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import { copiesOf } from "../../../../shared/upkeep/health/survey.ts";
@@ -25,9 +33,15 @@ import {
   type NodeReport,
   reportedNodesMax,
 } from "../../../../shared/cluster/membership/node_report.ts";
-import { formText, nodesOfForm, parseForm } from "../../../../shared/upkeep/policies/form.ts";
+import {
+  type Form,
+  formText,
+  nodesOfForm,
+  parseForm,
+} from "../../../../shared/upkeep/policies/form.ts";
 import type { PolicyTable } from "../../../../shared/upkeep/policies/policy.ts";
-import { newestRule } from "../../../../shared/cluster/ring/placement.ts";
+import { needsZonesFirst } from "../../../../shared/upkeep/policies/zone_risk.ts";
+import { placement, usualRule } from "../../../../shared/cluster/ring/placement.ts";
 import { hasPoints } from "../../../../shared/cluster/ring/points.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type {
@@ -40,8 +54,6 @@ import type { Netmap } from "../../cluster/membership/netmap.ts";
 import type { HealthFile, HealthMemory } from "./health_file.ts";
 import { type OutagePorts, OutageWatch } from "./outage_watch.ts";
 import type { Outage } from "../../../../shared/upkeep/health/outage.ts";
-import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
-import { colocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
 import type { ProblemCode } from "../../../../shared/upkeep/health/problem_kinds.ts";
 
 /** The health of the pool, for the API and the pages. */
@@ -78,6 +90,7 @@ export interface PoolHealthPorts extends OutagePorts {
   /** The rosters that this node keeps, oldest first. */
   readonly history: () => readonly Roster[];
   readonly file: HealthFile;
+  readonly features: Pick<Features, "ask" | "isSupported">;
   readonly workers: Pick<Workers, "snapshot" | "failures">;
   readonly name: string;
   readonly replicas: () => number;
@@ -189,19 +202,16 @@ export class HealthWatch implements PoolHealth {
       nodes.flatMap((node) =>
         node.id !== id ? [node] : capacity > 0 ? [{ ...node, capacity }] : []
       );
-    const roster = this.#ports.netmap.roster();
-    const next: Roster | undefined = roster &&
-      { ...roster, placement: newestRule, members: resized(roster.members) };
-    const { replicas } = facts;
-    const placed = { layout: this.#layoutOf(next, replicas), codes: this.#codesOf(next) };
     // The change outlasts an outage, so members that are off count with their last figures.
     const members = facts.members.map((node) => ({ ...node, state: "alive" as const }));
+    const next = this.#rosterAfter(resized(this.#ports.netmap.roster()?.members ?? []), {
+      disks: resized(members),
+      storedBytes: members.reduce((sum, { used }) => sum + used, 0),
+    });
+    const { replicas } = facts;
+    const placed = { layout: this.#layoutOf(next, replicas), codes: this.#codesOf(next) };
     const now = roomOf({ ...facts, members });
     const then = { ...placed, replicas, members: resized(members) };
-    const question = { replicas, changed: id };
-    // On a single machine, no change can separate the copies, and health already says so.
-    const colocation = new Set(members.map(({ zone }) => zone)).size > 1 &&
-      colocationWarning(colocationOf(then.members, question), { ...question, nodes: then.members });
     const widest = Math.max(...members.map(({ report }) => report?.widest ?? 0));
     const gainedBytes = gainedShare(id, { now: facts, then }) *
       (now.used / (now.need ?? 1) - (members.find((node) => node.id === id)?.used ?? 0));
@@ -211,7 +221,6 @@ export class HealthWatch implements PoolHealth {
         : { gainedBytes: Math.round(Math.max(0, gainedBytes)) },
       roomBytes: now.free,
       roomAfterBytes: freeRoomAfter(now, then),
-      ...colocation && { colocation },
     };
   }
 
@@ -262,6 +271,8 @@ export class HealthWatch implements PoolHealth {
     const name = members.find(({ id }) => id === netmap.self)?.name ?? this.#ports.name;
     const expelled = expelledIn(history(), (id) => file.read().nodes[id]?.epoch);
     const { share, waitsFor } = netmap.undecided();
+    const forms = this.#forms();
+    const hasPairs = replicas !== 2 && forms.some((form) => form.replicas === 2);
     return {
       ...this.#ports.own(),
       backlogTrend: this.#backlog.trend,
@@ -274,11 +285,39 @@ export class HealthWatch implements PoolHealth {
       replicas,
       layout: this.#layoutOf(roster, replicas),
       codes: this.#codesOf(roster),
+      pairLayout: hasPairs ? this.#layoutOf(roster, 2) : undefined,
+      pendingSwitch: roster && pendingSwitchOf(roster, { forms, disks: members }),
       hasShards: roster !== undefined && hasPoints(roster),
       expelled: expelled.filter(({ id }) => id !== netmap.self)
         .map(({ id, epoch }) => ({ id, epoch, name: netmap.nameOf(asNodeId(id)) })),
       acceptance: this.#acceptance(),
     };
+  }
+
+  #forms(): Form[] {
+    return formsInUse(this.#ports.policies(), this.#ports.replicas());
+  }
+
+  /** The roster with other members, and with the placement rule that the pool would then choose. */
+  #rosterAfter(members: Roster["members"], use: Omit<PoolUse, "forms">): Roster | undefined {
+    const { netmap, features } = this.#ports;
+    const roster = netmap.roster();
+    if (roster === undefined) return undefined;
+    const rule = roster.placement === 1 ? usualRule : roster.placement;
+    const next: Roster = { ...roster, members, placement: rule };
+    const forms = this.#forms();
+    return features.isSupported(zonesFirstFeature) ? afterSwitch(next, { ...use, forms }) : next;
+  }
+
+  /** The switch replaces voters and needs every member's usage, so all must be online. */
+  #switchIfNeeded(roster: Roster): void {
+    const placed = placement(roster);
+    if (!this.#forms().some((form) => needsZonesFirst(placed, form))) return;
+    const { settled, members, pendingSwitch } = this.#facts();
+    const isReady = settled && members.every(({ state, ready }) => state === "alive" && ready);
+    if (isReady && pendingSwitch?.shortages.length === 0) {
+      this.#ports.features.ask(zonesFirstFeature);
+    }
   }
 
   #layoutOf(roster: Roster | undefined, owners: number): Layout {
@@ -312,7 +351,9 @@ export class HealthWatch implements PoolHealth {
     this.#cutSince = new Map(
       netmap.aliveOthers().filter(isCut).map((id) => [id, this.#cutSince.get(id) ?? awake()]),
     );
-    if (netmap.roster() === undefined) return { more: false, progress: "waiting for a pool" };
+    const roster = netmap.roster();
+    if (roster === undefined) return { more: false, progress: "waiting for a pool" };
+    this.#switchIfNeeded(roster);
     this.#outages.step();
     this.#backlog.sample(awake(), () => {
       const pool = { roster: netmap.roster(), members: netmap.snapshot(), hasFiles: false };

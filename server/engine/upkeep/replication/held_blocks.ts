@@ -122,7 +122,7 @@ export function placerFor(
   ring: RingView,
   { members, force = false }: { readonly members: readonly Member[]; readonly force?: boolean },
 ): (block: { form: Form; slot: Slot; holders: readonly NodeId[] }) => Placing {
-  // No leave or resize makes a pool switch its rule.
+  // The roster after a leave or resize keeps the rule. Any switch follows in a later one.
   const { rule } = ring.placement();
   const placed = members.length === 0 ? undefined : placement({ members, placement: rule });
   const others = members.map(({ id }) => id).filter((id) => id !== ring.self);

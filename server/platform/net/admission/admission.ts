@@ -30,6 +30,7 @@ import {
   otherVersion,
   ownSpeech,
   type Speaks,
+  speechTo,
   type VersionClash,
 } from "../../../../shared/peer/speech.ts";
 import type { PeerRole } from "../../../../shared/peer/caller.ts";
@@ -184,10 +185,10 @@ export class Admission {
   /** Ends the connections of peers that lack a feature which the pool has just switched on. */
   dismissUnfit(): void {
     for (const [connection, { standing, speaks }] of this.#entries) {
-      if (standing.kind !== "admitted" || clashOf(this.#speech(), speaks) === undefined) continue;
-      connection.abort(
-        new Error(`Closing connection: ${otherVersion(this.#speech(), speaks)}`),
-      );
+      if (standing.kind !== "admitted") continue;
+      const own = speechTo(standing.role, this.#speech());
+      if (clashOf(own, speaks) === undefined) continue;
+      connection.abort(new Error(`Closing connection: ${otherVersion(own, speaks)}`));
     }
   }
 
@@ -387,9 +388,10 @@ export class Admission {
 
   #conclude(connection: Connection, outcome: ExchangeOutcome): void {
     // A feature may have been switched on during the exchange.
-    const clash = clashOf(this.#speech(), outcome.speaks);
+    const own = speechTo(outcome.ok ? outcome.role : "member", this.#speech());
+    const clash = clashOf(own, outcome.speaks);
     if (outcome.ok ? clash !== undefined : outcome.reason === "other_version") {
-      const detail = otherVersion(this.#speech(), outcome.speaks);
+      const detail = otherVersion(own, outcome.speaks);
       const by = outcome.ok ? "us" : outcome.by;
       return this.#turnAway(connection, { reason: "other_version", by, detail, clash });
     }

@@ -24,7 +24,7 @@ import {
   refused,
   refuseVersion,
 } from "../../../../shared/peer/admission_words.ts";
-import { clashOf, ownSpeech } from "../../../../shared/peer/speech.ts";
+import { clashOf, ownSpeech, speechTo } from "../../../../shared/peer/speech.ts";
 import type { PeerRole } from "../../../../shared/peer/caller.ts";
 import type { Mailbox } from "../../../../shared/peer/mailbox.ts";
 
@@ -44,7 +44,7 @@ export async function acceptExchange(
 ): Promise<ExchangeOutcome> {
   const hello = await hear(mail, "hello");
   if (!hello.ok) return hello;
-  const speaks = context.speaks ?? ownSpeech;
+  const speaks = speechTo(hello.message.role, context.speaks ?? ownSpeech);
   const other = hello.message.speaks;
   if (clashOf(speaks, other) !== undefined) return refuseVersion(mail, { own: speaks, other });
   const nonce = crypto.getRandomValues(new Uint8Array(nonceBytes));

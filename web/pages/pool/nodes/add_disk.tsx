@@ -1,20 +1,17 @@
-// "Add a disk": what a new disk does to the pool's safety, and the command that adds it.
+// "Add a disk": the command that adds a disk to a machine.
 
 import { formatSize } from "../../../../shared/base/units.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { StartCommand } from "../../../../shared/upkeep/admin/node_calls.ts";
-import type { ColocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
 import { refusalAttributes, SelectField, TextField } from "../../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../../base/frame.tsx";
-import { Section, TextNotice } from "../../base/picture.tsx";
-import { ColocationNotice } from "../orders/disk_notices.tsx";
+import { Section } from "../../base/picture.tsx";
 import { RestartCommand, restartSteps } from "./restart_command.tsx";
 
 /** How to add a disk of `bytes` to the machine of the node `name`. */
 export interface DiskPlan extends StartCommand {
   readonly name: string;
   readonly bytes: number;
-  readonly warning: ColocationWarning | undefined;
 }
 
 interface AddDiskView {
@@ -63,29 +60,15 @@ export function AddDiskPage({ view, frame }: PageProps<AddDiskView>) {
           <button type="submit" class="btn btn-main">Show the steps</button>
         </div>
       </form>
-      {plan && <Steps form={form} plan={plan} />}
+      {plan && <Steps plan={plan} />}
     </Page>
   );
 }
 
-function Steps(
-  { form: { node, folder }, plan }: Pick<AddDiskView, "form"> & { readonly plan: DiskPlan },
-) {
-  const { name, kind, bytes, warning } = plan;
+function Steps({ plan }: { readonly plan: DiskPlan }) {
+  const { name, kind, bytes } = plan;
   return (
     <Section id="steps" title={`On ${name}'s machine`} look="block-s stack">
-      {warning
-        ? (
-          <ColocationNotice
-            warning={warning}
-            href={`/ui/node/disk?${new URLSearchParams({ node, folder })}`}
-          />
-        )
-        : (
-          <TextNotice sign="seeding" tone="held">
-            With {formatSize(bytes)}, no block has two copies on one machine.
-          </TextNotice>
-        )}
       <p>
         <b>1. Mount the disk</b>{" "}
         so that it is available after every boot, and let the node's user write to the folder.

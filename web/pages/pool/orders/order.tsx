@@ -19,7 +19,6 @@ import {
   forgottenAccessWarning,
   unreadCopiesWarning,
 } from "../../../../shared/words/removal_words.ts";
-import { ColocationNotice } from "./disk_notices.tsx";
 import { bindForm, Form, type FormProps } from "../../base/form.tsx";
 import { Advice } from "../status/advice.tsx";
 import { Plan, type PlanView } from "./order_plan.tsx";
@@ -193,9 +192,6 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       )}
       {form.props.refused === undefined && <EndedBackups targets={view.endsBackups} />}
       {kind !== "resize" && node.id === frame.node.id && <ServesThisPage view={view} />}
-      {view.plan?.colocation && (
-        <ColocationNotice warning={view.plan.colocation} href={orderHref(node.id, kind)} />
-      )}
       {kind === "resize" && view.plan !== null && refusal === null && (
         <ResizeEffect view={view} plan={view.plan} />
       )}

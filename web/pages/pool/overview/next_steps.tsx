@@ -6,8 +6,6 @@ import type { Origins } from "../../../../shared/access/address/origins.ts";
 import { isPublicHttps } from "../../../../shared/access/address/reach.ts";
 import { capacityDefaultBytes } from "../../../../shared/base/disk_limits.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
-import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
 import {
   type Advice as HealthAdvice,
   adviceLinks,
@@ -122,7 +120,7 @@ function stepsOf(
     ...lacksBackup ? [backupStep()] : [],
     ...advice.map(adviceStep),
     ...origins && !isOnOneMachine ? accessSteps(origins) : [],
-    ...spareSpaceSteps(withoutCrowded(spareSpace, view)),
+    ...spareSpaceSteps(spareSpace),
     ...problems.filter(({ severity }) => severity === "info").map(stepOf),
     ...unlisted > 0 ? [unlistedStep(unlisted)] : [],
     ...accepted.length > 0 ? [acceptedStep(accepted)] : [],
@@ -232,8 +230,7 @@ function adviceStep({ code, message, action, graceDays }: HealthAdvice): Step {
   }
   const remedy = adviceLinks[code] ?? links.maintenance;
   if (remedy === links.address) return { title: message, buttons: buttonFor(remedy) };
-  const look = code === colocatedCode && { look: { sign: "suspect", tone: "wanted" } as const };
-  return { ...look, title: message, text: <Advice text={action} />, buttons: buttonFor(remedy) };
+  return { title: message, text: <Advice text={action} />, buttons: buttonFor(remedy) };
 }
 
 /** Leads to "Network access", until links have a public HTTPS address. */
@@ -245,15 +242,6 @@ function accessSteps(origins: Origins): Step[] {
     "Without HTTPS, passwords are sent unencrypted, offline files do not reopen, and drives may " +
       "depend on one machine.";
   return [{ title, text, buttons: buttonFor(["Set up network access", networkPath]) }];
-}
-
-/** Omits the nodes of a machine that already has too many copies, since it would get even more. */
-function withoutCrowded(spare: readonly SpareSpace[], view: PoolView): readonly SpareSpace[] {
-  const members = view.nodes.filter(({ state }) => state !== "left");
-  if (spare.length === 0 || new Set(members.map(({ zone }) => zone)).size === 1) return spare;
-  const { zones } = colocationOf(members, { replicas: view.health.room.copies });
-  const crowded = members.filter(({ zone }) => zones.includes(zone));
-  return spare.filter(({ id }) => !crowded.some((node) => node.id === id));
 }
 
 /** Offers to resize the first of these nodes. The next one follows once that is done. */

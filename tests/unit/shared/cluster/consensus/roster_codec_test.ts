@@ -7,7 +7,6 @@ import { asLineage, asNodeId } from "../../../../../shared/base/ids.ts";
 import { controlMessageBytesMax } from "../../../../../shared/base/limits.ts";
 import type { ConsensusMessage } from "../../../../../shared/cluster/consensus/consensus_port.ts";
 import { foundingRoster } from "../../../../../shared/cluster/consensus/roster_change.ts";
-import { newestRule } from "../../../../../shared/cluster/ring/placement.ts";
 import type { Roster } from "../../../../../shared/cluster/ring/roster.ts";
 import type {
   CouncilBallot,
@@ -78,7 +77,7 @@ Deno.test("decodeRosterMessage() refuses rosters that cannot be", () => {
     { ...roster, council: [] },
     { ...roster, council: [id, id, id] },
     { ...roster, epoch: 0 },
-    { ...roster, placement: newestRule + 1 },
+    { ...roster, placement: 4 },
     { ...roster, salt: "short" },
   ];
   for (const bad of unsound) {

@@ -9,11 +9,11 @@ import { balanceOf } from "../../../../../shared/cluster/ring/balance.ts";
 import {
   allSlots,
   decidersOf,
-  needsNewestRule,
+  needsSecondZone,
   placement,
 } from "../../../../../shared/cluster/ring/placement.ts";
 import type { Member } from "../../../../../shared/cluster/ring/roster.ts";
-import { fairCopies } from "../../../../../shared/cluster/ring/spread.ts";
+import { fairCopies } from "../../../../../shared/cluster/ring/fair_shares.ts";
 import { placerFor } from "../../../../../server/engine/upkeep/replication/held_blocks.ts";
 import { sampleOf } from "../../../../repetitions.ts";
 
@@ -50,7 +50,7 @@ function machinesOf(text: string, seed: number): Member[] {
   }));
 }
 
-function ownersOfAll(members: readonly Member[], rule: 1 | 2 = 2): (readonly NodeId[])[] {
+function ownersOfAll(members: readonly Member[], rule = 2): (readonly NodeId[])[] {
   const placed = placement({ members, placement: rule });
   return allSlots().map((slot) => placed.ownersOf(slot, replicas));
 }
@@ -150,8 +150,8 @@ Deno.test("rule 2 gives every slot a second zone, and moves one copy of each slo
     strictEqual(confined(after), 0, text);
     ok(after.every((owners) => new Set(owners).size === replicas), text);
     ok(copiesMoved(before, after) <= 1.25 * confined(before), text);
-    strictEqual(needsNewestRule({ members, placement: 1 }), true, text);
-    strictEqual(needsNewestRule({ members, placement: 2 }), false, text);
+    strictEqual(needsSecondZone({ members, placement: 1 }), true, text);
+    strictEqual(needsSecondZone({ members, placement: 2 }), false, text);
   }
 });
 
@@ -161,12 +161,12 @@ Deno.test("rule 2 moves nothing in a pool that rule 1 served well", () => {
     const members = machinesOf(text, seed);
     deepStrictEqual(ownersOfAll(members, 2), ownersOfAll(members, 1), text);
   }
-  strictEqual(needsNewestRule({ members: machinesOf("9+9 9+9 9", 1), placement: 1 }), false);
+  strictEqual(needsSecondZone({ members: machinesOf("9+9 9+9 9", 1), placement: 1 }), false);
 });
 
 Deno.test("a leave or resize is planned by the rule that the pool has", () => {
   const members = machinesOf("4096+4096+4096 10", 1);
-  for (const rule of [1, 2] as const) {
+  for (const rule of [1, 2, 3]) {
     const ring = { placement: () => placement({ members, placement: rule }), isUsable: () => true };
     const place = placerFor({ ...ring, self: "a node that leaves" } as never, { members });
     const form = { need: 1, replicas };
@@ -186,6 +186,63 @@ Deno.test("placement() by rule 2 gives the owners that it must always give", () 
   const placed = placement({ members: machinesOf("90+80+70+60 9+5 3", 1), placement: 2 });
   const text = allSlots().map((slot) => [...placed.walk(slot)]).join(";");
   strictEqual(createHash("sha256").update(text).digest("hex"), golden.secondRuleDigest);
+});
+
+Deno.test("rule 3 keeps machines apart, at the expected cost in space", () => {
+  const table = [
+    { machines: "4+4 4 4", need: 2, width: 3, most: [2, 1], usable: [9.7, 8] },
+    { machines: "4+4+4 4+4 4+4", need: 4, width: 6, most: [3, 2], usable: [17, 16] },
+    { machines: "4+4 4", need: 1, width: 2, most: [2, 1], usable: [5.5, 4] },
+    { machines: "4+4 4 4", need: 1, width: 3, most: [2, 1], usable: [4.8, 4] },
+    { machines: "4+4+4+4 1 1", need: 1, width: 3, most: [2, 1], usable: [2, 1] },
+  ];
+  for (const { machines, need, width, most, usable } of table) {
+    const members = machinesOf(machines, 1);
+    for (const [at, rule] of [2, 3].entries()) {
+      const placed = placement({ members, placement: rule });
+      const shares = placed.shares(width);
+      const raw = Math.min(...members.map(({ id, capacity }) => capacity / GiB / shares.get(id)));
+      // Under rule 2, the space depends a little on the IDs.
+      const slack = rule === 2 ? 0.1 : 0.02;
+      ok(Math.abs(raw * need / width / usable[at] - 1) < slack, `${machines}: ${raw}`);
+      strictEqual(placed.mostInOneZone(width), most[at], machines);
+    }
+  }
+});
+
+Deno.test("rule 3 gives each copy to a zone that its slot uses least", () => {
+  for (const seed of seeds) {
+    const prng = createPrng(seed);
+    const machine = () => Array.from({ length: 1 + prng.int(3) }, () => 4 ** prng.int(6)).join("+");
+    const text = Array.from({ length: 2 + prng.int(3) }, machine).join(" ");
+    const members = machinesOf(text, seed);
+    const placed = placement({ members, placement: 3 });
+    for (const owners of new Set(allSlots().map((slot) => placed.ownersOf(slot, 6)))) {
+      const taken = [];
+      const useOf = ({ zone }) => taken.filter((one) => one.zone === zone).length;
+      for (const id of owners) {
+        const free = members.filter((member) => !taken.includes(member));
+        const owner = free.find((member) => member.id === id);
+        strictEqual(useOf(owner), Math.min(...free.map(useOf)), text);
+        taken.push(owner);
+      }
+    }
+  }
+});
+
+Deno.test("rule 3 moves at most 1.25 times the minimum when a disk or a machine joins", () => {
+  for (const text of ["4+4 4 4+4", "4+4 4 4 4", "8+8 2+1 4 4 1", "4+4 4+4 4+4 4+2"]) {
+    const members = machinesOf(text, 2);
+    const after = ownersOfAll(members, 3);
+    const minimum = after.filter((owners) => owners.includes(members.at(-1).id)).length;
+    ok(copiesMoved(ownersOfAll(members.slice(0, -1), 3), after) <= 1.25 * minimum, text);
+  }
+});
+
+Deno.test("placement() by rule 3 gives the owners that it must always give", () => {
+  const placed = placement({ members: machinesOf("90+80+7 9+5 30 3", 1), placement: 3 });
+  const text = allSlots().map((slot) => [...placed.walk(slot)]).join(";");
+  strictEqual(createHash("sha256").update(text).digest("hex"), golden.thirdRuleDigest);
 });
 
 Deno.test("placement() moves at most 1.25 times the minimum when one node joins or leaves", () => {
@@ -303,6 +360,7 @@ Deno.test("placement() of the largest roster holds 2 million tokens and is balan
 const golden = {
   some: ["045", "546", "345", "654", "516", "126"],
   digest: "f09c2298f6ccf439954891f2fcb883c5f4dfd31f62e0db7a3178cf8533f35adf",
+  thirdRuleDigest: "b4962c88bcff5512edee7051e960ea42d663286afb9e0010470e4ce7240756e5",
   secondRuleDigest: "d2d6204551a6db2c567a127f234815cdd138581869e930585aa39c74c6cb5f3a",
 };
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { healthOf } from "../../../../../shared/upkeep/health/health.ts";
+import { layoutOf } from "../../../../../shared/upkeep/health/layout.ts";
 import { type Changes, MiB, poolOf, withCode } from "./sample_pool.ts";
 
 function reportOf(
@@ -47,6 +48,18 @@ Deno.test("a zone with more shards than the code can lose is a problem", () => {
     "Erasure code 5+1, the pool's default, can lose 1 shard per block, but zone cellar stores " +
     "more than that for 100 % of the blocks. If that zone fails, the affected files are lost.",
   ]);
+});
+
+Deno.test("a full node is a problem if its shards can only go to a zone that has enough", () => {
+  const of = { b: { zone: "a" }, c: { phase: { phase: "full", since: 0, because: "" } } };
+  const messagesOf = (names: string) => {
+    const facts = withCode(poolOf(names, { of }), "2+1");
+    const layout = layoutOf({ members: facts.members, placement: 3 }, 3);
+    return healthOf({ ...facts, codes: [{ ...facts.codes[0], layout }] }).problems
+      .filter(({ code }) => code === "zone_breaks_code").map(({ message }) => message);
+  };
+  assert.match(messagesOf("a b c d").join(), /zone a may store more than that, because c is full/);
+  assert.deepEqual(messagesOf("a b c d e"), []);
 });
 
 Deno.test("leaves whose shards have foreign points are short, and not unreadable", () => {

@@ -376,8 +376,12 @@ Deno.test("healthOf() says which part of the blocks one zone would lose", () => 
   const of = { a: large, b: large, c: large };
   const pool = poolOf("a b c d", { of });
   assert.equal(codesOf(pool), "zone_needed");
-  const [two] = healthOf(poolOf("a b c d", { of, replicas: 2 })).problems;
-  assert.match(`${two?.message} ${two?.action}`, /every copy in zone cellar.* Keep three copies/);
+  const pendingSwitch = { shortages: [{ name: "d", bytes: 2e9 }] };
+  const [two] = healthOf(poolOf("a b c d", { of, replicas: 2, pendingSwitch })).problems;
+  assert.match(
+    `${two?.message} ${two?.action}`,
+    /every copy in zone cellar.* at least 2.00 GB to d/,
+  );
 
   const layout = layoutOf({ members: pool.members, placement: 1 }, 3);
   const { problems } = healthOf({ ...pool, layout });

@@ -25,6 +25,7 @@ function poolOf(sizes: readonly number[], zones = sizes.length) {
 const equal = poolOf([4, 4, 4, 4, 4, 4]);
 const unequal = poolOf([8, 4, 4, 2, 2, 1]);
 const threeZones = poolOf([1, 1, 1, 1, 1, 1, 1], 3);
+const oldThreeZones = { ...threeZones, hasOldNodes: true };
 
 function warningsOf(pool: typeof equal, change: string, stored = none): readonly string[] {
   const [from = "", to = ""] = change.split(" to ");
@@ -45,8 +46,19 @@ Deno.test("outlookOf() gives the room of the real placement, which small disks l
   );
 });
 
+Deno.test("outlookOf() counts only the space that keeps machines apart, if zones come first", () => {
+  const roomOf = (pool: typeof equal, form: string) =>
+    (outlookOf(pool, parseForm(form)).room / TB / 0.9).toFixed(1);
+  const secondDisk = poolOf([4, 4, 4, 4], 3);
+  assert.equal(roomOf(secondDisk, "2+1"), "8.0");
+  assert.equal(roomOf(poolOf([4, 4, 4], 2), "2"), "4.0");
+  assert.equal(roomOf(threeZones, "4+2"), "4.0");
+  assert.equal(roomOf({ ...secondDisk, placement: 3 }, "3"), "4.0");
+  assert.ok(Number(roomOf(secondDisk, "3")) >= 4.8);
+});
+
 Deno.test("outlookOf() says which nodes and zones may fail", () => {
-  const { nodesMayFail, zones } = outlookOf(threeZones, parseForm("4+2"));
+  const { nodesMayFail, zones } = outlookOf(oldThreeZones, parseForm("4+2"));
   assert.equal(nodesMayFail, 2);
   assert.deepEqual(zones.map(({ lost }) => Math.round(100 * lost)), [23, 0, 0]);
   assert.equal(outlookOf(poolOf([1, 1]), parseForm("3")).nodesMayFail, 1);
@@ -65,7 +77,11 @@ Deno.test("planOf() warns of less room and less safety, and of nothing else", ()
   assert.deepEqual(warningsOf(equal, "3 to 1"), [
     "No node failure would be tolerated, instead of 2",
   ]);
-  assert.match(warningsOf(threeZones, "3 to 4+2").join(), /^Files would be lost if zone z0 failed/);
+  assert.deepEqual(warningsOf(threeZones, "3 to 4+2"), []);
+  assert.match(
+    warningsOf(oldThreeZones, "3 to 4+2").join(),
+    /^Files would be lost if zone z0 failed/,
+  );
   assert.match(warningsOf(equal, "3 to 4+2", { ...none, weakened: 2 }).join(), /^2 files would/);
   assert.match(warningsOf(equal, "3 to 3", { ...none, diskAfter: 2_000 }).join(), /needs 2.*more/);
 });
@@ -84,7 +100,8 @@ Deno.test("suggestionFor() names a code only if it gains much and costs no safet
     return after && formText(after);
   };
   assert.equal(suggested(equal), "4+2");
-  assert.equal(suggested(threeZones), "2+2");
+  assert.equal(suggested(threeZones), "4+2");
+  assert.equal(suggested(oldThreeZones), "2+2");
   assert.equal(suggested(poolOf([4, 4, 4])), undefined);
   assert.equal(suggested(poolOf([8, 8, 8, 1])), undefined);
 });

@@ -3,7 +3,11 @@ import { generateKeyPair } from "@libp2p/crypto/keys";
 import type { Connection } from "@libp2p/interface";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { asNodeId } from "../../../../../../shared/base/ids.ts";
-import { protocolVersion } from "../../../../../../shared/base/version.ts";
+import {
+  oldestPeerFeatures,
+  protocolVersion,
+  zonesFirstFeature,
+} from "../../../../../../shared/base/version.ts";
 import { tabConnectionsMax } from "../../../../../../shared/base/tab_limits.ts";
 import {
   type AdmissionMessage,
@@ -11,7 +15,7 @@ import {
   encodeAdmission,
   proofOf,
 } from "../../../../../../shared/peer/admission.ts";
-import { needing, ownSpeech } from "../../../../../../shared/peer/speech.ts";
+import { clashOf, needing, ownSpeech } from "../../../../../../shared/peer/speech.ts";
 import { encodeFrame } from "../../../../../../shared/peer/frame.ts";
 import { handshakesMax } from "../../../../../../shared/base/connection_limits.ts";
 import { rawSocket } from "../../../../../http/socket.ts";
@@ -122,6 +126,31 @@ Deno.test("a peer that lacks a feature is dismissed when the pool switches it on
     assert.equal(await outcomeOf(b.host, a.host), "other_version");
     const refused = b.events.findLast((event) => event.kind === "refused");
     assert.match(refused?.reason ?? "", /upgrade this node, since the pool uses later$/);
+  }));
+
+Deno.test("a tab of the last release stays admitted after a feature that only members use", () =>
+  withHosts(async (make) => {
+    const speaks = { ...ownSpeech, knows: oldestPeerFeatures };
+    const { host } = await make({ speech: () => needing(ownSpeech, ["links", zonesFirstFeature]) });
+    const old = await make({ speech: () => speaks });
+    await host.start();
+    await old.host.start();
+    assert.equal(await outcomeOf(old.host, host), "other_version");
+    const privateKey = await generateKeyPair("Ed25519");
+    const id = peerIdFromPrivateKey(privateKey).toString();
+    await converse(addressOf(host), async ({ send, next }) => {
+      send({ ...hello(new Uint8Array(32)), role: "tab", ticket: host.issueTicket(id), speaks });
+      const challenge = await next();
+      assert.deepEqual(challenge.speaks.needs, ["links"]);
+      assert.equal(clashOf(speaks, challenge.speaks), undefined);
+      send({ t: "proof", macs: [] });
+      assert.equal((await next()).t, "welcome");
+      send({ t: "done" });
+      const isAdmitted = () => host.peers().some((peer) => peer.id === id && peer.role === "tab");
+      await until(isAdmitted, { what: "the tab is admitted" });
+      host.dismissUnfit();
+      assert.ok(isAdmitted());
+    }, privateKey);
   }));
 
 Deno.test("dial() refuses a group of another name", () =>
