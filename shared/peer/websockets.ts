@@ -3,7 +3,6 @@
 // - A connection that libp2p cannot upgrade stays open too.
 // - A socket that closes after a reset reports its end a second time.
 // - Each piece of a record becomes a message, and each message costs an event at both ends.
-// - In a browser, a failed dial rejects with an event, which has no text.
 
 import type { Connection, Upgrader } from "@libp2p/interface";
 import type { AbstractMultiaddrConnection } from "@libp2p/utils";
@@ -22,15 +21,10 @@ export function webSocketDialer(): ReturnType<typeof webSockets> {
   return (components) => {
     const transport = webSockets(limits)(components);
     const dial = transport.dial.bind(transport);
-    transport.dial = async (address, options) => {
+    transport.dial = (address, options) => {
       const upgradeOutbound = { value: mendingUpgrade(options.upgrader) };
       const upgrader = Object.create(options.upgrader, { upgradeOutbound });
-      try {
-        return await dial(address, { ...options, upgrader });
-      } catch (error) {
-        if (error instanceof Error) throw error;
-        throw new Error(`Cannot open ${address}: the connection was refused`);
-      }
+      return dial(address, { ...options, upgrader });
     };
     return transport;
   };

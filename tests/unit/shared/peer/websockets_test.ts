@@ -85,5 +85,5 @@ Deno.test("a dial that is refused rejects with a text", async () => {
     upgrader: {} as Upgrader,
     signal: AbortSignal.timeout(60_000),
   });
-  await assert.rejects(dial, /^Error: Cannot open .* refused/);
+  await assert.rejects(dial, /Could not connect to ws:\/\/127\.0\.0\.1:\d+$/);
 });
