@@ -9,7 +9,7 @@ Deno.test("PlanFile gives up a notification and a replaced address only by the t
     const plans = new PlanFile({
       dataFolder,
       log: { warn() {} },
-      sender: { node: "a", pool: "b" },
+      sender: { node: "a", pool: "b", group: "skyring" },
       notifyUrl: () => Promise.resolve(undefined),
       trustedNow: () => trusted,
     });
