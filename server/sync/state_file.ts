@@ -218,7 +218,9 @@ export function readSettings(root: string): SyncSettings | undefined {
     if (text) return decodeSettings(parseJsonSyncState(text).settings);
     if (path === undefined) return undefined;
     using database = new StateDatabase(path);
-    const { database: _database, common: _common, ...settings } = loadState(database);
+    const { database: _database, common: _common, unknownSettings: _, ...settings } = loadState(
+      database,
+    );
     return settings;
   } catch (error) {
     if (isDamage(error)) return undefined;

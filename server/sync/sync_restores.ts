@@ -115,7 +115,7 @@ export class RestoreGuard {
     if (this.#list === undefined || this.isHolding) return;
     const { items, next, author } = this.#list;
     const settled = items.map(({ id }) => id).filter((id) => this.#settled.has(id));
-    this.#pass.state.restores = { next, author, settled };
+    this.#pass.state.restores = { ...this.#pass.state.restores, next, author, settled };
   }
 
   #open(): RestoreList["items"] {

@@ -8,6 +8,7 @@ import { deletionWindowShape } from "../../shared/sync/mass_deletion.ts";
 import type { CommonFile } from "../../shared/sync/sides.ts";
 import type { StateDatabase } from "./state_database.ts";
 import { syncStateFormat, type UpgradedState } from "../../shared/formats/records/sync_state.ts";
+import { storedObject } from "../../shared/names/record_format.ts";
 
 /** Which folder of which pool a state is about. */
 export interface Binding {
@@ -45,7 +46,7 @@ const [text, number] = [v.optional(v.string()), v.optional(v.number())];
 const flag = v.optional(v.boolean(), false);
 const list = <Item extends v.GenericSchema>(item: Item) => v.optional(v.array(item), () => []);
 
-const renameShape = v.object({
+const renameShape = storedObject({
   /** The old and new paths, relative to the synced folder. A path outside that folder is null. */
   from: v.nullable(v.string()),
   to: v.nullable(v.string()),
@@ -72,7 +73,7 @@ export const settingsShape = v.object({
   /** Releases up to 0.11.0 could sync under encrypted names. Such a state is refused. */
   hidesNames: v.optional(v.boolean()),
   formerName: text,
-  root: v.optional(v.object({ inode: v.number(), born: v.number() })),
+  root: v.optional(storedObject({ inode: v.number(), born: v.number() })),
   /** The inode and creation time of the state file, which change if it is restored. */
   stateFile: text,
   /** The folders at which a disk is expected, each with the ID of that disk. */
@@ -82,7 +83,7 @@ export const settingsShape = v.object({
    * which to ask for new restores. `author` is the ID under which the pool records this computer's
    * changes. `settled` lists the IDs of the restores that were already handled.
    */
-  restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
+  restores: v.optional(storedObject({ next: number, author: text, settled: v.array(v.string()) })),
   /** The subfolders that this computer does not sync. */
   deselected: list(v.string()),
   /** The file servers' folders that were synced before they were freed, and so are not ignored. */
@@ -98,9 +99,9 @@ export const settingsShape = v.object({
   /** Whether a mass deletion is waiting for confirmation. */
   wereRefused: flag,
   /** The recent deletions that nobody has confirmed. */
-  windows: list(deletionWindowShape),
+  windows: list(storedObject(deletionWindowShape.entries)),
   /** Locally deleted folders whose links and shares are not paused yet (absent_folders.ts). */
-  absentFolders: list(v.object({ name: v.string(), since: v.number() })),
+  absentFolders: list(storedObject({ name: v.string(), since: v.number() })),
   /** New files that are not uploaded because ransomware may have written them. */
   suspects: list(v.string()),
   /**
@@ -149,7 +150,7 @@ export const settingsShape = v.object({
    * that must not be applied again. `savedAt` is by this computer's clock.
    */
   checkpoint: v.optional(
-    v.object({ token: v.string(), seen: list(v.string()), savedAt: v.number() }),
+    storedObject({ token: v.string(), seen: list(v.string()), savedAt: v.number() }),
   ),
   /**
    * Whether sync missed part of the change feed, so that `renames` may lack some folder renames.
@@ -159,7 +160,7 @@ export const settingsShape = v.object({
    * While `hasFeedGap` is set: one file of each pool folder that was not fully downloaded before
    * the gap. They reveal the renames of folders that have no synced files, such as freed ones.
    */
-  filesBeforeGap: list(v.object({ name: v.string(), id: text, modifiedAt: v.number() })),
+  filesBeforeGap: list(storedObject({ name: v.string(), id: text, modifiedAt: v.number() })),
   /** The local folders whose names may belong to other folders in the pool. */
   doubtedFolders: list(v.string()),
   /** The local folders that still have old files, while the pool's folder has only new ones. */
@@ -168,17 +169,19 @@ export const settingsShape = v.object({
    * Identifies the pool's folders that are deselected, but still exist locally (folder_samples.ts).
    * `ids` has some of a folder's files, and `seenAt` is the pool's time of its last known change.
    */
-  folderSamples: list(v.object({ name: v.string(), ids: list(v.string()), seenAt: v.number() })),
+  folderSamples: list(
+    storedObject({ name: v.string(), ids: list(v.string()), seenAt: v.number() }),
+  ),
   /** Whether all deselected folders were sampled. */
   hasSamples: flag,
   /** The shares and links of the whole pool folder, as of `readAt` by this computer's clock. */
-  rootAccess: v.optional(v.object({ entries: list(v.string()), readAt: v.number() })),
+  rootAccess: v.optional(storedObject({ entries: list(v.string()), readAt: v.number() })),
   /** The shares and links of refilled subfolders that sync has already warned about. */
   knownAccess: list(v.string()),
   /** The folder renames in the pool that this computer has yet to repeat, oldest first. */
   renames: list(renameShape),
   /** The renames that this computer has requested since it last read the feed. */
-  requested: list(v.object({ from: v.string(), to: v.string() })),
+  requested: list(storedObject({ from: v.string(), to: v.string() })),
   /** Whether the saved plan (interrupted_steps.ts) is current. */
   hasPlan: flag,
 });
@@ -194,6 +197,8 @@ export type PoolRename = v.InferOutput<typeof renameShape>;
 /** A folder's sync state during a pass: its stored settings and its open database. */
 export interface SyncState extends SyncSettings {
   readonly database: StateDatabase;
+  /** The stored settings of later releases. A commit writes them back unchanged. */
+  readonly unknownSettings: Readonly<Record<string, unknown>>;
   /**
    * The last synced version of each file in the current batch, by path. Changes to this map are
    * written to the database after the planned steps have run.
@@ -227,12 +232,18 @@ export function decodeSettings(stored: unknown): SyncSettings {
 /** Loads the state. `pool` is "" if the folder was never synced. */
 export function loadState(database: StateDatabase): SyncState {
   const json = database.settings.get(settingsKey)?.json ?? '{"pool":""}';
-  return { ...decodeSettings(JSON.parse(json)), database, common: new Map() };
+  const stored = JSON.parse(json);
+  const settings = decodeSettings(stored);
+  const unknownSettings = Object.fromEntries(
+    Object.entries(stored).filter(([field]) => !Object.hasOwn(settingsShape.entries, field)),
+  );
+  return { ...settings, unknownSettings, database, common: new Map() };
 }
 
 /** Commits the sync state. The caller must first flush every local file recorded as synced. */
 export function commitState(state: SyncState): void {
-  const json = JSON.stringify(v.parse(settingsShape, settingsFormat.toStored(state)));
+  const known = v.parse(settingsShape, settingsFormat.toStored(state));
+  const json = JSON.stringify({ ...known, ...state.unknownSettings });
   state.database.settings.set(settingsKey, { json });
   state.database.commit();
 }

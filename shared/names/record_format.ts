@@ -2,7 +2,7 @@
 // stored form has changed over the releases has a format in shared/formats/. For any other kind,
 // the schema's output is the value.
 
-import type * as v from "valibot";
+import * as v from "valibot";
 
 /** The pure conversions between all stored forms of a record and the engine's one type. */
 export interface RecordFormat<Value, Stored = unknown> {
@@ -21,6 +21,16 @@ export type RecordShape<Value> = v.GenericSchema<unknown, Value> | RecordFormat<
 export function formatOf<Value>(shape: RecordShape<Value>): RecordFormat<Value> {
   if ("upgrade" in shape) return shape;
   return { schema: shape, upgrade: (stored) => stored as Value, toStored: (value) => value };
+}
+
+/**
+ * The schema of a stored object that keeps unknown fields, which a later release may have written.
+ * Unlike that of v.looseObject(), its type has only the known fields.
+ */
+export function storedObject<const Entries extends v.ObjectEntries>(
+  entries: Entries,
+): v.ObjectSchema<Entries, undefined> {
+  return v.looseObject(entries) as unknown as v.ObjectSchema<Entries, undefined>;
 }
 
 /** A stored type in which each field of `Absent` is required, and may have that field's value. */

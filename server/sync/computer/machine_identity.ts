@@ -5,9 +5,10 @@
 // The saved description is never refreshed, because a clone is often renamed after its first sync.
 
 import * as v from "valibot";
+import { storedObject } from "../../../shared/names/record_format.ts";
 
 /** A machine's host name, and the hardware addresses of its network adapters. */
-export const hostShape = v.object({ name: v.string(), adapters: v.array(v.string()) });
+export const hostShape = storedObject({ name: v.string(), adapters: v.array(v.string()) });
 
 type Host = v.InferOutput<typeof hostShape>;
 

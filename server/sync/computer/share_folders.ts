@@ -29,12 +29,13 @@ import { containerMarker, identityOf, shareMarker, viewName } from "../sync_stat
 import { randomBytes } from "../../platform/work/random.ts";
 import { hostShape, isOtherHost, readHost } from "./machine_identity.ts";
 import { viewStateFormat } from "../../../shared/formats/records/sync_state.ts";
+import { storedObject } from "../../../shared/names/record_format.ts";
 
 const containerName = "Shared with me";
 const metadataNames = [".DS_Store", "desktop.ini", "Thumbs.db"];
 
-const deletionsShape = v.object({ operation: v.string(), firstAt: v.number(), at: v.number() });
-const shareShape = v.object({
+const deletionsShape = storedObject({ operation: v.string(), firstAt: v.number(), at: v.number() });
+const shareShape = storedObject({
   id: v.string(),
   folder: v.string(),
   /**
@@ -43,7 +44,7 @@ const shareShape = v.object({
   namedAt: v.number(),
   isSelected: v.boolean(),
   /** A selection that the share's sync has yet to save: one subfolder, or "" for all of them. */
-  only: v.optional(v.object({ id: v.string(), name: v.string() })),
+  only: v.optional(storedObject({ id: v.string(), name: v.string() })),
   /** The name of the share's local folder, if it has one. */
   name: v.optional(v.string()),
   /** The local folder's inode and creation time, which distinguish a rename from a copy. */
@@ -62,9 +63,9 @@ const shareShape = v.object({
   /** Deletions that must be undone, because the whole local folder was removed after them. */
   removals: v.optional(v.array(deletionsShape)),
 });
-const stateShape = v.object({
+const stateShape = storedObject({
   id: hexId,
-  user: v.object({ id: v.string(), name: v.string() }),
+  user: storedObject({ id: v.string(), name: v.string() }),
   /** The inode and creation time of the local top folder, used to detect a copy of the folder. */
   root: v.tuple([v.number(), v.number()]),
   /** Identifies the machine to which `id` belongs. */

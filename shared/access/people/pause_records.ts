@@ -2,9 +2,10 @@
 // folders, so it lists its paused folders, and a bucket lists its paused parts of public access.
 
 import * as v from "valibot";
+import { storedObject } from "../../names/record_format.ts";
 
 /** The mark that a deletion leaves on whatever gave access to its folder. */
-export const pauseShape = v.object({
+export const pauseShape = storedObject({
   /** A logical time in ms: after the deletion of the folder's last file, unless `isEarly`. */
   at: v.number(),
   /** The levels from the deleted folder down to the item's. Unlike a name, this survives moves. */
@@ -22,7 +23,7 @@ export const pauseShape = v.object({
 export type Pause = v.InferOutput<typeof pauseShape>;
 
 /** A folder with its last slash, and the pause of the access to it. */
-export const pausedFolderShape = v.object({ folder: v.string(), pause: pauseShape });
+export const pausedFolderShape = storedObject({ folder: v.string(), pause: pauseShape });
 
 export type PausedFolder = v.InferOutput<typeof pausedFolderShape>;
 

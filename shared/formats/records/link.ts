@@ -11,6 +11,7 @@ import { linkKinds } from "../../api/link_answers.ts";
 import {
   type Explicit,
   type RecordFormat,
+  storedObject,
   withExplicitAbsences,
 } from "../../names/record_format.ts";
 
@@ -33,7 +34,7 @@ const schema = v.object({
    * The unfinished uploads in parts. Their whole sizes count for `bytesMax` already. One that is
    * being completed since `at` has the size 0, because `bytes` and `files` include it.
    */
-  unfinished: v.optional(v.array(v.object({
+  unfinished: v.optional(v.array(storedObject({
     id: v.string(),
     size: v.number(),
     at: v.number(),
@@ -57,7 +58,7 @@ const schema = v.object({
   /** Set while the link opens nothing, because its folder was deleted. */
   pause: v.optional(pauseShape),
   /** None for the admin token. */
-  maker: v.optional(v.object({ id: v.string(), name: v.string() })),
+  maker: v.optional(storedObject({ id: v.string(), name: v.string() })),
   /** The key with which it was made. */
   makerKey: v.optional(v.string()),
   password: v.optional(v.string()),

@@ -1,7 +1,7 @@
 // The record of a hold (shared/jobs/undo/hold.ts). Release 0.5.0 did not grade mass changes.
 
 import * as v from "valibot";
-import type { RecordFormat } from "../../names/record_format.ts";
+import { type RecordFormat, storedObject } from "../../names/record_format.ts";
 
 const grades = ["encrypted", "ordinary"] as const;
 
@@ -11,11 +11,11 @@ const schema = v.object({
   /** Changes up to this time do not count again. */
   acceptedAt: v.number(),
   /** The same for single authors. */
-  accepted: v.optional(v.array(v.object({ by: author, at: v.number() }))),
+  accepted: v.optional(v.array(storedObject({ by: author, at: v.number() }))),
   /** The IDs of recent reports of suspicious files from `sync`, so that repeats raise no alarm. */
   reports: v.optional(v.array(v.string())),
   /** Ordered by `since`. `until` identifies each. */
-  changes: v.array(v.object({
+  changes: v.array(storedObject({
     since: v.number(),
     lastAt: v.number(),
     until: v.number(),
@@ -30,7 +30,7 @@ const schema = v.object({
     otherKeyIds: v.optional(v.array(v.string())),
     grade: v.fallback(v.optional(v.picklist(grades)), undefined),
     isRelated: v.optional(v.boolean()),
-    withheld: v.optional(v.object({ folder: v.string(), files: v.number() })),
+    withheld: v.optional(storedObject({ folder: v.string(), files: v.number() })),
     dismissedBy: v.optional(v.array(v.string())),
   })),
 });
@@ -57,3 +57,16 @@ export const holdFormat: RecordFormat<HoldRecord, Stored> = {
     changes: hold.changes.map((change) => ({ ...change, grade: change.grade ?? undefined })),
   }),
 };
+
+/** A change without the fields of later releases, which may not be meant for every reader. */
+export function knownPartOf(
+  { grade, withheld, ...change }: HoldRecord["changes"][number],
+): HoldRecord["changes"][number] {
+  const { entries } = schema.entries.changes.item;
+  const known = Object.entries(change).filter(([field]) => Object.hasOwn(entries, field));
+  return {
+    ...Object.fromEntries(known) as typeof change,
+    ...withheld && { withheld: { folder: withheld.folder, files: withheld.files } },
+    grade,
+  };
+}

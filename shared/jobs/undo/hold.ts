@@ -12,7 +12,12 @@ import { type MassChange, massWindowMs, noAmount } from "./mass_change.ts";
 import { shellCommand } from "../../base/shell.ts";
 import { isoTime } from "../../base/times.ts";
 import type { TrustedTime } from "../../base/trusted_time.ts";
-import { type ChangeGrade, holdFormat, type HoldRecord } from "../../formats/v0_5/hold_record.ts";
+import {
+  type ChangeGrade,
+  holdFormat,
+  type HoldRecord,
+  knownPartOf,
+} from "../../formats/v0_5/hold_record.ts";
 
 /** A mass change as a scan reports it. */
 export interface FoundChange extends MassChange {
@@ -76,7 +81,7 @@ export function holdId(folder: string): string {
 export function holdsOf(record: HoldRecord | undefined, now: TrustedTime): Hold[] {
   const rank = (hold: Hold) => hold.undoneAt !== null ? 2 : isAlarm(hold) ? 0 : 1;
   return record?.changes.filter(({ until }) => until > now)
-    .map((change) => ({ ...change, id: idOf(change), folder: record.folder }))
+    .map((change) => ({ ...knownPartOf(change), id: idOf(change), folder: record.folder }))
     .sort((one, other) => rank(one) - rank(other)) ?? [];
 }
 

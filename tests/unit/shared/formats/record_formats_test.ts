@@ -9,7 +9,15 @@ import { holdFormat } from "../../../../shared/formats/v0_5/hold_record.ts";
 import { folderRenameFormat } from "../../../../shared/formats/records/folder_rename.ts";
 import { withoutStaleRefusal } from "../../../../shared/formats/v0_10/user_refusal.ts";
 import { syncStateFormat } from "../../../../shared/formats/records/sync_state.ts";
-import { settingsShape } from "../../../../server/sync/sync_state.ts";
+import { commitState, loadState, settingsShape } from "../../../../server/sync/sync_state.ts";
+import { StateDatabase } from "../../../../server/sync/state_database.ts";
+import {
+  arrangeShares,
+  editShare,
+  openView,
+} from "../../../../server/sync/computer/share_folders.ts";
+import { holdsOf } from "../../../../shared/jobs/undo/hold.ts";
+import { tempFolder } from "../../../temp_folder.ts";
 
 Deno.test("a link without file IDs or a key mark says so in memory only", () => {
   const link = { subject: "", name: "", folder: "", names: [], files: 1, bytes: 1, createdAt: 1 };
@@ -86,4 +94,61 @@ Deno.test("a sync state without a user differs from one of the admin token", () 
   assertUpgrade(format, {}, { user: null, folder: null, excludes: [] }, { excludes: [] });
   const bound = { user: "", folder: "a", excludes: ["b"] };
   assertUpgrade(format, bound, bound);
+});
+
+const later = { later: [1] };
+
+Deno.test("a link keeps the unknown fields of its nested objects", () => {
+  const place = { kind: "upload", subject: "", name: "", folder: "", names: [], keyMark: "a" };
+  const counts = { files: 1, bytes: 1, createdAt: 1 };
+  const link = {
+    ...place,
+    ...counts,
+    unfinished: [{ id: "a", size: 1, at: 1, ...later }],
+    pause: { at: 1, depth: 0, ...later },
+    maker: { id: "1", name: "anna", ...later },
+  };
+  assertUpgrade(linkFormat, link, { ...link, lacksFileIds: false });
+});
+
+Deno.test("a hold keeps the unknown fields of its changes, but does not show them", () => {
+  const counts = { files: 1, bytes: 1, replaced: 1, renamed: 0, deleted: 0, grade: "encrypted" };
+  const change = { since: 1, lastAt: 2, until: 3, undoneAt: null, by: null, ...counts };
+  const withheld = { folder: "a/b/", files: 2 };
+  const hold = {
+    folder: "a/",
+    acceptedAt: 0,
+    accepted: [{ by: null, at: 1, ...later }],
+    changes: [{ ...change, withheld: { ...withheld, ...later }, ...later }],
+  };
+  assertUpgrade(holdFormat, hold, hold);
+  const [{ id: _, ...shown }] = holdsOf(hold, 0);
+  assert.deepEqual(shown, { ...change, withheld, folder: "a/" });
+});
+
+Deno.test("a sync state keeps unknown fields, and stores nothing that is only in memory", () => {
+  using database = new StateDatabase(":memory:");
+  const renames = [{ from: "a/", to: "b/", isCommitted: true, activeAt: 1, ...later }];
+  const json = JSON.stringify({ pool: "a", cursor: "1", renames, ...later });
+  database.settings.set("state", { json });
+  commitState({ ...loadState(database), cursor: undefined, discarded: ["a"] });
+  const stored = JSON.parse(database.settings.get("state").json);
+  assert.deepEqual([stored.later, stored.renames, stored.cursor], [[1], renames, undefined]);
+  const unknown = Object.keys(stored).filter((field) => !(field in settingsShape.entries));
+  assert.deepEqual(unknown, ["later"]);
+});
+
+Deno.test("the state of sync --all keeps unknown fields", async () => {
+  await using root = await tempFolder();
+  const path = `${root.path}/.skyring-view`;
+  const offer = { shares: ["team/"], writable: [], now: 1, moves: new Map() };
+  openView(root.path, { user: { id: "1", name: "dora" }, resets: false });
+  const { shares: [share], ...view } = arrangeShares(root.path, offer);
+  const shares = [{ ...share, ...later }];
+  Deno.writeTextFileSync(path, JSON.stringify({ ...view, shares, ...later }));
+  editShare(root.path, share.id, () => ({ wasSuspended: true }));
+  arrangeShares(root.path, offer);
+  const stored = JSON.parse(Deno.readTextFileSync(path));
+  const [{ later: kept, wasSuspended }] = stored.shares;
+  assert.deepEqual([stored.later, kept, wasSuspended], [[1], [1], true]);
 });
