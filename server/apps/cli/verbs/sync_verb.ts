@@ -89,14 +89,21 @@ function keepsRunning(flags: GivenFlags<SyncFlags>): boolean {
   return flags.among(["once", ...folderActions]).length === 0;
 }
 
+/** Refuses --all for a local folder that is synced with a single pool folder. */
+function checkScope(root: string, flags: GivenFlags<{ all: true }>): void {
+  if (!flags.has("all") || !hasState(root) || hasView(root)) return;
+  throw misuse(`Cannot use --all with ${root}: it syncs a single folder; omit --all`);
+}
+
 function setPaused(
-  { args, userFolder, terminal }: Command<{ pause: true }>,
+  { args, userFolder, terminal }: Command<{ pause: true; all: true }>,
   [dir]: [string],
 ): void {
   const [root, isPaused] = [resolve(userFolder, dir), args.flags.has("pause")];
   if (isPaused && !hasState(root) || infoAt(root) === undefined) {
     throw misuse(`Cannot pause or resume ${root}: it is not a synced folder`);
   }
+  checkScope(root, args.flags);
   saveSettings(root, { isPaused });
   terminal.give({ isPaused });
   terminal.say(`${isPaused ? "paused" : "resumed"} the sync of ${root}`);
@@ -178,11 +185,15 @@ function remainingExcludes(
 }
 
 async function printFolders(
-  command: Command<{ folders: string }>,
+  command: Command<{ folders: string; all: true }>,
   [dir, name]: [string, string?],
 ): Promise<void> {
   const { args: { flags }, userFolder, signal } = command;
   const root = resolve(userFolder, dir);
+  if (flags.has("all") && name !== undefined) {
+    throw misuse(`Cannot use --all with the pool folder ${name}: omit one of them`);
+  }
+  checkScope(root, flags);
   using _turn = borrowFolder(root);
   const saved = await readBinding(root, signal);
   const folder = name ?? saved?.formerName ?? saved?.folder ?? basename(root);

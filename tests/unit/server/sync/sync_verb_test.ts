@@ -251,3 +251,13 @@ Deno.test("sync says how much of a large file it transferred, also as JSON", asy
     assert.match(await sync("two"), /^downloaded big \(only 1.05 MB transferred/);
   });
 });
+
+Deno.test("sync refuses --all where it controls or lists a single folder", () =>
+  withVerbs(async ({ folder, run }) => {
+    change(join(folder, "one"), "a", "a");
+    await run("sync", "--once", "one");
+    for (const words of [["--pause"], ["--resume"], ["--folders=one"], ["--folders=one", "two"]]) {
+      await assert.rejects(run("sync", "--all", ...words, "one"), /Cannot use --all with /);
+    }
+    assert.match((await run("sync", "--pause", "one")).said, /^paused/);
+  }));
