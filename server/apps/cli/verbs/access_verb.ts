@@ -14,12 +14,13 @@ import { callApi, listApi } from "../../../../web/client/api_call.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
 import { isNever, timeAfter } from "../../../../shared/base/times.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
-import { CliFailure, failureOf, misuse } from "../../../command/cli_failure.ts";
+import { misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { importKeys } from "../../../transfer/import/import_keys.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { tryEach } from "../../../command/each_operand.ts";
 
 const accessFlags = {
   "--read": "allows list and read",
@@ -119,29 +120,23 @@ function chosenKey(
 
 /** Tries every key, so that one mistyped ID does not leave the others active. */
 async function revoke(
-  { client, terminal, signal, args: { flags } }: Command<{ revoke: readonly string[] }>,
+  command: Command<{ revoke: readonly string[] }>,
   more: string[],
 ): Promise<void> {
-  const ids = new Set([...flags.required("revoke"), ...more]);
+  const { client, terminal, args: { flags } } = command;
+  const operands = [...new Set([...flags.required("revoke"), ...more])];
   const items: { revoked: string }[] = [];
-  const failures: CliFailure[] = [];
-  for (const id of ids) {
-    try {
+  const failure = await tryEach(command, {
+    operands,
+    words: ["revoke", "revoked", "keys"],
+    async attempt(id) {
       await callApi(client, accessKeyApi.revokeAccessKey, { params: { id } });
-    } catch (error) {
-      if (ids.size === 1 || signal.aborted) throw error;
-      const failure = failureOf(error);
-      terminal.warn(`${id} was not revoked: ${failure.message}`);
-      failures.push(failure);
-      continue;
-    }
-    items.push({ revoked: id });
-    if (!terminal.quiet) terminal.say(`revoked ${id}`);
-  }
-  const [first] = failures;
-  if (first === undefined) return terminal.give(ids.size === 1 ? items[0] : { items });
-  const text = `Cannot revoke ${failures.length} of ${ids.size} keys: see above`;
-  throw new CliFailure(first.exitCode, text);
+      items.push({ revoked: id });
+      if (!terminal.quiet) terminal.say(`revoked ${id}`);
+    },
+  });
+  if (failure) throw failure;
+  terminal.give(operands.length === 1 ? items[0] : { items });
 }
 
 async function list({ client, terminal }: Command): Promise<void> {

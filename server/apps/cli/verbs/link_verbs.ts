@@ -26,6 +26,7 @@ import { timeText } from "../../../command/terminal.ts";
 import { ifKnown } from "../../../command/folder_reports.ts";
 import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { tryEach } from "../../../command/each_operand.ts";
 
 const tableHead = ["id", "expires", "by", "link"];
 const anyLinkFlags = ["--for | --expires", "--password | --password-file"] as const;
@@ -211,19 +212,27 @@ async function listLinks({ client, terminal }: Command): Promise<void> {
   terminal.table([tableHead, ...items.map(rowOf)], { items });
 }
 
-async function endLinks({ client, terminal }: Command, links: string[]): Promise<void> {
-  for (const link of links) await client.links.end(link);
-  terminal.report(`revoked ${counted(links.length, "link")}`, { ended: links });
+async function endLinks(command: Command, links: string[]): Promise<void> {
+  const failure = await tryEach(command, {
+    operands: links,
+    words: ["revoke", "revoked", "links"],
+    attempt: (link) => command.client.links.end(link),
+  });
+  if (failure) throw failure;
+  command.terminal.report(`revoked ${counted(links.length, "link")}`, { ended: links });
 }
 
-async function renewLinks(
-  { client, terminal, args: { flags } }: Command<LinksFlags>,
-  links: string[],
-): Promise<void> {
+async function renewLinks(command: Command<LinksFlags>, links: string[]): Promise<void> {
+  const { client, terminal, args: { flags } } = command;
   const expires = parseLifetime(flags.required("for")) + await client.now();
   const items: LinkInfo[] = [];
-  for (const link of links) items.push(await client.links.setExpiry(link, expires));
+  const failure = await tryEach(command, {
+    operands: links,
+    words: ["renew", "renewed", "links"],
+    attempt: async (link) => items.push(await client.links.setExpiry(link, expires)),
+  });
   remarkOnExpiry(terminal, { asked: expires, got: items[0]?.expires });
+  if (failure) throw failure;
   terminal.table([tableHead, ...items.map(rowOf)], { items });
 }
 

@@ -1,7 +1,12 @@
 // `rm`: moves files and folders to the trash. A node deletes a folder as a job. The command deletes
 // file by file only if names are hidden.
 
-import { hasCode, isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import {
+  hasCode,
+  isSkyringError,
+  type SkyringError,
+  undefinedIf,
+} from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { foldersOf, parentOf } from "../../../../shared/base/paths.ts";
 import {
@@ -14,7 +19,6 @@ import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { DeletedFolder } from "../../../../web/client/folders.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
 import { newOperationId } from "../../../engine/jobs/bulk/job_ids.ts";
-import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { CliFailure, type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
 import { changesAtOnce, type Command } from "../../../command/command.ts";
 import { defineVerb, type Verb } from "../../../command/verb.ts";
@@ -25,6 +29,7 @@ import { checkedName, filesBelow, orFolder } from "../../../command/remote_file.
 import { ifKnown, lastingAttachments } from "../../../command/folder_reports.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { tryEach } from "../../../command/each_operand.ts";
 
 /** `rm` asks before it removes more files than this. */
 const askedFrom = 100;
@@ -70,8 +75,11 @@ async function removeFiles(command: Command<{ force: true }>, operands: string[]
   const entries = names.map((name) => ({ name }));
   await confirmCount(command, entries);
   const operation = newOperationId();
-  const removals = [await removeEach(command, { names, operation })];
-  await report(command, { entries, removals, operation, detaches: false });
+  const { failure, ...removal } = await removeEach(command, { names, operation });
+  // With --json, a command prints either its result or its failure.
+  if (failure && (command.terminal.json || removal.removed.length === 0)) throw failure;
+  await report(command, { entries, removals: [removal], operation, detaches: false });
+  if (failure) throw failure;
 }
 
 async function removeFolders(
@@ -209,7 +217,8 @@ async function removeFolder(
     throw error;
   });
   if (deleted === undefined) {
-    const removal = await removeEach(command, { names, operation });
+    const { failure, ...removal } = await removeEach(command, { names, operation });
+    if (failure) throw failure;
     // A bucket outlives its files, unless its marker is deleted too.
     await undefinedIf("not_found", client.files.delete(folder, { operation }));
     if (detach) return { ...removal, ended: await client.folders.detach(folder) };
@@ -240,17 +249,26 @@ async function removeFolder(
 function removeEach(
   command: Command,
   { names, operation }: { readonly names: readonly string[]; readonly operation: string },
-): Promise<Removal> {
+): Promise<Removal & { readonly failure: CliFailure | undefined }> {
   const { client } = command;
   const removed: string[] = [];
+  let outage: SkyringError | undefined;
   return withJobProgress(command, async (show) => {
-    await forEachConcurrent(names, changesAtOnce, async (name) => {
-      await client.files.delete(name, { operation }).catch(async (error) => {
-        throw await orFolder(client, { name, error });
-      });
-      show({ done: removed.push(name), total: names.length });
+    const failure = await tryEach(command, {
+      operands: names,
+      words: ["remove", "removed", "files"],
+      atOnce: changesAtOnce,
+      async attempt(name) {
+        // Each of thousands of names would wait for its own timeout.
+        if (outage) throw outage;
+        await client.files.delete(name, { operation }).catch(async (error) => {
+          if (hasCode(error, "unreachable")) outage = error;
+          throw await orFolder(client, { name, error });
+        });
+        show({ done: removed.push(name), total: names.length });
+      },
     });
-    return { removed, stayed: [], ended: [] };
+    return { removed, stayed: [], ended: [], failure };
   }, { startsJob: false });
 }
 

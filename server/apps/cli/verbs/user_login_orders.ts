@@ -19,6 +19,7 @@ import { accessToHome } from "../../../command/folder_reports.ts";
 import { askNewPassword } from "../base/new_password.ts";
 import { askHidden } from "../../../command/secrets.ts";
 import type { UserFlags } from "./user_flags.ts";
+import { tryEach } from "../../../command/each_operand.ts";
 
 /** Prints a link with which a user chooses a password. */
 export async function invite(
@@ -72,14 +73,18 @@ export async function setSuspended(
 
 /** Ends the sessions of these users, or of all. */
 export async function logOut(
-  { client, terminal }: Command,
+  command: Command,
   users: readonly string[] | "all",
 ): Promise<void> {
+  const { client, terminal } = command;
   const [all, names] = users === "all" ? [true, []] : [false, users];
   if (all) await client.request(...requestFor(userApi.logOutEveryone, { query: { all: true } }));
-  for (const name of names) {
-    await client.request(...requestFor(userApi.logOutUser, { params: { name } }));
-  }
+  const failure = await tryEach(command, {
+    operands: names,
+    words: ["log out", "logged out", "users"],
+    attempt: (name) => client.request(...requestFor(userApi.logOutUser, { params: { name } })),
+  });
+  if (failure) throw failure;
   terminal.report(`logged out ${all ? "all users" : names.join(", ")}`, { all, names });
 }
 

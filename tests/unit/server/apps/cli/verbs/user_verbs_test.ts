@@ -83,3 +83,24 @@ Deno.test("setting a quota says that it also limits the folder's history", () =>
     const output = await run("user", "set", "anna", "--quota", "1MB");
     assert.match(Object.values(output).join(), /permanently deletes .* exceed 1\.00 MB/);
   }));
+
+Deno.test("links, user logout and rm try every operand, even after an unknown one", () =>
+  withPool(async (say, { store, warnings }) => {
+    const fails = (line: string, message: string) =>
+      assert.rejects(say(line), { message: `Cannot ${message}: see above` });
+    for (const name of ["a", "b"]) await store(name, name);
+    const link = await say("share a");
+    const before = await say("links");
+    await fails(`links renew --for 30d unknown ${link}`, "renew 1 of 2 links");
+    assert.notEqual(await say("links"), before);
+    await fails(`links end unknown ${link}`, "revoke 1 of 2 links");
+    assert.equal(await say("links"), "no links");
+
+    await say("user add anna");
+    await fails("user logout nobody anna", "log out 1 of 2 users");
+    assert.match(warnings.join(), /nobody was not logged out/);
+
+    const missing = Array.from({ length: 40 }, (_, at) => `missing${at}`).join(" ");
+    await fails(`rm ${missing} b`, "remove 40 of 41 files");
+    await assert.rejects(say("stat b"), /Cannot find/);
+  }));
