@@ -83,10 +83,10 @@ export function flagsOfMode({ selector = "", flags = [], globalFlags = [] }: Mod
   return [...[selector, ...flags].flatMap(namesIn), ...globalFlags];
 }
 
-/** The words with which a mode's operands can begin, such as `add`. */
-export function firstWordsOf(mode: ModeSyntax): string[] {
-  const [word] = wordsOf(mode);
-  return word === undefined ? choicesOf(termsOf(mode)[0]) ?? [] : [word.replace(/[[\]]/g, "")];
+/** The sequences of words with which a mode's operands can begin, such as `install sync`. */
+export function subcommandsOf(mode: ModeSyntax): string[][] {
+  const words = wordsOf(mode).map((word) => word.replace(/[[\]]/g, ""));
+  return words.length > 0 ? [words] : choicesOf(termsOf(mode)[0])?.map((word) => [word]) ?? [];
 }
 
 /** The usage of a mode, without the command's name. */
@@ -163,7 +163,7 @@ function refusalOf(
   const { name, modes } = syntax;
   const [best] = nearest;
   const [first] = line.operands;
-  const words = [...new Set(modes.flatMap(firstWordsOf))];
+  const words = [...new Set(modes.flatMap(subcommandsOf).flatMap((all) => all.slice(0, 1)))];
   if (first !== undefined && words.length > 0 && !words.includes(first)) {
     const near = hint(first, words);
     return `Cannot run ${name} ${withoutSecrets(first)}: expected ${listed(words, "or")}${near}`;

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { commonFlags, flagsOf, parseCliArguments } from "../../server/command/cli_arguments.ts";
-import { serviceSyntax } from "../../server/apps/service/service_command.ts";
+import { serviceSyntax } from "../../server/apps/cli/base/service_syntax.ts";
 import { chooseMode } from "../../server/command/modes.ts";
 import { readArguments } from "../../server/platform/program/flags.ts";
 import { ownFlagHelp, withoutAliases } from "../../server/apps/cli/base/cli_help.ts";

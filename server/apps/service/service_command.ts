@@ -10,7 +10,7 @@ import { placeOf } from "../../backup/backup_target.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../command/cli_failure.ts";
 import { createTerminal, type Terminal } from "../../command/terminal.ts";
 import { readArguments } from "../../platform/program/flags.ts";
-import { chooseMode, type CommandSyntax, type ModeSyntax, usageOf } from "../../command/modes.ts";
+import { chooseMode, usageOf } from "../../command/modes.ts";
 import { flagKinds } from "../../command/verb_flags.ts";
 import { helpRows, wrapped } from "../launch/help_layout.ts";
 import {
@@ -45,45 +45,7 @@ import { choosePool } from "../../../shared/cluster/membership/pool_choice.ts";
 import { readHomeFolders } from "../node/seat/home_folders.ts";
 import { describeStart } from "../node/seat/neighbours.ts";
 import { severalPoolsRefusal, stoppedPoolRefusal } from "../node/seat/pool_refusals.ts";
-
-const serviceFlags = {
-  "--user": "user service, started at login (default)",
-  "--system": "system service, started at boot (default for root)",
-  "--run-as USER": "account for a system service (default: the sudo caller)",
-  "--service NAME": "custom name starting with skyring, such as skyring-disk2",
-  "--keep-secrets": "keeps the secrets of the installed service",
-  "--print": "only prints the service files, without secrets",
-  "--json": "prints JSON, for scripts",
-};
-const scopeFlags = ["--user | [--system] [--run-as]"];
-const installFlags = ["--service", "--keep-secrets", "--print", ...scopeFlags];
-
-/** The modes of `service`. Flags of a node, a sync or a backup count as operands here. */
-export const serviceSyntax: CommandSyntax<ServiceMode> = {
-  name: "service",
-  flags: serviceFlags,
-  modes: [
-    { selector: "install [node]", operands: "[NODE_FLAG...]", flags: installFlags, run: install },
-    {
-      selector: "install sync",
-      operands: "DIR [FOLDER] [SYNC_FLAG...]",
-      flags: installFlags,
-      run: install,
-    },
-    {
-      selector: "install backup",
-      operands: "TARGET [BACKUP_FLAG...]",
-      flags: installFlags,
-      run: install,
-    },
-    { selector: "status", flags: ["--user | --system"], run: status },
-    { selector: "restart", operands: "NAME", flags: scopeFlags, run: restart },
-    { selector: "remove", operands: "[NAME]", flags: scopeFlags, run: removeNamed },
-    { selector: "remove --service", flags: scopeFlags, run: removeNamed },
-    { selector: "remove sync", operands: "DIR", flags: scopeFlags, run: removeAt("sync") },
-    { selector: "remove backup", operands: "TARGET", flags: scopeFlags, run: removeAt("backup") },
-  ].map((mode) => ({ ...mode, globalFlags: ["json"] })),
-};
+import { serviceFlags, type ServiceMode, serviceSyntax } from "../cli/base/service_syntax.ts";
 
 const details = `Runs a node, a sync or a backup at boot or login, using systemd, launchd or
 Windows Task Scheduler. A backup runs daily unless --every is given.
@@ -112,9 +74,16 @@ interface Order {
   readonly terminal: Terminal;
 }
 
-interface ServiceMode extends ModeSyntax {
-  readonly run: (order: Order, operands: readonly string[]) => Promise<ExitCode | void>;
-}
+type Action = (order: Order, operands: readonly string[]) => Promise<ExitCode | void>;
+
+const actions: Readonly<Record<ServiceMode["action"], Action>> = {
+  install,
+  status,
+  restart,
+  remove: removeNamed,
+  removeSync: removeAt("sync"),
+  removeBackup: removeAt("backup"),
+};
 
 /** Runs the command. @throws {CliFailure} or an error that failureOf() reads */
 export async function runService(args: readonly string[]): Promise<ExitCode> {
@@ -143,7 +112,7 @@ export async function runService(args: readonly string[]): Promise<ExitCode> {
     terminal,
     ...managerOf({ isSystem, home }),
   };
-  return await mode.run(order, operands) ?? exitCodes.done;
+  return await actions[mode.action](order, operands) ?? exitCodes.done;
 }
 
 function takeOwnFlags(args: readonly string[]): { flags: Order["flags"]; others: string[] } {
@@ -364,7 +333,7 @@ function removeNamed(order: Order, [name = "node"]: readonly string[]): Promise<
 }
 
 /** Removes the service of a synced folder, or of a backup's target. */
-function removeAt(kind: "sync" | "backup"): ServiceMode["run"] {
+function removeAt(kind: "sync" | "backup"): Action {
   return (order, [path = ""]) =>
     remove(order, serviceNameOf(kind, placeOf(path, userFolder()).name));
 }

@@ -18,7 +18,7 @@ import {
 } from "../../command/cli_arguments.ts";
 import { chooseMode, selectingFlags } from "../../command/modes.ts";
 import type { Verb } from "../../command/verb.ts";
-import { folderActions } from "../../../shared/team/computers/sync_settings.ts";
+import { onceOnlyFlags } from "../cli/base/service_syntax.ts";
 import { type SyncFlags, syncOptionsOf } from "../cli/verbs/sync_terminal.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import { keyPathOf } from "../../transfer/s3/store_login.ts";
@@ -67,17 +67,6 @@ type Part = Pick<
 >;
 
 const settings: readonly Setting<unknown>[] = Object.values(settingTable);
-/** Flags that agree to a loss. Somebody must look each time. */
-const onceOnlyFlags = [
-  ...folderActions,
-  "new-key",
-  "renew",
-  "new-pool",
-  "force",
-  "once",
-  "after-undo",
-  "unexclude",
-];
 /** Files with the certificates that Deno trusts. */
 const trustVariables = ["NODE_EXTRA_CA_CERTS", "DENO_CERT", "SSL_CERT_FILE"];
 const folderVariables = ["DENO_DIR", "SSL_CERT_DIR"];

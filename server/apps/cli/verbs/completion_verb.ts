@@ -2,21 +2,30 @@
 // from the modes of all verbs.
 
 import { settingFlags } from "../../launch/config.ts";
-import type { VerbUsage } from "../../../command/cli_arguments.ts";
 import { programHelp } from "../base/cli_help.ts";
-import { firstWordsOf, flagsOfMode, type ModeSyntax } from "../../../command/modes.ts";
+import { onceOnlyFlags, serviceSyntax } from "../base/service_syntax.ts";
+import { flagsOfMode, type ModeSyntax, subcommandsOf } from "../../../command/modes.ts";
 import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { shellWord } from "../../../../shared/base/shell.ts";
 
 interface Word {
   readonly name: string;
   readonly help: string;
-  readonly flags: readonly string[];
-  /** The flags after each of its subcommands, such as `add`. */
-  readonly subcommands: ReadonlyMap<string, readonly string[]>;
+  /** The command and its subcommands. Each comes before those that are a prefix of it. */
+  readonly contexts: readonly Context[];
 }
 
-type Verbs = Readonly<Record<string, VerbUsage>>;
+/** What can follow some words, such as `service install`. */
+interface Context {
+  readonly words: readonly string[];
+  readonly flags: readonly string[];
+  readonly next: readonly string[];
+}
+
+/** The words of a mode, from its command's name on, and its flags. */
+type Usage = Omit<Context, "next">;
+
+type Verbs = Readonly<Record<string, Verb>>;
 
 /** The verb `completion`, which completes the verbs that `all` gives. */
 export function completionVerb(all: () => Verbs): Verb {
@@ -43,44 +52,56 @@ export function completionScript(shell: "bash" | "zsh" | "fish", verbs: Verbs): 
 }
 
 function wordsOf(verbs: Verbs): readonly Word[] {
-  const programFlags: Readonly<Record<string, readonly string[]>> = {
-    node: ["temporary"],
-    cluster: ["nodes", "base-port", "wipe", "force"],
-    gateway: ["nodes"],
-    service: ["user", "system", "run-as", "print"],
+  const settings = Object.keys(settingFlags);
+  const installed = (name: string): string[] => {
+    const modes = verbs[name]?.modes.filter(({ keepsRunning }) => keepsRunning);
+    const flags = modes?.flatMap(flagsOfMode) ?? settings;
+    return flags.filter((flag) => !onceOnlyFlags.includes(flag));
   };
-  const commands = Object.entries(verbs).map(([name, { help, modes }]) => ({
-    name,
-    help,
-    flags: flagsIn(modes),
-    subcommands: new Map(
-      modes.flatMap(firstWordsOf).map((
-        word,
-      ) => [word, flagsIn(modes.filter((mode) => firstWordsOf(mode).includes(word)))]),
+  const programs: Readonly<Record<string, readonly Usage[]>> = {
+    node: [{ words: ["node"], flags: [...settings, "temporary"] }],
+    cluster: [{ words: ["cluster"], flags: [...settings, "nodes", "base-port", "wipe", "force"] }],
+    service: serviceSyntax.modes.flatMap((mode) =>
+      usagesOf("service", mode, mode.installs && installed(mode.installs))
     ),
-  }));
-  const programs = Object.entries(programHelp).map(([name, help]) => ({
-    name,
-    help,
-    flags: [...Object.keys(settingFlags), ...programFlags[name] ?? []],
+    gateway: [{ words: ["gateway"], flags: [...settings, "nodes"] }],
+    edge: [{ words: ["edge"], flags: settings }],
+  };
+  const helps = Object.entries(verbs).filter(([name]) => !Object.hasOwn(programHelp, name))
+    .map(([name, { help }]) => [name, help] as const);
+  return [...Object.entries(programHelp), ...helps].map(([name, help]) => {
     // `cluster` is both a program and a command that controls that program.
-    subcommands: commands.find((command) => command.name === name)?.subcommands ?? new Map(),
-  }));
-  return [...programs, ...commands.filter(({ name }) => !Object.hasOwn(programHelp, name))];
+    const modes = verbs[name]?.modes.flatMap((mode) => usagesOf(name, mode)) ?? [];
+    return { name, help, contexts: contextsOf([name], [...programs[name] ?? [], ...modes]) };
+  });
 }
 
-function flagsIn(modes: readonly ModeSyntax[]): string[] {
-  return [...new Set(modes.flatMap(flagsOfMode)), "help"];
+function usagesOf(name: string, mode: ModeSyntax, moreFlags: readonly string[] = []): Usage[] {
+  const [subcommands, flags] = [subcommandsOf(mode), [...flagsOfMode(mode), ...moreFlags]];
+  if (subcommands.length === 0) return [{ words: [name], flags }];
+  return subcommands.map((words) => ({ words: [name, ...words], flags }));
 }
 
-/** The branches of a `case` on the first two words. They set `flags` and `next`. */
-function caseLines(words: readonly Word[], list: (items: string) => string): string[] {
-  const assign = (flags: readonly string[]): string =>
-    `flags=${list(flags.map((flag) => `--${flag}`).join(" "))}`;
-  return words.flatMap(({ name, flags, subcommands }) => [
-    ...[...subcommands].map(([word, own]) => `    "${name} ${word}") ${assign(own)} ;;`),
-    `    "${name} "*) ${assign(flags)}; next=${list([...subcommands.keys()].join(" "))} ;;`,
-  ]);
+/** `usages` all begin with `words`. */
+function contextsOf(words: readonly string[], usages: readonly Usage[]): Context[] {
+  const next = [...new Set(usages.flatMap((usage) => usage.words[words.length] ?? []))];
+  const inner = next.flatMap((word) =>
+    contextsOf([...words, word], usages.filter((usage) => usage.words[words.length] === word))
+  );
+  const flags = [...new Set(usages.flatMap((usage) => usage.flags)), "help"];
+  return [...inner, { words, flags, next }];
+}
+
+/** The branches of a `case` on the words before the cursor. They set `flags` and `next`. */
+function caseLines(commands: readonly Word[], list: (items: string) => string): string[] {
+  return commands.flatMap(({ contexts }) => contexts).flatMap(({ words, flags, next }) => {
+    const typed = `    "${words.join(" ")} "`;
+    const assign = `flags=${list(flags.map((flag) => `--${flag}`).join(" "))}`;
+    return [
+      ...next.length === 0 ? [] : [`${typed}) ${assign}; next=${list(next.join(" "))} ;;`],
+      `${typed}*) ${assign} ;;`,
+    ];
+  });
 }
 
 function bashScript(words: readonly Word[]): string {
@@ -91,12 +112,12 @@ function bashScript(words: readonly Word[]): string {
     `    COMPREPLY=($(compgen -W "${words.map(({ name }) => name).join(" ")}" -- "$word"))`,
     "    return",
     "  fi",
-    '  case "${COMP_WORDS[1]} ${COMP_WORDS[2]}" in',
+    '  case "${COMP_WORDS[*]:1:COMP_CWORD-1} " in',
     ...caseLines(words, (items) => `"${items}"`),
     "  esac",
     "  case $word in",
     '    -*) COMPREPLY=($(compgen -W "$flags" -- "$word")) ;;',
-    '    *) if [ $COMP_CWORD -eq 2 ] && [ -n "$next" ]; then',
+    '    *) if [ -n "$next" ]; then',
     '         COMPREPLY=($(compgen -W "$next" -- "$word"))',
     '       else COMPREPLY=($(compgen -f -- "$word")); fi ;;',
     "  esac",
@@ -116,29 +137,31 @@ function zshScript(words: readonly Word[]): string {
     "    _describe verb verbs",
     "    return",
     "  fi",
-    '  case "$words[2] $words[3]" in',
+    '  case "${(j: :)words[2,CURRENT-1]} " in',
     ...caseLines(words, (items) => `(${items})`),
     "  esac",
     "  if [[ $PREFIX == -* ]]; then compadd -- $flags",
-    "  elif (( CURRENT == 3 && $#next )); then compadd -- $next",
+    "  elif (( $#next )); then compadd -- $next",
     "  else _files; fi",
     "}",
     'if [[ $funcstack[1] == _skyring ]]; then _skyring "$@"; else compdef _skyring skyring; fi',
   ].join("\n");
 }
 
-function fishScript(words: readonly Word[]): string {
-  return words.flatMap(({ name, help, flags, subcommands }) => {
-    const seen = (...some: string[]): string => `__fish_seen_subcommand_from ${some.join(" ")}`;
-    const offer = (condition: string, names: readonly string[]): string =>
-      `complete -c skyring -n '${condition}' ${names.map((flag) => `-l ${flag}`).join(" ")}`;
-    const next = [...subcommands.keys()];
-    const atStart = next.length === 0 ? seen(name) : `${seen(name)}; and not ${seen(...next)}`;
-    return [
-      `complete -c skyring -n __fish_use_subcommand -f -a ${name} -d ${shellWord(help)}`,
-      offer(atStart, flags),
-      ...next.length === 0 ? [] : [`complete -c skyring -n '${atStart}' -f -a '${next.join(" ")}'`],
-      ...[...subcommands].map(([word, own]) => offer(`${seen(name)}; and ${seen(word)}`, own)),
-    ];
-  }).join("\n");
+function fishScript(commands: readonly Word[]): string {
+  const seen = (...some: string[]): string => `__fish_seen_subcommand_from ${some.join(" ")}`;
+  return commands.flatMap(({ name, help, contexts }) => [
+    `complete -c skyring -n __fish_use_subcommand -f -a ${name} -d ${shellWord(help)}`,
+    ...contexts.flatMap(({ words, flags, next }) => {
+      const isOpen = next.length === 0 ? [] : [`not ${seen(...next)}`];
+      // `service status` is not the command `status`, so the name must be the first word.
+      const isCommand = `contains -- ${name} (commandline -opc)[2]`;
+      const tests = [isCommand, ...words.slice(1).map((word) => seen(word)), ...isOpen];
+      const start = `complete -c skyring -n '${tests.join("; and ")}'`;
+      return [
+        `${start} ${flags.map((flag) => `-l ${flag}`).join(" ")}`,
+        ...next.length === 0 ? [] : [`${start} -f -a '${next.join(" ")}'`],
+      ];
+    }),
+  ]).join("\n");
 }

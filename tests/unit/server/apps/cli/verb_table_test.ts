@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { withoutAliases } from "../../../../../server/apps/cli/base/cli_help.ts";
 import { verbs } from "../../../../../server/apps/cli/verb_table.ts";
-import { serviceSyntax } from "../../../../../server/apps/service/service_command.ts";
+import { serviceSyntax } from "../../../../../server/apps/cli/base/service_syntax.ts";
 import { parseCliArguments } from "../../../../../server/command/cli_arguments.ts";
 import { chooseMode, flagsOfMode, usageOf } from "../../../../../server/command/modes.ts";
 import { flagNames } from "../../../../../server/command/verb_flags.ts";

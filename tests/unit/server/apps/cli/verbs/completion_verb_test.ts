@@ -10,7 +10,7 @@ zmodload zsh/zpty
 zpty shell "$1"
 zpty -w shell "$2"
 zpty -r -m shell text "*READY*"
-zpty -w -n shell $'skyring compl\\t ba\\t --js\\t\\n'
+zpty -w -n shell $'skyring serv\\t ins\\t sy\\t --excl\\t\\n'
 zpty -r -m shell text "*GOT:*"$'\\n'
 print -r -- "\${text##*GOT:}"`;
 
@@ -39,7 +39,7 @@ Deno.test({
     const type = (shell: string, setUp: string) =>
       outputOf("zsh", ["-f", "-c", typist, "zsh", shell, `${setUp}; ${answer}`], home);
     const begin = "autoload -U compinit; compinit -u -D";
-    const done = "completion bash --json";
+    const done = "service install sync --exclude";
     assert.equal(await type("zsh -f -i", `fpath=(${home} $fpath); ${begin}`), done);
     assert.equal(await type("zsh -f -i", `${begin}; source ${home}/_skyring`), done);
     assert.equal(await type("bash --norc -i", `source ${home}/bash`), done);
@@ -48,12 +48,17 @@ Deno.test({
     assert.match(await ask("skyring pu"), /^pull\tdownloads .*\npush\tuploads /);
     assert.equal(await ask("skyring push --rep"), "--replicas");
     assert.equal(await ask("skyring user sus"), "suspend");
+    assert.equal(await ask("skyring completion ba"), "bash");
+    assert.equal(await ask("skyring service install bac"), "backup");
+    assert.equal(await ask("skyring service install backup --ev"), "--every");
+    assert.doesNotMatch(await ask("skyring service install sync --"), /--once/);
+    assert.equal(await ask("skyring service status --"), "--help\n--json\n--system\n--user");
     assert.equal(await ask("skyring user invite anna --r"), "--revoke-keys\n--revoke-sessions");
   },
 });
 
 Deno.test("completionScript() knows the subcommands of cluster, which is also a program", () => {
   const script = completionScript("bash", verbs);
-  assert.match(script, /"cluster "\*\) flags=".*--base-port.*"; next=".*\bkill\b/);
-  assert.match(script, /"cluster remove"\) flags="--force /);
+  assert.match(script, /"cluster "\) flags=".*--base-port.*"; next=".*\bkill\b/);
+  assert.match(script, /"cluster remove "\*\) flags="--force /);
 });
