@@ -287,6 +287,8 @@ for (const finisher of ["a repeat", "the pool"]) {
       const exists = (await admin("GET /api/users/dora")).status === 200;
       if (exists && finisher === "a repeat") {
         assert.equal((await add({ role: "admin" })).status, 409);
+        // The audit log has the same words for both quotas.
+        assert.equal((await add({ quota: 5_001 })).status, 409);
         assert.equal((await add({ password: "another password" })).status, 409);
       }
       if (finisher === "the pool") await sweep(office);

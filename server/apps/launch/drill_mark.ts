@@ -14,8 +14,8 @@ export interface Drill {
   readonly id: string;
   /** The port at which the other nodes last reached it. */
   readonly p2pPort: number;
-  /** The address on which it listened, which the dashboard may have set. */
-  readonly host: string;
+  /** The address on which it listened, which the dashboard may have set. Old marks lack it. */
+  readonly host?: string;
   /** Absent if the node does not start by itself. */
   readonly downtimeMs?: number;
 }

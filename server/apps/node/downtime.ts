@@ -23,7 +23,7 @@ const keepAliveMs = 60_000;
  */
 export async function exitAbruptly(
   { seat, config, log }: Seated,
-  killed: Omit<Drill, "p2pPort">,
+  killed: Omit<Drill, "p2pPort"> & { readonly host: string },
 ): Promise<never> {
   const isTimed = killed.downtimeMs !== undefined;
   const waits = isTimed || config.stayDown;

@@ -30,6 +30,7 @@ import {
 } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { lastSegment } from "../../../../shared/base/paths.ts";
 
 const lsFlags = {
   "--one-level": "lists subfolders instead of the files in them",
@@ -223,7 +224,7 @@ async function mv(
   const movesFile = file !== undefined && isFile(file);
   const bare = checkedNewName(given.replace(/\/+$/, ""));
   const to = movesFile && given.endsWith("/")
-    ? checkedNewName(`${bare}/${from.split("/").at(-1)}`)
+    ? checkedNewName(`${bare}/${lastSegment(from)}`)
     : bare;
   if (from === to || file?.name === to) throw misuse(`Cannot move ${from} onto itself`);
   const replace = flags.has("force");

@@ -8,6 +8,7 @@ import type { Command } from "../../../command/command.ts";
 import { withJobProgress } from "../../../command/job_progress.ts";
 import { checkedName, checkedNewName } from "../../../command/remote_file.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
+import { lastSegment } from "../../../../shared/base/paths.ts";
 
 /** Runs `cp -r OLD NEW`. @throws {CliFailure} */
 export async function copyFolder(command: Command<{ force: true }>): Promise<void> {
@@ -40,10 +41,10 @@ export function folderExistsText(
   verb: "move" | "copy",
   { from, to }: Record<"from" | "to", string>,
 ): string {
-  const name = from.split("/").at(-1);
+  const name = lastSegment(from);
   const inside = `${to}/${name}`;
   const command = shellCommand(verb === "move" ? "skyring mv" : "skyring cp -r", [from, inside]);
-  const isUseful = inside !== from && to.split("/").at(-1) !== name;
+  const isUseful = inside !== from && lastSegment(to) !== name;
   return `Cannot ${verb} onto ${to}: the folder exists. ` +
     (isUseful ? `To ${verb} ${from} into it, run \`${command}\`. ` : "") +
     `--force merges the contents of ${from} into ${to}, and overwrites files with the same name`;

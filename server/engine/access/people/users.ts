@@ -105,12 +105,14 @@ export async function addAccount(
     `Cannot create user ${name}: that user already exists`,
   );
   const deed = { action: "user.create", subject: name, detail: wordsOf({ ...wish, role }) };
+  const wantedQuota = wish.quota === undefined ? undefined : String(wish.quota ?? "");
   const existing = (await own.get(userRecords, name))?.value.user;
   if (existing) {
     const pending = await findCommand(ports, [deed.action, name, existing.id]);
     const attempt = { client: "user.create", target: name, stored: existing.password };
     // A first login through the provider looks for its own user, and must not get another's.
-    const isRepeat = pending?.entry.detail === deed.detail && sso === undefined &&
+    const isRepeat = pending !== undefined && sso === undefined &&
+      pending.cleanup[0] === wantedQuota && requestedPart(existing) === requestedPart(stored) &&
       (wish.password === undefined || await accounts.passwords.check(wish.password, attempt));
     if (!isRepeat) throw taken;
     await finishNewUser(ports, { pending, user: existing });
@@ -119,11 +121,11 @@ export async function addAccount(
   if (!wish.takesFolder) await assertFolderFree(ports, name);
   await assertLimitsConfirmed(ports, { bucket: name, change: { quota: wish.quota }, force });
   await claimFolder();
-  const quotas = [wish.quota, (await knownSettings(own, name)).quota];
+  const previousQuota = String((await knownSettings(own, name)).quota ?? "");
   const pending = await beginCommand(ports, {
     key: [deed.action, name, stored.id],
     deed,
-    cleanup: wish.quota === undefined ? [] : quotas.map((quota) => String(quota ?? "")),
+    cleanup: wantedQuota === undefined ? [] : [wantedQuota, previousQuota],
   });
   const step = own.change(userRecords, {
     id: name,
@@ -135,6 +137,12 @@ export async function addAccount(
   await discardIfRejected(ports, { pending, step });
   await finishNewUser(ports, { pending, user: stored });
   return await rowOf(ports, { name, stored });
+}
+
+/** What a new user's request has decided, as a text that is equal for equal requests. */
+function requestedPart({ role, displayName, maySeed, password, grants }: StoredUser): string {
+  const permissions = grants.map(({ folder, access }) => `${access} ${folder}`).sort();
+  return JSON.stringify([role, displayName, maySeed, password !== undefined, permissions]);
 }
 
 /** Gives a user who was just stored their quota and folders, and writes the audit entry. */

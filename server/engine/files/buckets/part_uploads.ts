@@ -17,7 +17,7 @@ import {
 } from "../../../../shared/api/part_answers.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { chunkBytesLarge } from "../../../../shared/base/limits.ts";
-import { folderOf, topFolderOf } from "../../../../shared/base/paths.ts";
+import { folderOf, lastSegment, topFolderOf } from "../../../../shared/base/paths.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
 import { ownFolder } from "../../../../shared/names/own_names.ts";
 import type { FileInfo } from "../read_results.ts";
@@ -348,7 +348,7 @@ export class PartUploads {
   }
 
   async #namedParts(upload: OwnUpload, cids: readonly string[]): Promise<readonly FileInfo[]> {
-    const cannot = `Cannot complete the upload of ${upload.name.split("/").at(-1)}`;
+    const cannot = `Cannot complete the upload of ${lastSegment(upload.name)}`;
     const parts = await findParts(this.#ports.own, {
       upload,
       named: cids.map((cid, index) => ({ number: index + 1, cid })),

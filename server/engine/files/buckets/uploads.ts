@@ -16,6 +16,7 @@ import type { FileInfo, KnownFile } from "../read_results.ts";
 import type { ChangeCaller } from "../write_options.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
+import { baseOf, folderOf } from "../../../../shared/base/paths.ts";
 
 const removedAtOnce = 16;
 const openedAtOnce = 16;
@@ -53,7 +54,7 @@ export function partName({ place }: Pick<Upload, "place">, number: number): stri
 export function placeOfUpload(
   { bucket, id }: { readonly bucket: string; readonly id: string },
 ): string {
-  return `${folderOf(bucket)}${id}/`;
+  return `${uploadsFolderOf(bucket)}${id}/`;
 }
 
 /** Begins an upload. @returns its id */
@@ -83,7 +84,7 @@ export async function findUpload(
 
 /** The uploads to a bucket. No part is read. */
 export async function* uploadsTo(own: OwnRecords, bucket: string): AsyncGenerator<Upload> {
-  for await (const { first } of foldersIn(own, folderOf(bucket))) {
+  for await (const { first } of foldersIn(own, uploadsFolderOf(bucket))) {
     const upload = uploadOf(first);
     if (upload !== undefined) yield upload;
   }
@@ -177,7 +178,7 @@ export async function receiptOf(
 
 /** Deletes the unfinished uploads to a bucket. */
 export async function dropUploadsTo(own: OwnRecords, bucket: string): Promise<void> {
-  await dropUpload(own, { place: folderOf(bucket) });
+  await dropUpload(own, { place: uploadsFolderOf(bucket) });
 }
 
 /** Deletes abandoned multipart uploads. */
@@ -196,7 +197,9 @@ export async function discardStalledUploads(
   { bucket, now }: { readonly bucket: string | undefined; readonly now: TrustedTime },
 ): Promise<number> {
   const limits = { ...idleMsMax, s3: hourMs, http: hourMs };
-  if (bucket !== undefined) return await dropIdleIn(own, { prefix: folderOf(bucket), now, limits });
+  if (bucket !== undefined) {
+    return await dropIdleIn(own, { prefix: uploadsFolderOf(bucket), now, limits });
+  }
   let remaining = 0;
   for await (const { prefix } of foldersIn(own, ownFolders.uploads)) {
     remaining += await dropIdleIn(own, { prefix, now, limits });
@@ -237,14 +240,14 @@ async function writeFirst(
   });
 }
 
-function folderOf(bucket: string): string {
+function uploadsFolderOf(bucket: string): string {
   return `${ownFolders.uploads}${bucket}/`;
 }
 
 function uploadOf({ name, headers: all = {}, modifiedAt }: KnownFile): Upload | undefined {
   const { [keyHeader]: key, [termsHeader]: terms, ...headers } = all;
-  const place = name.slice(0, name.lastIndexOf("/") + 1);
-  const id = place.split("/").at(-2) ?? "";
+  const place = folderOf(name);
+  const id = baseOf(place);
   return key === undefined ? undefined : { id, key, headers, terms, begunAt: modifiedAt, place };
 }
 
