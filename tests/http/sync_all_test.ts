@@ -63,7 +63,7 @@ Deno.test("sync --all adopts a synced home folder, and keeps shares out of it", 
     await office.order("PUT /api/files/dora/Work/x", "x");
     const all = ["sync", "--all", "--once", root];
     assert.match(await failureOf(bench, ...all), /dora\/Work\/ in the pool.*loose.txt is not/s);
-    await assert.rejects(run(...all, "dora"), /only the local folder/);
+    await assert.rejects(run(...all, "dora"), /usage is sync --all DIR/);
     await withCommandLine(
       office,
       (admin) => assert.rejects(admin.run(...all.with(-1, "new")), /a user's key/),
