@@ -104,7 +104,7 @@ const absentFolder: Kind = {
     // Unlike `cli`, this also returns the warnings.
     const user = { url: pool.node(0).url, token: testToken, folder };
     const { text } = await runVerb(["sync", "--once", "left"], user);
-    assert.match(text, /left\/shared\/ was created again within 10 minutes/);
+    assert.match(text, /paused until left\/shared\/ is restored: link /);
   },
 };
 
