@@ -1,6 +1,7 @@
 // Copies, moves and ends attachments in the records that hold them. Each change can be repeated, so
 // an order that broke off does the same again. Nothing here checks the caller's rights.
 
+import type { KeyFacts } from "../../../../shared/formats/records/access_key.ts";
 import {
   bucketRecords,
   type BucketSettings,
@@ -281,14 +282,15 @@ async function editStoredKey(
   { id, folder }: Attachment,
   edit: (prefix: string) => string[],
 ): Promise<void> {
+  const grantsAfter = ({ grants }: KeyFacts) => withPrefixes(grants, { folder, edit });
+  const test = (key: KeyFacts) => grantsAfter(key).length === 0;
+  // Revoking takes one write, so an interruption cannot leave a key without grants in the list.
+  const known = await own.get(chosenKeys, id);
+  if (known && test(known.value) && await own.removeIf(chosenKeys, { id, test })) return;
   await own.changeIfThere(chosenKeys, {
     id,
-    edit: (key) => ({
-      ...withPausesMoved(key, { folder, edit }),
-      grants: withPrefixes(key.grants, { folder, edit }),
-    }),
+    edit: (key) => ({ ...withPausesMoved(key, { folder, edit }), grants: grantsAfter(key) }),
   });
-  if ((await own.get(chosenKeys, id))?.value.grants.length === 0) await own.remove(chosenKeys, id);
 }
 
 /** The pause of a key's grants in a folder goes wherever `edit` puts those grants. */
