@@ -115,18 +115,19 @@ for (const { how, folder = "site/", expose } of exposures) {
     }));
 }
 
-Deno.test("a quota keeps the version that an upload replaced, despite a faster node's trash", async () => {
+Deno.test("a quota keeps the version that an upload replaced, despite a faster node's versions", async () => {
   using clock = new MovedClock();
   await withOffice(async (office) => {
     const dora = await office.add("dora", { quota: 1_000 });
     for (const name of "xyz") {
       await put(dora, { [`dora/${name}`]: name.repeat(300) });
-      await onFastNode(clock, () => dora(`DELETE /api/files/dora/${name}`));
+      await onFastNode(clock, () => put(dora, { [`dora/${name}`]: name }));
       await moment();
     }
     for (const letter of "ab") await put(dora, { "dora/a": letter.repeat(300) });
-    assert.equal((await dora("GET /api/files/dora/a?view=versions")).json.items.length, 1);
-    const { items } = (await dora("GET /api/trash?prefix=dora/")).json;
-    assert.deepEqual(items.map(({ name }) => name), ["dora/z", "dora/y"]);
+    const counts = [..."xyza"].map(async (name) =>
+      (await dora(`GET /api/files/dora/${name}?view=versions`)).json.items.length
+    );
+    assert.deepEqual(await Promise.all(counts), [0, 1, 1, 1]);
   });
 });

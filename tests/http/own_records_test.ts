@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import * as v from "valibot";
 import { ownFolders, receiptFolder } from "../../shared/names/own_names.ts";
+import { issueDerivedKey } from "../derived_keys.ts";
 import { now } from "./app_fixture.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 import { s3Client } from "./s3_client.ts";
@@ -30,8 +31,12 @@ Deno.test("no API changes the pool's own records, and a revoked key stays revoke
     const [s3, revoked] = [await s3Client(fixture), await s3Client(fixture)];
     await send(`DELETE /api/access/${revoked.key.id}`);
     const { cid } = JSON.parse((await send("PUT /api/files/photos/a", { body: "a" })).text);
-    const name = `.skyring/revoked/${revoked.key.id}`;
-    const record = JSON.parse((await send(`GET /api/files/${name}?view=info`)).text);
+    // Only a derived key needs a record to stay revoked.
+    const order = async (request, body) => JSON.parse((await send(request, { body })).text);
+    const [{ id }] = [await issueDerivedKey(order), await issueDerivedKey(order)];
+    await send(`DELETE /api/access/${id}`);
+    const name = `.skyring/revoked/${id}`;
+    const record = await order(`GET /api/files/${name}?view=info`);
     assert.equal(record.name, name, "the admin token reads it");
     assert.match((await send("GET /api/files?prefix=.skyring/")).text, /access\/.*revoked\//);
     const before = await ownNames(fixture);
@@ -169,6 +174,6 @@ Deno.test("a backup brings records into another pool, and secrets only with the 
       assert.deepEqual(await restore(second, others), [422, 422]);
     });
     await withRealFixture(async (third) => {
-      assert.deepEqual(await restore(third), [201, 201, 201, 422, 201]);
+      assert.deepEqual(await restore(third), [201, 422, 422, 422, 201]);
     }, { accessKeys: () => [new Uint8Array(32)] });
   }));
