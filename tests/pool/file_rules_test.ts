@@ -236,8 +236,8 @@ const cases: Record<string, (team: ReturnType<typeof teamOf>) => Promise<void>> 
       await ok(anna(`DELETE /api/files/anna9/${at}`));
     }
     for (let at = 0; at < 2; at++) await put(anna, "anna9/file", text(300));
-    assert.deepEqual(await trash("anna9/"), ["anna9/10", "anna9/11"]);
-    assert.equal((await team.earlier(anna, "anna9/file")).length, 1);
+    assert.deepEqual(await trash("anna9/"), ["anna9/10", "anna9/11", "anna9/12"]);
+    assert.equal((await team.earlier(anna, "anna9/file")).length, 0, "versions go first");
     assert.deepEqual(await trash("nine/"), ["nine/a"]);
     for (let at = 0; at < 8; at++) {
       await put(admin, "nine/new", text(300));

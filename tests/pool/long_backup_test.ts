@@ -227,7 +227,8 @@ simulatedTest("a long run saves the users that were added meanwhile", async () =
   const { send, run } = operate(pool);
   await send("PUT /api/files/letter", "dear");
   const { fetch } = globalThis;
-  for (const [name, target] of [["anna", "plain"], ["ben", "--key-file key vault"]]) {
+  const backups = [["anna", "--files-only", "plain"], ["ben", "--new-key", "--key-file key vault"]];
+  for (const [name, kind, target] of backups) {
     globalThis.fetch = async (input, init) => {
       if (!String(input).includes("/backup/blocks")) return fetch(input, init);
       globalThis.fetch = fetch;
@@ -235,7 +236,7 @@ simulatedTest("a long run saves the users that were added meanwhile", async () =
       await waitFor(2 * minuteMs);
       return fetch(input, init);
     };
-    await run(`backup ${target.replace("--", "--new-key --")}`);
+    await run(`backup ${kind} ${target}`);
     const restored = await operate(other, pool.folder).run(`backup --restore ${target}`);
     assert.match(restored, new RegExp(`added user ${name}`));
   }
