@@ -44,7 +44,8 @@ export class Machine {
   /** Includes the time that the world has skipped, as after a sleep, but not `skewMs`. */
   get uptimeMs(): number {
     const { now, epochMs } = this.world;
-    return now - (this.bootedAt ?? 0) + epochMs - this.#epochAtBoot;
+    // Setting the clock back does not shorten a real uptime.
+    return now - (this.bootedAt ?? 0) + Math.max(0, epochMs - this.#epochAtBoot);
   }
 
   /** Creates a process, after booting the machine if necessary. */
