@@ -66,7 +66,11 @@ const patches = {
     to: "{ features: roster.features }),\n    ...(true",
   }],
   // R12: every roster gets the newest rule.
-  "rule-without-feature": [{ file: "roster_change.ts", from: " ? 2 : 1;", to: " ? 2 : 2;" }],
+  "rule-without-feature": [{
+    file: "roster_change.ts",
+    from: "placementRuleOf(features.map(({ name }) => name));",
+    to: "Math.max(2, placementRuleOf(features.map(({ name }) => name)));",
+  }],
   // R12, F3
   "force-forgets-rule": [{
     file: "roster_change.ts",

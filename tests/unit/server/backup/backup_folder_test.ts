@@ -11,11 +11,11 @@ Deno.test("a run reads the list of a segment, and a check reads its headers", ()
     const scene = new Scene(folder);
     const target = { encrypted: undefined };
     scene.pool.add(modelFile("film", 40, 2 ** 20));
-    await scene.run({ target });
+    await scene.run({ isFilesOnly: true, target });
     const readsOfRun = async () => {
       let reads = 0;
       using _ = watch(Deno.FsFile.prototype, "readSync", () => reads++);
-      await scene.run({ target });
+      await scene.run({ isFilesOnly: true, target });
       assert.match(scene.lines.join(), / 0 new blocks/);
       return reads;
     };
@@ -30,7 +30,7 @@ Deno.test("a run reads the list of a segment, and a check reads its headers", ()
     const { mtime } = await segment.stat();
     await segment.write(new Uint8Array(8));
     await segment.utime(mtime, mtime);
-    await scene.run({ target, checkedShare: 1 });
+    await scene.run({ isFilesOnly: true, target, checkedShare: 1 });
     assert.match(scene.lines.join(), / 1 new block /);
     assert.deepEqual([...Deno.readDirSync(join(folder, "blocks/lists"))], []);
   }));

@@ -39,7 +39,9 @@ export class Scene {
     }
   }
 
-  run({ computer = "a", keep = "all", checkedShare = 0, ...overrides } = {}): Promise<number> {
+  run(
+    { computer = "a", keep = "all", checkedShare = 0, isFilesOnly, ...overrides } = {},
+  ): Promise<number> {
     const request = (method, path, { json } = {}) =>
       this.pool.answer(new Request(`http://pool${path}`, { method, body: JSON.stringify(json) }));
     const say = (line: string) => this.lines.push(line);
@@ -53,7 +55,12 @@ export class Scene {
     const encrypted = { key: this.key, store: () => this.store };
     const target = { name: this.folder, cacheFolder: join(this.folder, computer), encrypted };
     this.lines = [];
-    return backUp(ports, { target: { ...target, ...overrides.target }, keep, checkedShare });
+    return backUp(ports, {
+      target: { ...target, ...overrides.target },
+      keep,
+      checkedShare,
+      isFilesOnly,
+    });
   }
 
   async requestsOf(work: () => Promise<unknown>, prefix = ""): Promise<number> {
