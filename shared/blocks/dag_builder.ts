@@ -26,6 +26,8 @@ export interface BuiltDag {
   readonly root: Cid;
   readonly size: number;
   readonly leaves: number;
+  /** The bytes of all its blocks, with repetitions. A folder states them in its link. */
+  readonly totalBytes: number;
   /** The inner blocks that finish() made, the root last. Empty for a single leaf. */
   readonly inner: readonly InnerBlock[];
 }
@@ -86,7 +88,7 @@ export function createDagBuilder(options: DagBuilderOptions) {
         const top = level === levels.length - 1;
         const [root] = links;
         if (top && links.length === 1 && root !== undefined) {
-          return { root: root.cid, size, leaves, inner };
+          return { root: root.cid, size, leaves, totalBytes: root.totalBytes, inner };
         }
         if (links.length > 0) join(level, inner);
       }

@@ -18,6 +18,8 @@ import { parseCidBytes } from "./cid.ts";
 /** Places in a shard. Their numbers stand in front of the names, as hex digits. */
 export const shardPlaces = 256;
 const shardDigits = 2;
+/** Of the 128 bits of a name's hash, only the first 64 count. */
+export const nameHashBytes = 8;
 
 /** What a dag-pb block is to a reader. */
 export type FolderNodeKind = "file" | "folder" | "shard" | "symlink" | "other";
@@ -53,6 +55,12 @@ export function readFolderNode(bytes: Uint8Array): FolderNode | undefined {
   }
 }
 
+/** The bytes of a dag-pb block and of all blocks below it, as its links say. @throws never */
+export function totalBytesOf(block: Uint8Array): number {
+  const links = readFolderNode(block)?.links ?? [];
+  return links.reduce((sum, link) => sum + link.totalBytes, block.length);
+}
+
 /** The block of a symlink. @throws never */
 export function encodeSymlinkNode(target: Uint8Array): Uint8Array {
   return encode({ Data: new UnixFS({ type: "symlink", data: target }).marshal(), Links: [] });
@@ -71,16 +79,15 @@ export async function linkInShard(
   { links }: FolderNode,
   { name, depth }: { readonly name: string; readonly depth: number },
 ): Promise<FolderLink | undefined> {
-  const place = (await hashOfName(name))[depth];
+  const place = (await hashOfName(fromString(name)))[depth];
   if (place === undefined) return undefined;
   const digits = digitsOf(place);
   return links.find((link) => link.name === digits + name || link.name === digits);
 }
 
-/** The hash whose bytes lead to a name, shard by shard. @throws never */
-export async function hashOfName(name: string): Promise<Uint8Array> {
-  // Of the 128 bits, only the first 64 count.
-  return (await murmur3128.encode(fromString(name))).subarray(0, 8);
+/** The hash whose bytes lead to a name in UTF-8, shard by shard. @throws never */
+export async function hashOfName(name: Uint8Array): Promise<Uint8Array> {
+  return (await murmur3128.encode(name)).subarray(0, nameHashBytes);
 }
 
 /** A place of a shard in the names of its links. @throws never */

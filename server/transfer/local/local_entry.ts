@@ -5,7 +5,7 @@ import { messageOf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
-import { createDagBuilder } from "../../../shared/blocks/dag_builder.ts";
+import { type BuiltDag, createDagBuilder } from "../../../shared/blocks/dag_builder.ts";
 import { type FileKind, kindOf, modeOf } from "../../../shared/files/file_attributes.ts";
 import { type DiskFile, isRecent, type Stamp } from "../../../shared/sync/sides.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
@@ -183,10 +183,21 @@ export function targetOf(path: string): Uint8Array {
  * @throws the system's error
  */
 export async function cidOfLocal(
-  { path, ...entry }: Pick<LocalEntry, "path" | "mode">,
+  entry: Pick<LocalEntry, "path" | "mode">,
   chunkBytes: number,
   onRead?: (bytes: number) => void,
 ): Promise<Cid> {
+  return (await dagOfLocal(entry, { chunkBytes, onRead })).root;
+}
+
+/** Like cidOfLocal(), but also gives the sizes. @throws the system's error */
+export async function dagOfLocal(
+  { path, ...entry }: Pick<LocalEntry, "path" | "mode">,
+  { chunkBytes, onRead }: {
+    readonly chunkBytes: number;
+    readonly onRead?: ((bytes: number) => void) | undefined;
+  },
+): Promise<BuiltDag> {
   const dag = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: hashBlock });
   const kind = kindOf(entry);
   let isEmpty = true;
@@ -195,8 +206,11 @@ export async function cidOfLocal(
     isEmpty = false;
     onRead?.(size);
   }
-  if (!isEmpty) return dag.finish().root;
-  return cidOfDigest(hashBlock(kind === "link" ? targetOf(path) : new Uint8Array(0)), "raw");
+  if (isEmpty) {
+    const content = kind === "link" ? targetOf(path) : new Uint8Array(0);
+    dag.add({ cid: cidOfDigest(hashBlock(content), "raw"), size: content.length });
+  }
+  return dag.finish();
 }
 
 /** The CID of a file's first block; undefined if it is empty. @throws the system's error */

@@ -3,9 +3,8 @@
 import { basename, resolve } from "node:path";
 import { blockApi } from "../../../../shared/api/endpoints/block_endpoints.ts";
 import { ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
-import { asCid, type Cid } from "../../../../shared/base/ids.ts";
+import { asCid } from "../../../../shared/base/ids.ts";
 import { lastSegment } from "../../../../shared/base/paths.ts";
-import type { InnerBlock } from "../../../../shared/blocks/dag_builder.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { requestFor } from "../../../../web/client/api_call.ts";
 import { bodyOf } from "../../../../web/client/sent_body.ts";
@@ -23,12 +22,7 @@ import {
 } from "../../../command/remote_file.ts";
 import { fileAt } from "./set_verb.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import { sha256 } from "../../../../shared/base/hash.ts";
-import { encodeCarHeader, encodeCarSection } from "../../../../shared/blocks/car.ts";
-import { cidOfDigest, codecOf } from "../../../../shared/blocks/cid.ts";
-import { encodeFolder } from "../../../../shared/blocks/folder_blocks.ts";
-import { encodeSymlinkNode, readFolderNode } from "../../../../shared/blocks/folder_node.ts";
-import type { KnownFile } from "../../../../web/client/file_info.ts";
+import { folderCar } from "../../../transfer/folder_car.ts";
 import { importStore } from "../../../transfer/import/import_s3.ts";
 import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import { createFile } from "../../../transfer/local/new_file.ts";
@@ -134,113 +128,4 @@ async function importCar(
     if (!terminal.quiet) terminal.say(`imported ${file.name}`);
   });
   terminal.give({ items: files });
-}
-
-type Pieces = AsyncIterable<Uint8Array>;
-
-/** A file, link or folder: its root, the bytes of all its blocks, and these as CAR sections. */
-interface Item {
-  readonly cid: Cid;
-  readonly totalBytes: number;
-  readonly sections: () => Pieces;
-}
-
-/** Folders by name, down to the items. */
-type Tree = Map<string, Tree | Item>;
-
-/**
- * The CAR of a folder. The pool has names and no folders, so this machine makes the UnixFS nodes of
- * the folders, and copies the blocks of the files. Each folder comes before what is in it, so that
- * readers can check every block when it arrives. `files` are all files below it.
- * @throws {CliFailure}
- */
-async function folderCar(
-  { client, signal }: Pick<Command, "client" | "signal">,
-  { folder, files }: { readonly folder: string; readonly files: readonly KnownFile[] },
-): Promise<{ readonly cid: Cid; readonly bytes: Pieces }> {
-  const ask = (cid: Cid, format: "car" | "raw") =>
-    client.request(
-      ...requestFor(ipfsApi.getIpfsPath, { params: { path: cid }, query: { format }, signal }),
-    );
-  const root: Tree = new Map();
-  await forEachConcurrent(files, changesAtOnce, async (file) => {
-    const path = file.name.slice(folder.length).split("/").filter(Boolean);
-    if (kindOf(file) === "folder") return void folderAt(root, path, file.name);
-    const item = await itemOf(file, ask);
-    const [name = "", ...above] = path.reverse();
-    const parent = folderAt(root, above.reverse(), file.name);
-    if (parent.has(name)) throw twoThings(file.name);
-    parent.set(name, item);
-  });
-  const { cid, sections } = await folderItem(root);
-  return { cid, bytes: joined([encodeCarHeader(cid)], sections) };
-}
-
-/** The folder at a path, made if it is missing. */
-function folderAt(root: Tree, path: readonly string[], name: string): Tree {
-  let folder = root;
-  for (const segment of path) {
-    const next: Tree | Item = folder.get(segment) ?? new Map();
-    if (!(next instanceof Map)) throw twoThings(name);
-    folder.set(segment, next);
-    folder = next;
-  }
-  return folder;
-}
-
-function twoThings(name: string): CliFailure {
-  const message = `Cannot export ${name}: a file and a folder have the same name`;
-  return new CliFailure(exitCodes.failed, message);
-}
-
-async function itemOf(
-  { size, ...file }: KnownFile,
-  ask: (cid: Cid, format: "car" | "raw") => Promise<Response>,
-): Promise<Item> {
-  const cid = asCid(file.cid);
-  const root = async () => new Uint8Array(await (await ask(cid, "raw")).arrayBuffer());
-  if (kindOf(file) === "link") return linkItem(await root());
-  const sections = async function* () {
-    let left = encodeCarHeader(cid).length;
-    for await (const piece of (await ask(cid, "car")).body ?? []) {
-      if (piece.length > left) yield piece.subarray(left);
-      left = Math.max(0, left - piece.length);
-    }
-  };
-  if (codecOf(cid) === "raw") return { cid, totalBytes: size, sections };
-  const block = await root();
-  const below = readFolderNode(block)?.links.reduce((sum, link) => sum + link.totalBytes, 0) ?? 0;
-  return { cid, totalBytes: block.length + below, sections };
-}
-
-async function folderItem(tree: Tree): Promise<Item> {
-  const items = await Promise.all([...tree].map(async ([name, below]) => ({
-    name,
-    ...below instanceof Map ? await folderItem(below) : below,
-  })));
-  const blocks = await encodeFolder(items);
-  const ownBytes = blocks.reduce((sum, { bytes }) => sum + bytes.length, 0);
-  return {
-    cid: blocks[0].cid,
-    totalBytes: items.reduce((sum, { totalBytes }) => sum + totalBytes, ownBytes),
-    sections: () => joined(sectionsOf(blocks), ...items.map(({ sections }) => sections)),
-  };
-}
-
-function linkItem(target: Uint8Array): Item {
-  const bytes = encodeSymlinkNode(target);
-  const cid = cidOfDigest(sha256(bytes), "dag-pb");
-  return { cid, totalBytes: bytes.length, sections: () => joined(sectionsOf([{ cid, bytes }])) };
-}
-
-function sectionsOf(blocks: readonly InnerBlock[]): readonly Uint8Array[] {
-  return blocks.flatMap(({ cid, bytes }) => [encodeCarSection(cid, bytes.length), bytes]);
-}
-
-async function* joined(
-  first: Pieces | readonly Uint8Array[],
-  ...rest: readonly (() => Pieces)[]
-): Pieces & AsyncGenerator<Uint8Array> {
-  yield* first;
-  for (const next of rest) yield* next();
 }

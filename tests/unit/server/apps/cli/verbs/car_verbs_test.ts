@@ -77,5 +77,5 @@ Deno.test("export refuses a folder in which a file and a folder have one name", 
   withVerbs(async ({ store, run }) => {
     await store("x/a", "file");
     await store("x/a/b", "below");
-    await assert.rejects(run("export", "x"), /a file and a folder have the same name/);
+    await assert.rejects(run("export", "x"), /two files or folders have the name /);
   }));
