@@ -1,6 +1,7 @@
 // What the verbs say about folders: `stat FOLDER`, the question before a rename, and what stays
 // attached to a folder that was deleted.
 
+import { withPauseText } from "../../shared/access/people/pause_reasons.ts";
 import type { FormerAccess } from "../../shared/api/people_answers.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { counted } from "../../shared/base/words.ts";
@@ -34,7 +35,10 @@ export function ifKnown<Answer>(answer: Promise<Answer>): Promise<Answer | undef
 export function folderRows(folder: FolderInfo): string[][] {
   const { name, files, bytes, isWhole, attached, hasHidden, unfinishedRename: rename } = folder;
   const within = attachedWithin(attached, name);
-  const here = within.filter((item) => item.folder === name).map(({ text }) => text);
+  const here = within.filter((item) => item.folder === name).map((item) =>
+    withPauseText(item.text, item)
+  );
+  const lineOf = (item: FolderAttachment): string => withPauseText(attachmentLine(item), item);
   const groups = {
     renaming: rename === undefined ? [] : [
       `${rename.from} to ${rename.to} is not finished`,
@@ -44,9 +48,9 @@ export function folderRows(folder: FolderInfo): string[][] {
       ...name === rename.to ? [`links may still be listed under ${rename.from}`] : [],
     ],
     attached: [...here, ...hasHidden ? [hiddenText] : within.length === 0 ? ["nothing"] : []],
-    below: within.filter((item) => item.folder !== name).map(attachmentLine),
-    paused: folder.paused?.map(attachmentLine) ?? [],
-    above: attached.filter((item) => !within.includes(item)).map(attachmentLine),
+    below: within.filter((item) => item.folder !== name).map(lineOf),
+    paused: folder.paused?.map(lineOf) ?? [],
+    above: attached.filter((item) => !within.includes(item)).map(lineOf),
   };
   return [
     ["folder", name],
@@ -110,7 +114,8 @@ export async function readPaused(
   { client }: Command,
   folder: string,
 ): Promise<readonly FolderAttachment[]> {
-  return folder.endsWith("/") ? (await ifKnown(client.folders.info(folder)))?.paused ?? [] : [];
+  const info = folder.endsWith("/") ? await ifKnown(client.folders.info(folder)) : undefined;
+  return attachedWithin(info?.paused ?? [], info?.name ?? folder);
 }
 
 /** After a restore, reports which of the items that were paused `before` it are back. */

@@ -4,6 +4,7 @@ import * as v from "valibot";
 import { attachmentKinds } from "../jobs/folders/attachment.ts";
 import { accessLevels } from "../access/people/rights.ts";
 import { answer, bytes, count, type Shaped, text } from "./fields.ts";
+import { pausedBy } from "./link_answers.ts";
 import { operationFields } from "./file_answers.ts";
 
 const attachments = v.array(v.object({
@@ -20,6 +21,7 @@ const attachments = v.array(v.object({
     v.optional(v.boolean()),
     v.description("The folder's owner granted this permission"),
   ),
+  pausedBy,
 }));
 
 const paused = v.pipe(

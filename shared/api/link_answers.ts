@@ -1,10 +1,16 @@
 // The shapes of answers about links.
 
 import * as v from "valibot";
+import { pauseReasons } from "../access/people/pause_reasons.ts";
 import { answer, bytes, cid, count, link, listOf, text, texts, time } from "./fields.ts";
 
 /** Fixed versions of files, a folder as it changes, or uploads into a folder. */
 export const linkKinds = ["files", "folder", "upload"] as const;
+
+/** The state of an entry in a list of who has access. */
+export const pausedBy = v.optional(
+  v.pipe(v.picklist(pauseReasons), v.description("Why it is paused; absent if it is in effect")),
+);
 
 const linkShape = v.object({
   id: text,
@@ -44,6 +50,7 @@ const linkShape = v.object({
       ),
     ),
   ),
+  pausedBy,
   hasPassword: v.boolean(),
   crowd: v.optional(
     v.pipe(v.boolean(), v.description("Whether visitors pass the link's files to each other")),

@@ -43,6 +43,9 @@ export const userAnswer = answer(
     used: bytes,
     maySeed: v.boolean(),
     grants: v.pipe(grants, v.description("Excludes permissions from groups")),
+    inherited: v.optional(
+      v.pipe(texts, v.description("The folders that the user owns as an heir")),
+    ),
     groups: texts,
     hasPassword: v.boolean(),
     invitedUntil: v.pipe(v.nullable(time), v.description("When a pending invitation expires")),

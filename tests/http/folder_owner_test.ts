@@ -133,7 +133,7 @@ Deno.test("the owner lists and revokes a colleague's links, and others are told 
   }));
 
 Deno.test("an heir has the powers of the owner, and passes them on", () =>
-  withShare(async ({ add, bob, carl, link, order }) => {
+  withShare(async ({ add, admin, bob, carl, link, order }) => {
     const dora = await add("dora");
     await bob("DELETE /api/files/anna/study/a");
     const { id } = await link(bob, { kind: "folder", names: ["anna/study/"] });
@@ -148,6 +148,11 @@ Deno.test("an heir has the powers of the owner, and passes them on", () =>
     assert.equal(moved.status, 200, moved.text);
     assert.ok((await share(carl, "dora", "none", "carl/s")).status < 300, "it is still a share");
 
+    assert.deepEqual((await order("GET /api/users/carl")).inherited, ["anna/"]);
+    assert.match((await admin("GET /ui/person?name=carl")).text, /carl has inherited anna\//);
+    await order("PATCH /api/users/dora", { suspended: true });
+    assert.match((await admin("DELETE /api/users/carl?folder=keep&heir=dora")).text, /suspended/);
+    await order("PATCH /api/users/dora", { suspended: false });
     await order("DELETE /api/users/carl?folder=keep&heir=dora");
     const inherited = async () => (await dora("GET /api/me")).json.inherited;
     assert.deepEqual(await inherited(), ["carl/", "anna/"]);

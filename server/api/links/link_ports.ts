@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { linkRefusalOf } from "../../../shared/api/endpoints/link_endpoints.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type Caller, makerOf, may } from "../../../shared/access/people/rights.ts";
+import { type Caller, makerOf, may, tokenHolder } from "../../../shared/access/people/rights.ts";
 import { isoTime } from "../../../shared/base/times.ts";
 import { formerKeysOf, marksOf, openingKeys } from "../../engine/access/auth/former_keys.ts";
 import { restoredSecrets } from "../../engine/access/auth/restored_secrets.ts";
@@ -18,6 +18,7 @@ import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { withStale } from "../../engine/files/pool_reads.ts";
 import { servicesOf } from "../app/caller_services.ts";
 import type { Services } from "../app/services.ts";
+import type { AccessPorts } from "../../engine/jobs/folders/access_list.ts";
 import { findSplit } from "../../engine/jobs/folders/split_folders.ts";
 import { markOf } from "../../engine/access/auth/stored_keys.ts";
 
@@ -56,12 +57,19 @@ export function linkPortsOf(services: Services): LinkPorts {
     isUser,
     keyOf,
     hasEarlierKey: async (id) => await earlierKeyOf(services, id) !== undefined,
+    pausedByRevocation: () =>
+      new Set(services.revocations.status(tokenHolder).paused.map(({ id }) => id)),
     keyMark: () => markOf(poolKeys()[0] ?? new Uint8Array(0)),
     now,
     rightsOf,
     audited,
     findSplit: (name) => findSplit(own, name),
   };
+}
+
+/** The ports of the list of who has access. */
+export function accessPortsOf(services: Services): Services & AccessPorts {
+  return { ...services, linkPorts: linkPortsOf(services) };
 }
 
 /** The caller as the maker of a link. */

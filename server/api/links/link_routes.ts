@@ -81,7 +81,7 @@ function answerOf(
   request: Request,
   { config }: Services,
 ): Shaped<typeof linkAnswer> {
-  const { id, kind, names, files, bytes, bytesMax = null, hasPassword, createdAt } = link;
+  const { id, kind, names, files, bytes, bytesMax = null, hasPassword, createdAt, pausedBy } = link;
   return {
     id,
     kind,
@@ -93,8 +93,9 @@ function answerOf(
     hasPassword,
     follow: link.fileId !== undefined,
     ...link.pause && { isFolderDeleted: true },
-    ...link.isFileDeleted && { isFileDeleted: true },
-    ...link.lacksAccess && { lacksAccess: true },
+    ...pausedBy === "file-deleted" && { isFileDeleted: true },
+    ...pausedBy === "no-access" && { lacksAccess: true },
+    ...pausedBy && { pausedBy },
     crowd: link.crowd ?? false,
     createdBy: link.maker?.name ?? null,
     createdAt,

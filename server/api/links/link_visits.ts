@@ -6,7 +6,13 @@ import { staleLinkHint, staleRefusal } from "../../../shared/api/stale_reads.ts"
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { networkOf } from "../../../shared/base/places.ts";
 import { type LinkFailure, LinkFailurePage } from "../../../web/pages/access/link_gate.tsx";
-import { linkIdIn, linkRefused, openGrant } from "../../engine/access/links/link_grant.ts";
+import type { LinkPorts } from "../../engine/access/links/link_records.ts";
+import {
+  type Grant,
+  linkIdIn,
+  linkRefused,
+  openGrant,
+} from "../../engine/access/links/link_grant.ts";
 import { LinkPasswords } from "../../engine/access/links/link_passwords.ts";
 import { LinkUploads } from "../../engine/access/links/link_uploads.ts";
 import { assertRecorded, openLink } from "../../engine/access/links/open_link.ts";
@@ -91,12 +97,28 @@ async function visitOf(
 ): Promise<LinkVisit> {
   const ports = linkPortsOf(services);
   const isLive = /^(folder|upload)\./.test(grant);
-  const key = await ports.keyOf(linkIdIn(grant) ?? "");
-  const link = await openLink(ports, openGrant(grant, { name: isLive ? "" : name, key }));
+  const link = await openLink(
+    ports,
+    await checkedGrant(ports, { grant, name: isLive ? "" : name }),
+  );
   await assertRecorded(ports, { link, signal: request.signal });
   const address = await linkVisitorAddress(request, { ...services, connection });
   const client = networkOf(address);
   return { request, services, ports, link, address, client, root: `/s/${grant}/`, name };
+}
+
+/** A URL from before a revocation has an outdated signature, but its owner can still keep it. */
+async function checkedGrant(
+  ports: LinkPorts,
+  { grant, name }: ReturnType<typeof partsOf>,
+): Promise<Grant> {
+  const id = linkIdIn(grant) ?? "";
+  const key = await ports.keyOf(id);
+  try {
+    return openGrant(grant, { name, key });
+  } catch (error) {
+    throw ports.pausedByRevocation().has(id) ? linkRefused("secretReplaced") : error;
+  }
 }
 
 function partsOf(url: string): { readonly grant: string; readonly name: string } {
@@ -125,6 +147,7 @@ function failurePage(error: SkyringError, request: Request): Response {
 function faultOf({ code, data: { fault, stale, lacksAccess } }: SkyringError): LinkFailure {
   if (stale === true) return "unconfirmed";
   if (lacksAccess) return "noAccess";
+  if (fault === "secretReplaced") return fault;
   if (fault === "expired" || fault === "ended" || fault === "deleted" || fault === "paused") {
     return fault;
   }

@@ -5,7 +5,10 @@ import { type Attachment, opensFolder } from "./attachment.ts";
 /** What opens one row to others. Access to the folders above it is not included. */
 export interface RowShares {
   /** Empty if only something inside the folder is shared. */
-  readonly own: readonly Pick<Attachment, "kind" | "id">[];
+  readonly own: readonly (Pick<Attachment, "kind" | "id"> & {
+    /** Of a group's permission: the only member who still has it. */
+    readonly user?: string | undefined;
+  })[];
 }
 
 /** The shares of those rows that have any. The name of a folder ends with a slash. */
@@ -16,7 +19,8 @@ export function sharesOfRows(
   const shares = attached.filter(isShare);
   const found = new Map<string, RowShares>();
   for (const row of rows) {
-    const own = shares.filter(({ picks, folder }) => picks?.includes(row) ?? folder === row);
+    const own = shares.filter(({ picks, folder }) => picks?.includes(row) ?? folder === row)
+      .map((item) => item.isKept ? { ...item, user: item.users?.[0] } : item);
     const hasInner = row.endsWith("/") &&
       shares.some(({ folder, picks = [] }) =>
         folder.startsWith(row) || picks.some((pick) => pick.startsWith(row))

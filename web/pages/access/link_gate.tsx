@@ -13,8 +13,9 @@ const failures = {
   ],
   expired: ["This link has expired.", askAgain],
   ended: ["This link was revoked.", askAgain],
-  paused: ["This folder was deleted.", "The link works again if the folder is restored."],
+  paused: ["This folder was deleted.", "The link is paused. Ask its sender to resume it."],
   noAccess: ["This link is paused.", "Its sender has no access at the moment. Ask them about it."],
+  secretReplaced: ["This link is paused.", "Ask its sender to resume it, or for a new link."],
   deleted: [
     "The shared content was deleted or replaced.",
     "Ask the sender to restore it, or for a new link.",

@@ -1,5 +1,12 @@
 // The links that work, with the order that ends each, and the form for a new one.
 
+import {
+  isInEffect,
+  type PauseState,
+  pauseText,
+  pauseWords,
+  withPauseText,
+} from "../../../shared/access/people/pause_reasons.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import type { CrowdCounts } from "../../../shared/cluster/membership/node_report.ts";
 import { FormNotice } from "../base/form.tsx";
@@ -19,7 +26,7 @@ import {
 import { Table } from "../base/table.tsx";
 import { counted, sizeOf } from "../base/words.ts";
 
-interface LinkRow {
+interface LinkRow extends PauseState {
   readonly id: string;
   /** Empty if the visitor may revoke the link, but not open it. */
   readonly url?: string;
@@ -27,10 +34,6 @@ interface LinkRow {
   readonly names: readonly string[];
   /** The ID of the linked file. Set only if the link follows the file through edits and renames. */
   readonly fileId?: string | undefined;
-  readonly isFileDeleted?: boolean;
-  readonly lacksAccess?: boolean;
-  /** Set while the link is paused, because its folder was deleted. */
-  readonly pause?: object | undefined;
   readonly files: number;
   readonly bytes: number;
   readonly bytesMax?: number | undefined;
@@ -82,9 +85,8 @@ export function LinksPage({ view, frame }: PageProps<LinksView>) {
       {shown !== null && (
         <section class="share is-held" aria-labelledby="shown">
           <h2 id="shown" class="said">{titleOf(shown)}</h2>
-          {pauseOf(shown) === undefined
-            ? <ShareAddress share={shown.share} />
-            : <p>This link is paused: {pauseOf(shown)?.join(". ")}.</p>}
+          {shown.pausedBy && <p>This link is paused: {pauseWords[shown.pausedBy].join(". ")}.</p>}
+          {isInEffect(shown) && <ShareAddress share={shown.share} />}
           {shown.crowd && (
             <Live part={`/ui/part/crowd?id=${shown.id}`}>
               <CrowdCountsPart counts={view.crowd} />
@@ -112,25 +114,16 @@ function titleOf({ names, files, kind }: LinkRow): string {
   return `${kind === "upload" ? "Upload to " : ""}${names.join(", ")}${more}`;
 }
 
-/** Why a link is paused, and what resumes it. */
-function pauseOf({ pause, isFileDeleted, lacksAccess }: LinkRow): [string, string] | undefined {
-  if (pause) return ["the folder was deleted", "Restoring the folder resumes it"];
-  if (isFileDeleted) return ["the file was deleted", "Restoring the file resumes it"];
-  return lacksAccess
-    ? ["its creator has no access", "It works again if they regain access"]
-    : undefined;
-}
-
 function givesOf(link: LinkRow): string {
   const { kind, files, bytes, bytesMax = 0, hasPassword, crowd, fileId } = link;
-  const [reason] = pauseOf(link) ?? [];
-  if (reason !== undefined) return `paused: ${reason}`;
+  if (!isInEffect(link)) return pauseText(link);
   const gives = {
     files: fileId ? "live view of the file" : `${counted(files, "file")}, ${formatSize(bytes)}`,
     folder: "live view of the folder",
     upload: `${counted(files, "file")} received, ${sizeOf(bytes, bytesMax)}`,
   }[kind];
-  return gives + (hasPassword ? ", with password" : "") + (crowd ? ", crowd" : "");
+  const notes = (hasPassword ? ", with password" : "") + (crowd ? ", crowd" : "");
+  return withPauseText(gives + notes, link);
 }
 
 function LinkTable(
@@ -150,7 +143,7 @@ function LinkTable(
       >
         {items.toSorted((one, other) => other.createdAt - one.createdAt).map((link) => (
           <tr
-            class={pauseOf(link) && "quiet"}
+            class={isInEffect(link) ? undefined : "quiet"}
             aria-current={link.id === view.shown?.id ? "true" : undefined}
           >
             <td class="name clip">
@@ -159,7 +152,7 @@ function LinkTable(
                   (link.fileId ? ", since moved" : " and other users' files")
                 : <a href={`/ui/links?id=${link.id}`} title={titleOf(link)}>{titleOf(link)}</a>}
             </td>
-            <td>{pauseOf(link) ? <b>{givesOf(link)}</b> : givesOf(link)}</td>
+            <td>{link.pausedBy ? <b>{givesOf(link)}</b> : givesOf(link)}</td>
             {showsMakers && (
               <td>
                 <span class="only-s">created by</span>

@@ -225,6 +225,12 @@ function Removal({ view: { user, others, attached, madeKeys }, frame }: PageProp
             <AttachmentList items={lasting} />
           </div>
         )}
+        {user.inherited && (
+          <p>
+            <b>{name} has inherited {user.inherited.join(", ")}.</b>{" "}
+            Those files stay. They go to the new owner if you choose one, and otherwise have none.
+          </p>
+        )}
         {madeKeys.length > 0 && (
           <p>
             <b>These keys are revoked too,</b> because {name} created them:{" "}

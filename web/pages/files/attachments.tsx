@@ -6,6 +6,7 @@ import {
   attachmentLine,
   opensFolder,
 } from "../../../shared/jobs/folders/attachment.ts";
+import { isInEffect, withPauseText } from "../../../shared/access/people/pause_reasons.ts";
 import { filesHref } from "./file_list.tsx";
 import { audienceOf, sharingHref } from "./share_mark.tsx";
 import type { AttachedView, PausedView } from "./files_view.ts";
@@ -23,13 +24,14 @@ const hiddenText = "This folder has other permissions or settings that only admi
 
 /** In one line, who besides the visitor and the admins reaches a whole folder. */
 export function Reach(
-  { folder, attached, people, user, isReadOnly }: Pick<AttachedView, "attached"> & {
+  { folder, attached: entries, people, user, isReadOnly }: Pick<AttachedView, "attached"> & {
     readonly folder: string;
     readonly people: People;
     readonly user: string | undefined;
     readonly isReadOnly: boolean;
   },
 ) {
+  const attached = entries.filter(isInEffect);
   const all = attached.filter((item) => opensFolder(item) && folder.startsWith(item.folder));
   const others = audienceOf(all, { people, user });
   const isPartlyOpen =
@@ -45,6 +47,7 @@ export function Reach(
         ? alone
         : `${isReadOnly ? "Also accessible" : "Open"} to ${listed(others)}`}
       {isPartlyOpen && others.length > 0 && "; some items are shared separately"}
+      {attached.length < entries.length && "; some access is paused"}
     </a>
   );
 }
@@ -80,8 +83,8 @@ export function AttachedSection(
           columns={["What", "On"]}
         >
           {rows.slice(0, attachedRowsMax).map((item) => (
-            <tr>
-              <td>{capital(item.text)}</td>
+            <tr class={isInEffect(item) ? undefined : "quiet"}>
+              <td>{capital(withPauseText(item.text, item))}</td>
               <td>
                 {item.folder === folder
                   ? "this folder"
@@ -115,7 +118,7 @@ export function AttachedSection(
 
 /** Attachments of several folders, one in each line. */
 export function AttachmentList({ items }: { readonly items: AttachedView["attached"] }) {
-  return <Lines lines={items.map(attachmentLine)} />;
+  return <Lines lines={items.map((item) => withPauseText(attachmentLine(item), item))} />;
 }
 
 /** Sentences about attachments as a list. */

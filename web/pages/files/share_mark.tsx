@@ -11,9 +11,12 @@ export function sharingHref(folder: string): string {
 
 /** Names for those whom some attachments let in, without the visitor. */
 export function audienceOf(
-  items: RowShares["own"],
+  entries: RowShares["own"],
   { people, user }: Pick<FilesView, "people" | "user">,
 ): string[] {
+  const items = entries.map((item) =>
+    item.kind === "group-right" && item.user ? { kind: "user-right", id: item.user } : item
+  );
   const ids = (
     ...kinds: string[]
   ) => [...new Set(items.filter(({ kind }) => kinds.includes(kind)).map(({ id }) => id))];

@@ -1,5 +1,6 @@
 // "Shared with me": the folders that a member reaches besides their own.
 
+import { pauseText } from "../../../shared/access/people/pause_reasons.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import type { FolderRow } from "../../../shared/names/folder_level.ts";
 import type { Access } from "../../../shared/access/people/rights.ts";
@@ -18,6 +19,8 @@ export interface SharedView {
   /** `owner` is the user in whose folder it lies. */
   readonly folders:
     readonly (FolderRow & { readonly access: Access; readonly owner: string | undefined })[];
+  /** The folders whose deletion has paused the visitor's access. */
+  readonly paused: readonly string[];
   /** The folders that are listed for the first time. */
   readonly unseen: readonly string[];
   readonly people: People;
@@ -25,12 +28,12 @@ export interface SharedView {
 
 /** The whole page. */
 export function SharedPage({ view, frame }: PageProps<SharedView>) {
-  const { folders, people, now } = view;
+  const { folders, paused, people, now } = view;
   return (
     <Page view={frame} title="Shared with me" page="shared" look="files">
       <Head title="Shared with me" />
       <FormNotice frame={frame} />
-      {folders.length === 0
+      {folders.length + paused.length === 0
         ? (
           <div class="empty">
             <h2>Nobody has shared a folder with you yet.</h2>
@@ -63,6 +66,15 @@ export function SharedPage({ view, frame }: PageProps<SharedView>) {
                   <td class="num hide-s">{isPartial && "≥ "}{formatSize(bytes)}</td>
                   <td class="num">{changedAt > 0 && <When at={changedAt} now={now} />}</td>
                   <td class="clip by-cell hide-s">{authorText(by, people)}</td>
+                </tr>
+              ))}
+              {paused.map((prefix) => (
+                <tr class="quiet">
+                  <td class="name clip" title={prefix}>
+                    <Icon name={`${prefix}/`} />
+                    {folderTitle(prefix, undefined)}
+                  </td>
+                  <td colspan={5}>{pauseText({ pausedBy: "folder-deleted" })}</td>
                 </tr>
               ))}
             </Table>

@@ -4,6 +4,7 @@
 import * as v from "valibot";
 import type { FolderView } from "../../../shared/api/folder_answers.ts";
 import type { Sharing } from "../../../shared/api/people_answers.ts";
+import { isInEffect, withPauseText } from "../../../shared/access/people/pause_reasons.ts";
 import { accessLevels } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
 import { SelectField } from "../base/fields.tsx";
@@ -151,8 +152,8 @@ function Row({ way, view: { folder, people }, user }: {
     ? `${who}: ${accessWords[access]}`
     : capital(way.text.replace(`link ${id}`, "a link"));
   return (
-    <tr>
-      <td class="wraps said">{text}</td>
+    <tr class={isInEffect(way) ? undefined : "quiet"}>
+      <td class="wraps said">{withPauseText(text, way)}</td>
       <td class="wraps said">
         {way.folder === folder
           ? "this folder"

@@ -128,7 +128,8 @@ export async function linksToDeleted(
   const { caller } = services;
   if (caller.isLimited) return [];
   const links = await unlessRefused(linksToFiles(linkPortsOf(services), { caller, names })) ?? [];
-  return links.filter(({ isFileDeleted }) => isFileDeleted).map(({ id, names }) => ({ id, names }));
+  return links.filter(({ pausedBy }) => pausedBy === "file-deleted")
+    .map(({ id, names }) => ({ id, names }));
 }
 
 function withAddress(

@@ -8,6 +8,7 @@ import { viewLoginPolicy } from "../../../engine/access/people/login_policy.ts";
 import { listUserKeys } from "../../../engine/access/people/user_keys.ts";
 import { listLogins } from "../../../engine/access/people/user_logins.ts";
 import { findUser, listUsers } from "../../../engine/access/people/users.ts";
+import { accessPortsOf } from "../../links/link_ports.ts";
 import { knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
 import { viewSharing } from "../../../engine/team/shares/sharing.ts";
 import { ssoView } from "../../../engine/team/sso/sso_setting.ts";
@@ -44,7 +45,7 @@ export function routePeoplePages(app: App, ui: Ui): void {
       keys: await listUserKeys(services, name),
       groups: await listGroups(services),
       others: (await userNames()).filter((other) => other !== name),
-      attached: (await knownAttachments(services, user.folder)).attached,
+      attached: (await knownAttachments(accessPortsOf(services), user.folder)).attached,
       logins: await listLogins(services, name),
       madeKeys: await keysCreatedBy(services, name),
       sso: (await services.accounts.waysIn()).sso,

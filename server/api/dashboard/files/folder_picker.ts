@@ -8,6 +8,7 @@ import {
   type PickerView,
   TransferPage,
 } from "../../../../web/pages/files/transfer.tsx";
+import { accessPortsOf } from "../../links/link_ports.ts";
 import { attachmentsOfRows } from "../../../engine/jobs/folders/folder_view.ts";
 import type { Services } from "../../app/services.ts";
 import { visitorOf } from "../views/file_views.ts";
@@ -62,7 +63,11 @@ async function pickerView(services: Services, query: URLSearchParams): Promise<P
   for (let inner = open; inner !== ""; inner = parentOf(inner)) above.unshift(parentOf(inner));
   const picked = new Set(picks);
   const isThere = kind === "move" && picks.every((pick) => folderOf(pick.slice(0, -1)) === open);
-  const attached = await attachmentsOfRows(services, { folder: open, folders, files: [] });
+  const attached = await attachmentsOfRows(accessPortsOf(services), {
+    folder: open,
+    folders,
+    files: [],
+  });
   return {
     ...await visitorOf(services),
     user: caller.name,

@@ -19,6 +19,7 @@ import {
   type SharingView,
   unshareForm,
 } from "../../../../web/pages/files/sharing.tsx";
+import { accessPortsOf } from "../../links/link_ports.ts";
 import { knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
 import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
 import { changeRight, remainingAccess, viewSharing } from "../../../engine/team/shares/sharing.ts";
@@ -115,7 +116,9 @@ async function sharingView(
   const { caller } = services;
   if (!sees(caller, folder)) assertMay(caller, "read", folder);
   const { isOn: membersShare, users, groups } = await viewSharing(services);
-  const { attached } = await knownAttachments(services, folder, { linksMax: accessRowsMax + 1 });
+  const { attached } = await knownAttachments(accessPortsOf(services), folder, {
+    linksMax: accessRowsMax + 1,
+  });
   const ways = attached.filter((item) => opensFolder(item) || item.kind === "file-link").map(
     (item) => {
       const isOfCaller = item.kind !== "group-right" && item.user !== undefined &&
@@ -168,5 +171,12 @@ async function sharedView(services: Services): Promise<SharedView> {
     });
   }
   folders.sort((one, other) => compareNames(baseOf(one.prefix), baseOf(other.prefix)));
-  return { now: services.now(), folders, unseen, people: (await visitorOf(services)).people };
+  const paused = grants.filter(({ folder, pause }) => pause && !may(caller, "read", folder));
+  return {
+    now: services.now(),
+    folders,
+    paused: [...new Set(paused.map(({ folder }) => folder))],
+    unseen,
+    people: (await visitorOf(services)).people,
+  };
 }

@@ -23,11 +23,8 @@ import type { Attachment } from "../../../../shared/jobs/folders/attachment.ts";
 import { freeSpaceIn } from "../../app/free_space.ts";
 import type { FileInfo } from "../../../engine/files/read_results.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
-import {
-  attachmentsOfRows,
-  knownAttachments,
-  viewPaused,
-} from "../../../engine/jobs/folders/folder_view.ts";
+import { accessPortsOf } from "../../links/link_ports.ts";
+import { attachmentsOfRows, knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { withStale } from "../../../engine/files/pool_reads.ts";
 import { contentView } from "./content.ts";
@@ -223,7 +220,7 @@ function createShareReader(services: Services) {
   ): Promise<FilesView["shares"]> => {
     const folders = rows.map(({ prefix }) => prefix);
     const files = items.map(({ name }) => name);
-    const read = () => attachmentsOfRows(services, { folder, folders, files });
+    const read = () => attachmentsOfRows(accessPortsOf(services), { folder, folders, files });
     const key = JSON.stringify([folder, folders[0], files[0]]);
     const attached = await (isPoll(request) ? recent(key, read) : read());
     return sharesOfRows([...folders, ...files], attached);
@@ -235,11 +232,14 @@ async function attachedView(
   { request, prefix, level }: Pick<FilesView, "prefix" | "level"> & { readonly request: Request },
 ): Promise<FilesView["attached"]> {
   if (isPoll(request) || level === null || !prefix.endsWith("/")) return null;
-  const { mayEndSome, ...known } = await knownAttachments(services, prefix.normalize("NFC"), {
-    linksMax: attachedRowsMax + 1,
-  });
-  const paused = await viewPaused(services, prefix.normalize("NFC"));
-  return { ...known, paused, mayDetach: mayEndSome && level.isWhole && level.files === 0 };
+  const { mayEndSome, ...known } = await knownAttachments(
+    accessPortsOf(services),
+    prefix.normalize("NFC"),
+    {
+      linksMax: attachedRowsMax + 1,
+    },
+  );
+  return { ...known, mayDetach: mayEndSome && level.isWhole && level.files === 0 };
 }
 
 async function foundPage(pool: Pool, { url }: Request, prefix: string) {

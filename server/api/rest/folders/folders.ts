@@ -6,6 +6,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { allowed, checkMark, checkOldName } from "../../../../shared/base/name.ts";
 import { isOwnName, ownNameRefused } from "../../../../shared/names/own_names.ts";
 import { attachmentRow, viewFolder } from "../../../engine/jobs/folders/folder_view.ts";
+import type { AccessPorts } from "../../../engine/jobs/folders/access_list.ts";
 import { serve } from "../../app/serve.ts";
 import { jsonResponse } from "../../http/responses.ts";
 import { progressFields, runOrFollow } from "./operation_answers.ts";
@@ -16,7 +17,7 @@ import { remainingAccess } from "../../../engine/team/shares/sharing.ts";
 import { isKnownTo } from "../../../../shared/jobs/folders/attachment.ts";
 
 /** Adds the routes. */
-export function routeFolders(app: App, services: Services): void {
+export function routeFolders(app: App, services: Services & AccessPorts): void {
   serve(app, folderApi.getFolder, async ({ query }) => {
     const [folder, { user, group }] = [checkedFolder(query.name), query];
     const view = await viewFolder(services, folder);

@@ -1,6 +1,7 @@
 // `share` and `links`: create, list and end links for people without a login. `share` also gives
 // a folder to a user or a group.
 
+import { type PauseReason, pauseText } from "../../../../shared/access/people/pause_reasons.ts";
 import { folderApi } from "../../../../shared/api/endpoints/folder_endpoints.ts";
 import { linkApi } from "../../../../shared/api/endpoints/link_endpoints.ts";
 import { sharingApi } from "../../../../shared/api/endpoints/sharing_endpoints.ts";
@@ -236,12 +237,16 @@ async function renewLinks(command: Command<LinksFlags>, links: string[]): Promis
   terminal.table([tableHead, ...items.map(rowOf)], { items });
 }
 
+/** Nodes of 0.11.0 send only these flags. */
+function reasonFromFlags(link: LinkInfo): PauseReason | undefined {
+  if (link.isFolderDeleted) return "folder-deleted";
+  return link.isFileDeleted ? "file-deleted" : link.lacksAccess ? "no-access" : undefined;
+}
+
 function rowOf(link: LinkInfo): string[] {
   const { kind, files, bytes, bytesMax } = link;
   const notes = [
-    link.isFolderDeleted && "paused: folder deleted",
-    link.isFileDeleted && "paused: file deleted",
-    link.lacksAccess && "paused: creator has no access",
+    pauseText({ pausedBy: link.pausedBy ?? reasonFromFlags(link) }),
     (kind === "folder" || link.follow) && "live view",
     kind === "upload" && `uploads, ${formatSize(bytes)} of ${formatSize(bytesMax ?? 0)}`,
     kind === "files" && files > 1 && counted(files, "file"),

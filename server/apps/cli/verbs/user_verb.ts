@@ -215,6 +215,11 @@ async function remove(command: Command<RemoveFlags>, [name]: [string]): Promise<
   const heir = flags.get("heir");
   const folder = await fateOfFolder(command, name);
   const before = folder === "trash" ? await lastingAttachments(command, `${name}/`, name) : [];
+  // An interrupted removal can be repeated after the user is gone.
+  const user = await undefinedIf(
+    "not_found",
+    callApi(client, userApi.getUser, { params: { name } }),
+  );
   const removal = { params: { name }, query: { folder, heir: heir || undefined } };
   const end = () => client.request(...requestFor(userApi.removeUser, removal));
   await namingEndedKeys(command, { user: name, end });
@@ -222,6 +227,11 @@ async function remove(command: Command<RemoveFlags>, [name]: [string]): Promise<
   const line = `removed ${name} with their keys and links; ${name}/ ${fate}`;
   const attached = await lastingAttachments(command, `${name}/`);
   terminal.report(line, { removed: name, folder, heir });
+  for (const one of user?.inherited ?? []) {
+    terminal.remark(
+      `${one}, which ${name} had inherited, ${heir ? fate : "stays without an owner"}`,
+    );
+  }
   const ended = before.filter((one) => !attached.includes(one));
   for (const one of ended) terminal.remark(`removed: ${one}`);
   for (const one of attached) terminal.remark(`still attached: ${one}`);

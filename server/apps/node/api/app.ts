@@ -29,6 +29,7 @@ import type { Services } from "../../../api/app/services.ts";
 import { routeTabs } from "../../../api/rest/pool/tab_api.ts";
 import { routeCopy } from "../../../api/rest/folders/copy.ts";
 import { routeMoves } from "../../../api/rest/folders/moves.ts";
+import { accessPortsOf } from "../../../api/links/link_ports.ts";
 import { routeFolders } from "../../../api/rest/folders/folders.ts";
 import { routeUploads } from "../../../api/rest/files/uploads.ts";
 import { routeParts } from "../../../api/rest/files/parts.ts";
@@ -82,7 +83,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeParts(app, services);
   routeMoves(app, services);
   routeCopy(app, services);
-  routeFolders(app, services);
+  routeFolders(app, accessPortsOf(services));
   routeFileIndex(app, services);
   routeTrash(app, services);
   routeUndo(app, services);

@@ -20,7 +20,14 @@ export interface Grant {
 }
 
 /** Why a link opens nothing. With `noAccess`, its creator is suspended or lacks a permission. */
-export type LinkFault = "damaged" | "expired" | "ended" | "deleted" | "paused" | "noAccess";
+export type LinkFault =
+  | "damaged"
+  | "expired"
+  | "ended"
+  | "deleted"
+  | "paused"
+  | "noAccess"
+  | "secretReplaced";
 
 const faultWords: Readonly<Record<LinkFault, string>> = {
   damaged: "it is incomplete or has been replaced; ask its owner for the current URL",
@@ -28,6 +35,7 @@ const faultWords: Readonly<Record<LinkFault, string>> = {
   ended: "it was revoked",
   deleted: "its file was deleted",
   paused: "its folder was deleted",
+  secretReplaced: "it is paused, because the pool's secret was replaced; ask its owner about it",
   noAccess: "it is paused, because its creator has no access",
 };
 const unlistedMark = "-old";

@@ -28,10 +28,11 @@ import { topOf } from "../../../../shared/base/paths.ts";
 import { type OwnRecord, sortedById } from "../../files/own/record_index.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { readLinkList } from "./open_link.ts";
-import { type LinkState, withStates } from "./link_states.ts";
+import { withStates } from "./link_states.ts";
+import type { PauseState } from "../../../../shared/access/people/pause_reasons.ts";
 
 /** A link as its maker sees it. */
-export interface ListedLink extends Omit<LinkRecord, "password">, LinkState {
+export interface ListedLink extends Omit<LinkRecord, "password">, PauseState {
   readonly id: string;
   /** Its path; "" for a caller who may revoke it, but not open all its files. */
   readonly url: string;

@@ -164,6 +164,8 @@ export interface LinkPorts extends LinkEngine {
   /** The key of a link: the pool's, unless the link has kept an earlier one. */
   readonly keyOf: (id: string) => Promise<Uint8Array>;
   readonly hasEarlierKey: (id: string) => Promise<boolean>;
+  /** The IDs of the links and keys that wait for a decision after the secret was replaced. */
+  readonly pausedByRevocation: () => ReadonlySet<string>;
   /** The fingerprint of the pool's current key. */
   readonly keyMark: () => string;
   readonly now: () => number;

@@ -1,20 +1,14 @@
 // Finds out which links are paused, so that a list says the same as a visit (open_link.ts).
 
+import type { PauseState } from "../../../../shared/access/people/pause_reasons.ts";
 import { hasCode, isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { asCid } from "../../../../shared/base/ids.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
+import { reasonOfPause } from "../people/pause_states.ts";
 import type { SoughtContent } from "./kept_contents.ts";
 import { linkLists, type LinkPorts, type LinkRecord, makerOfLink } from "./link_records.ts";
 import { lacksAccess, mayFollow, readLinkList, soughtFiles } from "./open_link.ts";
 import type { PickedFile } from "./picked_files.ts";
-
-/** The reasons why a link is paused, except a deleted folder, which the link's record stores. */
-export interface LinkState {
-  /** True if all its files are deleted. Restoring one resumes the link. */
-  readonly isFileDeleted?: boolean;
-  /** True while its creator is suspended, or has no access to what it shares. */
-  readonly lacksAccess?: boolean;
-}
 
 type Link = Omit<LinkRecord, "password"> & { readonly id: string; readonly hasPassword: boolean };
 
@@ -25,21 +19,43 @@ const listMsMax = 2_000;
 export async function withStates<One extends Link>(
   ports: LinkPorts,
   links: readonly One[],
-): Promise<(One & LinkState)[]> {
-  const states = await Promise.all(links.map((link) => stateOf(ports, link)));
+): Promise<(One & PauseState)[]> {
+  const revoked = ports.pausedByRevocation();
+  const states = await Promise.all(links.map((link) => stateOfLink(ports, link, revoked)));
   return links.flatMap((link, at) => states[at] ? [{ ...link, ...states[at] }] : []);
 }
 
-async function stateOf(ports: LinkPorts, link: Link): Promise<LinkState | undefined> {
+/**
+ * The state of a link; undefined if it can never work again.
+ * @param revoked the result of LinkPorts.pausedByRevocation()
+ */
+export async function stateOfLink(
+  ports: LinkPorts,
+  link: Link,
+  revoked: ReadonlySet<string>,
+): Promise<PauseState | undefined> {
+  if (!revoked.has(link.id)) {
+    return await hasLostPassword(ports, link) ? undefined : await stateOfTarget(ports, link);
+  }
+  const state = await stateOfTarget(ports, link);
+  const pausedBy = link.hasPassword ? "secret-replaced" : "url-replaced";
+  return state && { pausedBy, ...state };
+}
+
+async function stateOfTarget(ports: LinkPorts, link: Link): Promise<PauseState | undefined> {
   const rights = await ports.rightsOf(makerOfLink(link));
-  if (rights === undefined || await hasLostPassword(ports, link)) return undefined;
-  if (link.pause) return {};
-  if (lacksAccess(rights, link)) return { lacksAccess: true };
+  if (rights === undefined) return undefined;
+  const { folder, pause } = link;
+  if (pause) {
+    const mayRead = rights.may("read", folder);
+    return { pausedBy: await reasonOfPause(ports.own, { folder, pause, mayRead }) };
+  }
+  if (lacksAccess(rights, link)) return { pausedBy: "no-access" };
   if (link.kind !== "files") return {};
   if (link.fileId !== undefined) {
     const name = await ports.files.nameOf(link);
-    if (name === undefined) return { isFileDeleted: true };
-    return await mayFollow(ports, { ...link, rights }, name) ? {} : { lacksAccess: true };
+    if (name === undefined) return { pausedBy: "file-deleted" };
+    return await mayFollow(ports, { ...link, rights }, name) ? {} : { pausedBy: "no-access" };
   }
   const mayRead = (name: string): boolean => rights.may("read", name);
   const sought = soughtFiles(await filesOf(ports, link), { id: link.id, record: link, mayRead });
@@ -51,17 +67,17 @@ async function stateOf(ports: LinkPorts, link: Link): Promise<LinkState | undefi
 async function stateOfFiles(
   { findContents }: LinkPorts,
   sought: readonly SoughtContent[],
-): Promise<LinkState | undefined> {
+): Promise<PauseState | undefined> {
   // Nearly always, the first file shows that the link works.
   for (const some of [sought.slice(0, 1), sought.slice(1)]) {
     if ((await findContents(some)).size > 0) return {};
   }
-  if (!sought.some(({ name, mayRead }) => mayRead(name))) return { lacksAccess: true };
+  if (!sought.some(({ name, mayRead }) => mayRead(name))) return { pausedBy: "no-access" };
   const inTrash = sought.map((one) => ({ ...one, includesDeleted: true }));
-  return (await findContents(inTrash)).size === 0 ? undefined : { isFileDeleted: true };
+  return (await findContents(inTrash)).size === 0 ? undefined : { pausedBy: "file-deleted" };
 }
 
-function unknownIfNotReady(error: unknown): LinkState {
+function unknownIfNotReady(error: unknown): PauseState {
   if (hasCode(error, "not_ready")) return {};
   throw error;
 }

@@ -1,10 +1,11 @@
 // Ownership of a removed user's folders. It is a flag on the heir's write permission, and has no
 // effect while a user has the folder's name.
 
-import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { topFolderOf } from "../../../../shared/base/paths.ts";
 import type { StoredUser } from "./account_records.ts";
 import { storeAuditEntry } from "./audit.ts";
+import { isLockedOut } from "./directory.ts";
 import type { Bequest, PendingCommand } from "./pending_commands.ts";
 import {
   editUser,
@@ -18,13 +19,19 @@ import {
 
 /**
  * Lists what an heir gets: the user's home folder, and the inherited folders that they still own.
- * @throws {SkyringError} not_found, too_large (the heir would have too many permissions)
+ * @throws {SkyringError} not_found, conflict (the heir is suspended), too_large (the heir would
+ * have too many permissions)
  */
 export async function planBequest(
   { accounts, own }: PeoplePorts,
   { name, user, heir }: { readonly name: string; readonly user: StoredUser; readonly heir: string },
 ): Promise<Bequest> {
-  const [{ users }, { id, grants }] = [await accounts.directory(), await requireUser(own, heir)];
+  const [directory, stored] = [await accounts.directory(), await requireUser(own, heir)];
+  if (isLockedOut(stored, directory)) {
+    const text = `Cannot give ${name}/ to ${heir}: ${heir} is suspended, and could not manage it`;
+    throw new SkyringError("conflict", text, { data: { name: heir } });
+  }
+  const [{ users }, { id, grants }] = [directory, stored];
   const inherited = user.grants.filter(({ folder, isInherited }) =>
     isInherited && !users.has(topFolderOf(folder) ?? "")
   );

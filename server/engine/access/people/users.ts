@@ -316,6 +316,7 @@ async function rowOf(
   };
   const settings = await undefinedIf("corrupt", knownSettings(own, name));
   const used = await buckets.usedBy(name);
+  const { inherited } = directory.users.get(name)?.caller ?? {};
   return {
     name,
     ...stored.displayName && { displayName: stored.displayName },
@@ -327,6 +328,7 @@ async function rowOf(
     used,
     maySeed,
     grants: listedGrants(grants),
+    ...inherited && { inherited: [...inherited] },
     groups: [...groups].flatMap(([group, { id }]) => stored.groups.includes(id) ? [group] : []),
     hasPassword: stored.password !== undefined,
     invitedUntil: invitation && await isOpenInvitation(stored, { accounts, now })

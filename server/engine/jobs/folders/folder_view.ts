@@ -3,7 +3,7 @@
 import type { FolderView } from "../../../../shared/api/folder_answers.ts";
 import { assert } from "../../../../shared/base/assert.ts";
 import { isSkyringError, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { folderOf, movedName, topOf } from "../../../../shared/base/paths.ts";
+import { folderOf, topOf } from "../../../../shared/base/paths.ts";
 import {
   attachedWithin,
   type Attachment,
@@ -21,48 +21,52 @@ import { sign } from "../../access/auth/signing.ts";
 import { linkLists, linkNamesMax } from "../../access/links/link_records.ts";
 import { readLinkList } from "../../access/links/open_link.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
-import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
+import { type AccessEntry, type AccessPorts, listAccess, withAccessStates } from "./access_list.ts";
+import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { otherNamesOf, presentName } from "./rename_records.ts";
 import type { FolderLinks } from "./folder_links.ts";
-import { findSplit } from "./split_folders.ts";
+import { isInEffect, isPausedByDeletion } from "../../../../shared/access/people/pause_reasons.ts";
 import { mayShareAgain } from "../../../../shared/jobs/folders/access_pause.ts";
+
+/** Here, `attached` has the whole list. The API moves what a deletion has paused to `paused`. */
+interface KnownAccess extends Pick<FolderView, "attached" | "hasHidden" | "hiddenAccess"> {
+  readonly mayEndSome: boolean;
+  /** What a deletion has paused on exactly this folder. */
+  readonly paused: {
+    readonly items: FolderView["attached"];
+    readonly mayResume: boolean;
+    readonly mayRevoke: boolean;
+  };
+}
 
 /** A list of files must appear even if the nodes that store the lists of links are offline. */
 const listsMsMax = 2_000;
 const listsAtOnce = 8;
 
-/**
- * Reads the permissions, keys, links and settings of a folder that the caller may see, from this
- * node's catalog. At most `linksMax` of the links inside the folder are included.
- */
+/** What the API and the pages show of listAccess(), and what the caller may do with it. */
 export async function knownAttachments(
-  ports: FolderPorts,
+  ports: AccessPorts,
   folder: string,
-  { linksMax = Infinity }: { readonly linksMax?: number } = {},
-): Promise<
-  Pick<FolderView, "attached" | "hasHidden" | "hiddenAccess"> & { readonly mayEndSome: boolean }
-> {
+  options: { readonly linksMax?: number } = {},
+): Promise<KnownAccess> {
   const { caller } = ports;
-  function* selectLinks(links: FolderLinks): Generator<Attachment> {
-    let known = 0;
-    for (const link of links.shownWithin(folder)) {
-      if (isKnownTo(caller, link) && ++known > linksMax) return;
-      yield link;
-    }
-  }
-  const all = await attachmentsOf(ports, { folder, isSure: false, selectLinks });
-  all.push(...await linksOfOldName(ports, folder));
+  const { membersShare } = await ports.accounts.directory();
+  const { entries, hidden: all } = await listAccess(ports, folder, options);
   // A caller who can rename or delete the folder must learn that other people have access.
-  const hidden = may(caller, "write", folder)
-    ? attachedWithin(all, folder).filter((item) => !isKnownTo(caller, item))
-    : [];
+  const hidden = may(caller, "write", folder) ? all : [];
+  const lasting = attachedWithin(entries, folder).filter((item) => !isPausedByDeletion(item));
+  const pausedHere = entries.filter((item) => isPausedByDeletion(item) && item.folder === folder);
   return {
-    attached: all.filter((item) => isKnownTo(caller, item))
-      .map(attachmentRow),
+    attached: entries.map(attachmentRow),
     hasHidden: hidden.length > 0,
     ...hidden.length > 0 && { hiddenAccess: digestOfAccess(ports, hidden) },
     mayEndSome: may(caller, "write", folder) &&
-      attachedWithin(all, folder).some((item) => item.kind !== "file-link" && mayEnd(caller, item)),
+      [...lasting, ...hidden].some((item) => item.kind !== "file-link" && mayEnd(caller, item)),
+    paused: {
+      items: pausedHere.map(attachmentRow),
+      mayResume: pausedHere.some((item) => mayShareAgain(caller, { item, membersShare })),
+      mayRevoke: pausedHere.some((item) => mayEnd(caller, item)),
+    },
   };
 }
 
@@ -74,41 +78,9 @@ function digestOfAccess(ports: FolderPorts, items: readonly Attachment[]): strin
   return sign(`skyring hidden access\n${JSON.stringify(access)}`, poolKey);
 }
 
-/** The paused links and permissions on exactly this folder, and what the caller may do. */
-export async function viewPaused(
-  ports: FolderPorts,
-  folder: string,
-): Promise<
-  {
-    readonly items: FolderView["attached"];
-    readonly mayResume: boolean;
-    readonly mayRevoke: boolean;
-  }
-> {
-  const { caller } = ports;
-  const { membersShare } = await ports.accounts.directory();
-  const items = (await pausedAttachments(ports, folder))
-    .filter((item) => item.folder === folder && isKnownTo(caller, item));
-  return {
-    items: items.map(attachmentRow),
-    mayResume: items.some((item) => mayShareAgain(caller, { item, membersShare })),
-    mayRevoke: items.some((item) => mayEnd(caller, item)),
-  };
-}
-
-/** The folder links that already open the new name of an unfinished rename, under that name. */
-async function linksOfOldName(ports: FolderPorts, folder: string): Promise<Attachment[]> {
-  const split = await findSplit(ports.own, folder);
-  if (split?.targetHeld !== "nothing" || folder.startsWith(split.from)) return [];
-  const selectLinks = (links: FolderLinks) => links.toFoldersWithin(split.other);
-  const all = await attachmentsOf(ports, { folder: split.other, isSure: false, selectLinks });
-  return attachedWithin(all, split.from).filter(({ kind }) => kind === "link")
-    .map((link) => ({ ...link, folder: movedName(link.folder, split) }));
-}
-
-/** The attachments that the caller may know, for a list with these subfolders and files. */
+/** The access in effect that the caller may know, for a list with these subfolders and files. */
 export async function attachmentsOfRows(
-  ports: FolderPorts,
+  ports: AccessPorts,
   { folder, folders, files }: {
     readonly folder: string;
     readonly folders: readonly string[];
@@ -139,7 +111,8 @@ export async function attachmentsOfRows(
       (await ports.pool.peek(name))?.id !== fileId
     ),
   );
-  const known = all.filter((item, at) => isKnownTo(ports.caller, item) && !isOfOtherFile[at]);
+  const shown = all.filter((item, at) => isKnownTo(ports.caller, item) && !isOfOtherFile[at]);
+  const known = (await withAccessStates(ports, shown)).filter(isInEffect);
   const partial = known.filter(({ picks = [], folder: base }) =>
     picks.length >= linkNamesMax && (base === folder || files.some((name) => name.startsWith(base)))
   );
@@ -171,7 +144,7 @@ async function readLinkedNames(
 
 /** An attachment as the API shows it: without the members of its group. */
 export function attachmentRow(
-  { kind, folder, id, text, access, isShared, isKept, users: [user] = [] }: Attachment,
+  { kind, folder, id, text, access, isShared, isKept, pausedBy, users: [user] = [] }: AccessEntry,
 ): FolderView["attached"][number] {
   const holder = (kind !== "group-right" || isKept) && user !== undefined && { user };
   return {
@@ -182,6 +155,7 @@ export function attachmentRow(
     ...holder,
     ...access && { access },
     ...isShared && { isShared },
+    ...pausedBy && { pausedBy },
   };
 }
 
@@ -189,15 +163,15 @@ export function attachmentRow(
  * A folder with its attachments. A name without files is a folder while something is attached.
  * @throws {SkyringError} forbidden, not_found
  */
-export async function viewFolder(ports: FolderPorts, folder: string): Promise<FolderView> {
+export async function viewFolder(ports: AccessPorts, folder: string): Promise<FolderView> {
   const { pool, caller } = ports;
   if (!sees(caller, folder)) assertMay(caller, "read", folder);
   // This list also brings the records of attachments up to date.
   const { items } = await pool.entries({ prefix: folder, limit: 1, fresh: true });
-  const { mayEndSome: _mayEndSome, ...known } = await knownAttachments(ports, folder);
-  const paused = attachedWithin(await pausedAttachments(ports, folder), folder)
-    .filter((item) => isKnownTo(caller, item)).map(attachmentRow);
-  const attachedCount = attachedWithin(known.attached, folder).length + paused.length;
+  const { attached: entries, mayEndSome: _mayEndSome, paused: _paused, ...known } =
+    await knownAttachments(ports, folder);
+  const paused = entries.filter(isPausedByDeletion);
+  const attachedCount = attachedWithin(entries, folder).length;
   if (items.length + attachedCount === 0 && !known.hasHidden) {
     const text = `Cannot find folder ${folder}: it has no files`;
     throw new SkyringError("not_found", text, { data: { name: folder } });
@@ -209,6 +183,7 @@ export async function viewFolder(ports: FolderPorts, folder: string): Promise<Fo
     name: folder,
     ...size,
     ...known,
+    attached: entries.filter((item) => !isPausedByDeletion(item)),
     ...paused.length > 0 && { paused },
     ...unfinishedRename && { unfinishedRename },
   };

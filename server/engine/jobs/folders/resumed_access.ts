@@ -14,6 +14,7 @@ import {
 } from "../../../../shared/jobs/folders/access_pause.ts";
 import type { Pause } from "../../../../shared/access/people/pause_records.ts";
 import { isKnownTo } from "../../../../shared/jobs/folders/attachment.ts";
+import { hasLaterTrash } from "../../access/people/pause_states.ts";
 import { entryOf } from "../../files/file_records.ts";
 import { filePages, requireWhole } from "../../files/pool_reads.ts";
 import { isCounted } from "../bulk/work.ts";
@@ -115,21 +116,13 @@ async function isReused(
 ): Promise<boolean> {
   // Access applies to both Unicode forms of a name.
   for (const prefix of new Set([folder, folder.normalize("NFD")])) {
-    if (await hasLaterTrash(ports, { prefix, pause })) return true;
+    if (await hasLaterTrash(ports.own, { folder: prefix, pause })) return true;
     for await (const page of filePages(ports.pool, { prefix })) {
       const timelines = page.filter(isCounted).map(({ name }) => timelineOf(entryOf(names, name)));
       if (!timelines.every((timeline) => isRestoredSince(timeline, pause))) return true;
     }
   }
   return false;
-}
-
-async function hasLaterTrash(
-  { own }: FolderPorts,
-  { prefix, pause }: { readonly prefix: string; readonly pause: Pause },
-): Promise<boolean> {
-  if ((await own.facts.lastDeletedAt(prefix) ?? 0) <= pause.at) return false;
-  return !pause.isEarly || await own.facts.hasTrashWrittenAfter(prefix, pause.at);
 }
 
 async function exists({ own }: FolderPorts, folder: string): Promise<boolean> {
