@@ -28,7 +28,8 @@ import { until } from "./until.ts";
 
 const name = "files.example";
 const origin = `https://${name}`;
-const common = `--token=${testToken} ${labSecret} --no-mdns`;
+const common = `--token=${testToken}`;
+const nodeFlags = `${labSecret} --no-mdns`;
 const needs = ["ip", "openssl", "curl", "npm"] as const;
 
 Deno.test(
@@ -46,7 +47,10 @@ Deno.test(
     // The test's own requests and the gateway use plain HTTP. The laptop may not.
     const trusted = [first.address.replace(/\d+$/, "254"), front.address].join();
     const line = "--line-host 0.0.0.0 --line-port 7200";
-    const node = start(first, `node --host 0.0.0.0 --https-lan --trusted-proxy ${trusted} ${line}`);
+    const node = start(
+      first,
+      `node ${nodeFlags} --host 0.0.0.0 --https-lan --trusted-proxy ${trusted} ${line}`,
+    );
     const [adminUrl, detail] = [`http://${first.address}:8080`, node.output];
     const health = async () => await (await fetchWithToken(`${adminUrl}/api/health`)).text();
     const trust = `export CURL_CA_BUNDLE=${pebble.rootFile} NODE_EXTRA_CA_CERTS=${pebble.rootFile}`;
@@ -74,7 +78,7 @@ Deno.test(
         await until("the renewal", async () => !(await health()).includes("certificate_"), {
           detail,
         });
-        const other = start(second, `node --join ${adminUrl}`);
+        const other = start(second, `node ${nodeFlags} --join ${adminUrl}`);
         await until("one new certificate", async () => {
           const all = await Promise.all([first, second, front].map(servedBy));
           return all.every((one) => one !== undefined && one !== expired && one === all[0]);

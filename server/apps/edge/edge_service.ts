@@ -8,7 +8,7 @@ import { checkHost } from "../../api/http/auth.ts";
 import { loggedOf } from "../../api/http/request_end.ts";
 import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
-import type { Config } from "../launch/config.ts";
+import type { EdgeConfig } from "./edge_settings.ts";
 import type { EdgeRoutes } from "./edge_server.ts";
 import type { FrequentBlocks } from "./frequent_blocks.ts";
 import { memoryRuntime } from "./memory_cache.ts";
@@ -16,7 +16,7 @@ import { limitWarnings } from "../../../web/edge/warnings.ts";
 
 /** The parts of an edge node's process. */
 export interface EdgeParts {
-  readonly config: Config;
+  readonly config: EdgeConfig;
   readonly port: number;
   /** The origins of the nodes. */
   readonly nodes: readonly string[];

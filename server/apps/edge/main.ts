@@ -13,6 +13,8 @@ import { variableValue } from "../../platform/program/typed_values.ts";
 import type { HttpServer } from "../../api/http/server.ts";
 import { createEdgeServer } from "./edge_server.ts";
 import { createPublicService, type EdgeParts, type EdgeService } from "./edge_service.ts";
+import { edgeConfigOf, nodeSettings, trustedSettings } from "./edge_settings.ts";
+import { flagRow } from "../launch/program_settings.ts";
 import { FrequentBlocks } from "./frequent_blocks.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
@@ -27,8 +29,8 @@ const help = `Usage: deno task edge --join URL,URL [flags]
   --token TOKEN     the pool's admin token; without it, only links and public files are served
   --capacity SIZE   memory for the most requested files (default ${defaultCapacity})
   --port PORT       HTTP (default ${defaultPort})
-  --host, --allow-host, --trusted-proxy, --public, --read-token, --s3-domain, --site-domain,
-  --log, --log-level: as for a node
+${flagRow(nodeSettings, "as for a node")}
+${flagRow(trustedSettings, "only with --token")}
 
 Each flag has an environment variable, such as SKYRING_JOIN. Without --token, these apply too:
 
@@ -36,7 +38,7 @@ Each flag has an environment variable, such as SKYRING_JOIN. Without --token, th
   SKYRING_EDGE_API  true: also serve the HTTP API and WebDAV, to clients with their own keys`;
 
 async function run(args: readonly string[]): Promise<Pick<HttpServer, "stop">> {
-  const config = resolveConfig({
+  const resolved = resolveConfig({
     args,
     environment: {
       ...Deno.env.toObject(),
@@ -48,6 +50,7 @@ async function run(args: readonly string[]): Promise<Pick<HttpServer, "stop">> {
     exists: () => false,
     readFile: () => undefined,
   });
+  const config = edgeConfigOf(resolved);
   const { host, port = defaultPort } = config;
   const nodes = config.join.filter((address) => /^https?:/.test(address))
     .map((address) => new URL(address).origin);

@@ -4,7 +4,7 @@
 import { dirname, join } from "node:path";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { withoutSecrets } from "../../../shared/base/visible.ts";
-import { type Config, httpsUrlOf, publicUrlOf, takeFlags } from "../launch/config.ts";
+import { httpsUrlOf, publicUrlOf, takeFlags } from "../launch/config.ts";
 import {
   type FolderHolder,
   foldersIn,
@@ -24,20 +24,38 @@ import { gatewayFolder } from "./gateway_folder.ts";
 import { type Gateway, type GatewayOptions, startGateway } from "./gateway.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { supervisorGone } from "../launch/supervisor.ts";
-import { managedHttpsOf } from "../launch/https_setup.ts";
+import { httpsSettings, managedHttpsOf } from "../launch/https_setup.ts";
+import { type ConfigOf, flagRow, onlySettings } from "../launch/program_settings.ts";
 
 const defaultPort = 8_000;
 const linePortOffset = 100;
 const fallbackNode = "http://127.0.0.1:8080";
+const ownSettings = ["port", "linePort", "token", "tokenFile"] as const;
+const nodeSettings = [
+  ...httpsSettings,
+  "tlsCert",
+  "tlsKey",
+  "proxyProtocol",
+  "lineHost",
+  "lineAuth",
+  "noLineAuth",
+  "group",
+  "readToken",
+  "public",
+  "s3Domains",
+  "siteDomains",
+  "config",
+] as const;
+const keys = [...ownSettings, ...nodeSettings];
 const help = `Usage: deno task gateway [--port 8000] [--nodes URL,URL] [flags]
 
   --nodes URL,URL   initial nodes (default: those running under data/)
   --port PORT       HTTP (default ${defaultPort})
   --line-port PORT  line protocol (default: the HTTP port + ${linePortOffset})
   --token, --token-file: the nodes' token (default: from a node under data/)
-  --host, --line-host, --no-line-auth, --allow-host, --trusted-proxy, --advertise, --public,
-  --https, --https-lan, --https-port, --redirect-port, --acme-directory, --acme-email,
-  --proxy-protocol, --tls-cert, --tls-key, --log, --log-level, --config: as for a node`;
+${flagRow(nodeSettings, "as for a node")}`;
+
+type GatewayConfig = ConfigOf<typeof keys[number]>;
 
 /** Runs a gateway until it is told to stop. @returns the exit code; never throws */
 export async function runGatewayProcess(
@@ -95,7 +113,7 @@ export async function runGatewayProcess(
 
 /** What a gateway gets besides its settings. */
 export interface SeatedGateway {
-  readonly config: Config & { readonly token: string };
+  readonly config: GatewayConfig & { readonly token: string };
   readonly nodes: readonly string[];
   /** The user named the nodes: see NodeSetOptions. */
   readonly trustNodes?: boolean;
@@ -225,16 +243,8 @@ async function tokensOf(
   return tokens.filter((token) => token !== undefined);
 }
 
-const foreignFlags: readonly (keyof Config)[] = ["name", "p2pPort", "data", "zone"];
-
-function readConfig(args: readonly string[]): Config {
-  const config = readProcessConfig(args);
-  for (const key of foreignFlags) {
-    if (config[key] === undefined) continue;
-    const text = `Cannot run as gateway: ${key} applies only to nodes`;
-    throw new SkyringError("bad_setting", text, { data: { setting: key } });
-  }
-  return config;
+function readConfig(args: readonly string[]): GatewayConfig {
+  return onlySettings(readProcessConfig(args), { keys, program: "a gateway" });
 }
 
 /** Resolves at the first signal to stop. A second one ends the process at once. */

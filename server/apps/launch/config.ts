@@ -345,7 +345,7 @@ function badUse(message: string, value: string): SkyringError {
 }
 
 /** The address that people use, if --advertise names one. */
-export function publicUrlOf({ advertise }: Config): string | undefined {
+export function publicUrlOf({ advertise }: Pick<Config, "advertise">): string | undefined {
   return advertise.find((address) => address.startsWith("http"));
 }
 
@@ -353,7 +353,9 @@ export function publicUrlOf({ advertise }: Config): string | undefined {
  * The HTTPS origin of the first domain in --https. Several nodes can share that domain, so use
  * publicUrlOf() instead for a URL that must reach this particular node.
  */
-export function httpsUrlOf({ https: [name], httpsPort, advertise }: Config): string | undefined {
+export function httpsUrlOf(
+  { https: [name], httpsPort, advertise }: Pick<Config, "https" | "httpsPort" | "advertise">,
+): string | undefined {
   if (name === undefined) return undefined;
   // Prefer a matching --advertise URL, which has the external port behind port forwarding.
   const forwarded = advertise.find((url) =>

@@ -11,9 +11,28 @@ import { rankHosts } from "../../platform/net/addresses/lan_interfaces.ts";
 import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { type Config, httpsUrlOf, publicUrlOf } from "./config.ts";
+import type { ConfigOf } from "./program_settings.ts";
 import { diskNumberVariable } from "./disk_plan.ts";
 import { isForPerson, tellPerson } from "./process_output.ts";
 import { supervisedVariable } from "./supervisor.ts";
+
+/** The settings that decide how a server gets and serves its certificates. */
+export const httpsSettings = [
+  "host",
+  "allowHosts",
+  "trustedProxies",
+  "advertise",
+  "https",
+  "httpsLan",
+  "httpsPort",
+  "redirectPort",
+  "acmeDirectory",
+  "acmeEmail",
+  "log",
+  "logLevel",
+] as const;
+
+type HttpsConfig = ConfigOf<typeof httpsSettings[number]>;
 
 /** The node or gateway that serves HTTPS. */
 interface HttpsServer {
@@ -28,7 +47,7 @@ interface HttpsServer {
  * Builds the HTTPS setup for --https or --https-lan; undefined if neither flag is set. The caller
  * must start the certificate's renewal.
  */
-export function managedHttpsOf(config: Config, server: HttpsServer): ManagedHttps | undefined {
+export function managedHttpsOf(config: HttpsConfig, server: HttpsServer): ManagedHttps | undefined {
   const publicUrl = httpsUrlOf(config);
   if (publicUrl === undefined && !config.httpsLan) return undefined;
   const certificate = createCertificate(config, { ...server, publicUrl, file: "https.json" });
@@ -51,7 +70,7 @@ export function managedHttpsOf(config: Config, server: HttpsServer): ManagedHttp
 
 /** Creates the certificate of --https or, without `publicUrl`, that of --https-lan. */
 function createCertificate(
-  config: Config,
+  config: HttpsConfig,
   { folder, port, ownsPublicPorts, log, publicUrl, file }: HttpsServer & {
     readonly publicUrl: string | undefined;
     /** The name of its copy in `folder`. */
@@ -88,7 +107,7 @@ function createCertificate(
 }
 
 /** The address on which the ports of --https listen; undefined for all addresses. */
-export function publicHostOf({ settings, host }: Config): string | undefined {
+export function publicHostOf({ settings, host }: HttpsConfig): string | undefined {
   const isHostSet = settings.some(({ flag, origin }) => flag === "host" && origin !== null);
   return isHostSet && host !== "0.0.0.0" ? host : undefined;
 }
@@ -110,13 +129,13 @@ export function isPrimaryNode(): boolean {
 }
 
 /** The host name or address by which other devices are most likely to reach this server. */
-function lanHost(config: Config, ownNames: readonly string[]): string {
+function lanHost(config: HttpsConfig, ownNames: readonly string[]): string {
   if (!["0.0.0.0", "::"].includes(config.host)) return config.host;
   return [...ownNames, ...rankHosts(Deno.networkInterfaces().map(({ address }) => address))]
     .find((name) => isPrivateName(name) && !isLoopback(name)) ?? config.host;
 }
 
-function lanNames(config: Config): readonly string[] {
+function lanNames(config: HttpsConfig): readonly string[] {
   const machine = Deno.hostname().toLowerCase();
   const names = [
     ...configuredNames(config),
@@ -128,7 +147,7 @@ function lanNames(config: Config): readonly string[] {
   return [...new Set(names)].filter(isPrivateName).slice(0, certificateNamesMax);
 }
 
-function configuredNames(config: Config): readonly string[] {
+function configuredNames(config: HttpsConfig): readonly string[] {
   const advertised = publicUrlOf(config);
   const allowed = config.allowHosts.map((name) => name.toLowerCase());
   return advertised === undefined ? allowed : [hostName(new URL(advertised).host), ...allowed];
