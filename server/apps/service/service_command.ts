@@ -11,7 +11,7 @@ import { CliFailure, type ExitCode, exitCodes, misuse } from "../../command/cli_
 import { createTerminal, type Terminal } from "../../command/terminal.ts";
 import { readArguments } from "../../platform/program/flags.ts";
 import { chooseMode, usageOf } from "../../command/modes.ts";
-import { flagKinds } from "../../command/verb_flags.ts";
+import { flagKinds, type FlagsOf, type GivenFlags, readFlags } from "../../command/verb_flags.ts";
 import { helpRows, wrapped } from "../launch/help_layout.ts";
 import {
   homeFolder,
@@ -63,7 +63,7 @@ const ownFlags = flagKinds(serviceFlags);
 const placeWords = { node: "data", sync: "folder", backup: "target" } as const;
 
 interface Order {
-  readonly flags: ReadonlyMap<string, string>;
+  readonly flags: GivenFlags<FlagsOf<typeof serviceFlags>>;
   /** The words after the action, without `flags`. */
   readonly words: readonly string[];
   readonly account: Account;
@@ -94,8 +94,9 @@ export async function runService(args: readonly string[]): Promise<ExitCode> {
     console.log([...usages, "", details].join("\n"));
     return args.length === 0 ? exitCodes.usage : exitCodes.done;
   }
-  const { flags, others } = takeOwnFlags(args);
-  const { mode, operands } = chooseMode(serviceSyntax, { operands: others, texts: flags });
+  const { texts, others } = takeOwnFlags(args);
+  const { mode, operands } = chooseMode(serviceSyntax, { operands: others, texts });
+  const flags: Order["flags"] = readFlags(serviceFlags, texts);
   const isRoot = Deno.uid() === 0;
   const isSystem = flags.has("system") || flags.has("run-as") || (isRoot && !flags.has("user"));
   const caller = isSystem && isRoot ? Deno.env.get("SUDO_USER") || undefined : undefined;
@@ -115,7 +116,9 @@ export async function runService(args: readonly string[]): Promise<ExitCode> {
   return await actions[mode.action](order, operands) ?? exitCodes.done;
 }
 
-function takeOwnFlags(args: readonly string[]): { flags: Order["flags"]; others: string[] } {
+function takeOwnFlags(
+  args: readonly string[],
+): { texts: ReadonlyMap<string, string>; others: string[] } {
   const own: string[] = [];
   const others: string[] = [];
   for (const [index, arg] of args.entries()) {
@@ -123,7 +126,7 @@ function takeOwnFlags(args: readonly string[]): { flags: Order["flags"]; others:
     const isOwn = isValue || Object.hasOwn(ownFlags, /^--([^=]*)/.exec(arg)?.[1] ?? "");
     (isOwn ? own : others).push(arg);
   }
-  return { flags: readArguments(own, ownFlags).flags, others };
+  return { texts: readArguments(own, ownFlags).flags, others };
 }
 
 async function install(order: Order): Promise<void> {
