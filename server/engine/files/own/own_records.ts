@@ -34,6 +34,7 @@ import {
 import { UnreadableWatch } from "./unreadable_watch.ts";
 import { allPages } from "../../../../shared/base/paging.ts";
 import { formatOf } from "../../../../shared/names/record_format.ts";
+import { withUnknownFields } from "../../../../shared/names/unknown_fields.ts";
 
 /** Every catalog has every value. */
 const valueBytesMax = 64 * 1024;
@@ -289,9 +290,8 @@ export class OwnRecords {
     const editHeaders: HeaderEdit = (headers) => {
       try {
         const { stored, known, value } = valueIn(kind, { name, headers });
-        const unknown = Object.entries(stored).filter(([field]) => !(field in known));
         const edited = edit(value);
-        const next = { ...Object.fromEntries(unknown), ...storedForm(kind, edited) };
+        const next = withUnknownFields(storedForm(kind, edited), { stored, known });
         const hasReserve = kind.mayUseReserve?.(value, edited) || bytesOf(next) <= bytesOf(stored);
         return headersOf(kind, { value: next, hasReserve });
       } catch (error) {
