@@ -29,7 +29,10 @@ export async function tryEach(
     } catch (error) {
       if (operands.length === 1 || signal.aborted) throw error;
       const failure = failureOf(error);
-      terminal.warn(`${operand} was not ${participle}: ${failure.message}`);
+      const isNamed = failure.message.startsWith(`Cannot ${verb} ${operand}:`);
+      terminal.warn(
+        isNamed ? failure.message : `${operand} was not ${participle}: ${failure.message}`,
+      );
       failures.push(failure);
     }
   });

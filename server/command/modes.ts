@@ -183,14 +183,17 @@ function refusalOf(
 function operandAdvice(nearest: readonly Candidate<ModeSyntax>[]): string {
   const wrong = nearest.map(({ mode, operands }) => {
     const index = operands.findIndex((operand, at) => !fitsTerm(termAt(mode, at), operand));
-    return { word: operands[index], choices: choicesOf(termAt(mode, index)) };
+    return { word: operands[index], advice: adviceAt(mode, index) };
   });
-  const { word, choices } = wrong.find((one) => one.word === undefined) ?? wrong.at(-1) ?? {};
-  if (word === undefined) return "";
-  const advice = choices
-    ? `expected ${listed(choices, "or")}`
-    : "quote a value that contains spaces";
-  return `. Unexpected argument "${withoutSecrets(word)}"; ${advice}`;
+  const { word, advice } = wrong.find((one) => one.word === undefined) ?? wrong.at(-1) ?? {};
+  return word === undefined ? "" : `. Unexpected argument "${withoutSecrets(word)}"${advice}`;
+}
+
+/** An extra operand after another one is often the rest of a name. */
+function adviceAt(mode: ModeSyntax, index: number): string {
+  const choices = choicesOf(termAt(mode, index));
+  if (choices !== undefined) return `; expected ${listed(choices, "or")}`;
+  return index > 0 ? "; quote a value that contains spaces" : "";
 }
 
 function foreignRefusal(

@@ -10,6 +10,6 @@ Deno.test("access --revoke revokes every key that it names, even after an unknow
       exitCode: 3,
       message: "Cannot revoke 1 of 2 keys: see above",
     });
-    assert.match(warnings.join(), /unknown was not revoked/);
+    assert.match(warnings.join(), /Cannot revoke unknown: it is not an access key$/);
     assert.deepEqual((await run("access", "--list")).said.match(/^\S+/gm), [ids[4]]);
   }));
