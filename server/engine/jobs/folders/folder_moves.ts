@@ -141,6 +141,11 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     return { ...plan, folders, startedAt, begunAt };
   },
 
+  claim({ folders }) {
+    const names = folders.flatMap(({ from, to }) => [from, to]);
+    return { folders: names, goal: JSON.stringify(names) };
+  },
+
   passes: (work, plan) => [
     ...movePasses(work, plan),
     // It comes last, so that it shifts no index in a checkpoint.

@@ -108,6 +108,17 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     };
   },
 
+  claim: ({ names }) => ({ folders: names.filter(isFolder), goal: "delete" }),
+
+  async recheck(ports, { names, folders }) {
+    for (const [index, name] of names.filter(isFolder).entries()) {
+      await assertNotMoving(ports, name);
+      if (folders[index]?.wasMissing !== false || await hasFolder(ports.pool, name)) continue;
+      const text = `Cannot delete ${name}: it has just been renamed or deleted`;
+      throw new SkyringError("not_found", text, { data: { name } });
+    }
+  },
+
   passes: (work, plan) => [
     ...deletePasses(work, plan),
     ...plan.folders.map((chosen) =>

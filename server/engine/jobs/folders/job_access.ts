@@ -9,9 +9,12 @@ import { SharedRefresh } from "../bulk/shared_refresh.ts";
 import type { Pool } from "../../files/pool.ts";
 import type { FolderPorts } from "./attachments.ts";
 
-interface JobAccess {
+/** A job's view of the pool. */
+export interface JobAccess {
   ports: FolderPorts;
   readonly wholePool: Pool;
+  /** Makes the next read fetch the other nodes' changes again. */
+  readonly expire: () => void;
   /**
    * Rechecks the user's access, and updates the job's permissions.
    * @throws as BulkRun.activeCaller()
@@ -36,6 +39,7 @@ export function jobAccess(
   const access: JobAccess = {
     ports: portsFor(run.initialCaller),
     wholePool: shared.wrap(wholePool),
+    expire: () => shared.expire(),
     async renew({ mustFinish = false }) {
       run.signal.throwIfAborted();
       const refresh = run.isDetached ? shared.refresh() : undefined;

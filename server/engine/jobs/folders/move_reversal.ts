@@ -93,6 +93,11 @@ export const reversalKind: OperationKind<MoveReversal, ReversalPlan> = {
     return { what, total, begunAt: finish.begunAt, items, finish, operation, since };
   },
 
+  claim: ({ items, operation }) => ({
+    folders: items.flatMap(({ from, to }) => [from, to]).filter(isFolder),
+    goal: `undo ${operation}`,
+  }),
+
   passes(work, plan) {
     const rest = plan.items.filter((item) => !isWhole(item));
     const files = rest.filter(({ to }) => !isFolder(to)).map((item) => ({ name: item.to, item }));

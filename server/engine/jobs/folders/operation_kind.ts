@@ -1,5 +1,6 @@
 // What each kind of operation provides to operations.ts: its checks, and its passes.
 
+import type { FolderClaim } from "../../../../shared/jobs/folders/folder_claims.ts";
 import type { Tally } from "../../../../shared/files/tally.ts";
 import type { Attachment } from "../../../../shared/jobs/folders/attachment.ts";
 import type { Pass } from "../bulk/runner.ts";
@@ -66,6 +67,10 @@ export interface OperationKind<Request, Planned extends Plan> {
   readonly verb: string;
   /** Runs all checks, and changes nothing. @throws {SkyringError} */
   plan(ports: CheckPorts, request: Request): Promise<Planned>;
+  /** The folders that no rival may change while the job runs. */
+  claim?(plan: Planned): FolderClaim;
+  /** Repeats the checks that a rival may have outdated since the plan. @throws {SkyringError} */
+  recheck?(ports: FolderPorts, plan: Planned): Promise<void>;
   /** The same plan must give the same passes on every node. */
   passes(work: FolderWork, plan: Planned): Pass[];
   /** What a cancellation leaves behind and how to finish, if a count does not explain that. */

@@ -21,7 +21,10 @@ import type { FolderPorts } from "./attachments.ts";
 import { copyKind, type CopyRequest } from "./folder_copies.ts";
 import { moveKind, type MoveRequest } from "./folder_moves.ts";
 import { deleteKind, type DeleteRequest } from "./folder_removal.ts";
-import { jobAccess, withRefresh } from "./job_access.ts";
+import { type JobAccess, jobAccess, withRefresh } from "./job_access.ts";
+import { outlastRivals } from "./rival_jobs.ts";
+import type { BulkParams } from "../bulk/job_records.ts";
+import type { FolderClaim } from "../../../../shared/jobs/folders/folder_claims.ts";
 import { type MoveReversal, reversalKind } from "./move_reversal.ts";
 import type { FolderWork, OperationKind, Plan, Remarks } from "./operation_kind.ts";
 import { trashKind, type TrashRequest } from "./trash_changes.ts";
@@ -276,9 +279,7 @@ async function runKind(
   run: BulkRun,
   { kind, ...node }: OperationPorts & { readonly kind: AnyKind },
 ): Promise<void> {
-  const plan = upgradePlan<Plan & Pick<Operation, "lockTokens">>(
-    JSON.parse(run.params["plan"] ?? ""),
-  );
+  const plan = planIn(run.params);
   const saved = run.mark === "" ? undefined : JSON.parse(run.mark) as Progress;
   const tally = saved?.tally ?? newTally(plan.begunAt);
   const access = jobAccess(run, node);
@@ -315,6 +316,7 @@ async function runKind(
     page: (after) => run.retry(() => pass.page(after)),
   }));
   report();
+  if (saved === undefined) await run.retry(() => admit(run, { kind, plan, access }));
   await runPasses(passes, {
     from: saved ?? { pass: 0 },
     isStopped: () => tally.isStopped,
@@ -339,6 +341,30 @@ async function runKind(
   });
   if (tally.failed > 0) throw incomplete(tally, kind);
   if (tally.shortfall) throw new SkyringError("conflict", tally.shortfall);
+}
+
+function planIn(params: BulkParams): Plan & Pick<Operation, "lockTokens"> {
+  return upgradePlan(JSON.parse(params["plan"] ?? ""));
+}
+
+/** Fails a job that has lost a race for its folders, before its first change. */
+async function admit(
+  run: BulkRun,
+  { kind, plan, access: { ports, expire } }: {
+    readonly kind: AnyKind;
+    readonly plan: Plan;
+    readonly access: JobAccess;
+  },
+): Promise<void> {
+  const claim = kind.claim?.(plan);
+  if (claim === undefined || claim.folders.length === 0) return;
+  const claimOf = (name: string, params: BulkParams): FolderClaim | undefined =>
+    Object.hasOwn(kinds, name)
+      ? kinds[name as Operation["kind"]].claim?.(planIn(params))
+      : undefined;
+  await outlastRivals(run, { claim, claimOf, own: ports.own, expire });
+  // An earlier run may have made changes without reaching a checkpoint.
+  if (!run.isResumed) await kind.recheck?.(ports, plan);
 }
 
 /** Returns a function that publishes the tally, and sets the run's note for a cancellation. */
