@@ -15,7 +15,7 @@ import { labelRequest } from "./pending_probe.ts";
 import { livenessOf, type QuietWatch, startWatch } from "./quiet_watch.ts";
 import { checkBeforeChange, noteRelease, type ReleaseNeed, tooOld } from "./release_check.ts";
 import { BodyFailure, bytesIn, type Progress, sendBody, type SentBody } from "./sent_body.ts";
-import { cutMsMin } from "./upload_window.ts";
+import { cutMsMin, isCutOff } from "./upload_window.ts";
 import { redirect } from "./fetch_rules.ts";
 
 /** How long a node may be silent before the next one is asked, in milliseconds. */
@@ -243,6 +243,9 @@ async function askOne(
   const liveness = { isPending: label?.isPending, monitor };
   const watch = startWatch(quietMs, request.signal, { ...liveness, heldMs: request.heldMs });
   const [startedAt, refreshedAt] = [performance.now(), refresh && Date.now()];
+  // A large body that was cut off would be cut off again. Its sender tries a smaller one.
+  const isTooSlow = (): boolean =>
+    (request.body?.size ?? 0) > MiB && performance.now() - startedAt >= cutMsMin;
   const onPiece = (): void => {
     watch.touch();
     monitor.markAlive();
@@ -276,9 +279,9 @@ async function askOne(
       return { error: notInPool(base), waitMs: undefined };
     }
     const after = response.headers.get("retry-after");
-    // A large body that was cut off would be cut off again. Its sender tries a smaller one.
-    const isTooSlow = (request.body?.size ?? 0) > MiB && performance.now() - startedAt >= cutMsMin;
-    const usualMs = isProxyFailure(response.status) && !isTooSlow ? retryAfterMsDefault : undefined;
+    const usualMs = isProxyFailure(response.status) && !isTooSlow()
+      ? retryAfterMsDefault
+      : undefined;
     return { error, waitMs: after === null ? usualMs : waitOf(after) };
   } catch (cause) {
     request.signal?.throwIfAborted();
@@ -286,7 +289,9 @@ async function askOne(
     monitor.markFailed();
     const { reason } = watch.signal;
     const error = reason instanceof SkyringError ? reason : unreachable(base, cause);
-    return { error, waitMs: request.insists === true ? retryAfterMsDefault : undefined };
+    // A node that has responded before is probably still there after one broken connection.
+    const isReset = monitor.release !== undefined && isCutOff(error) && !isTooSlow();
+    return { error, waitMs: request.insists || isReset ? retryAfterMsDefault : undefined };
   } finally {
     watch.end();
   }

@@ -2,7 +2,8 @@
 // before a proxy's time limit. Traefik, for example, closes a request after 60 seconds.
 //
 // There is no limit until a request is slow or is cut off. The limit then follows the measured
-// rate, like a congestion window.
+// rate, like a congestion window. A proxy cuts off every slow request after the same time, and a
+// restart or a lost connection does not. So only a repeated cut counts as a time limit.
 
 import { SkyringError } from "../../shared/base/errors.ts";
 import { KiB } from "../../shared/base/limits.ts";
@@ -14,6 +15,8 @@ export const requestBytesMin = 128 * KiB;
 const targetMsMax = 20_000;
 /** A failure that comes sooner is an outage, and says nothing about the rate. */
 export const cutMsMin = 1_000;
+/** The factor by which the durations of requests differ that one time limit has cut off. */
+const cutSpread = 1.25;
 
 /** Permission to send one request. */
 export interface Lease {
@@ -32,6 +35,8 @@ export class UploadWindow {
   #bytes = Infinity;
   #inFlight = 0;
   #targetMs = targetMsMax;
+  /** When the last request was cut off, and after how long. */
+  #cut = { at: -Infinity, ms: Infinity };
 
   constructor(now: () => number = () => performance.now()) {
     this.#now = now;
@@ -60,6 +65,7 @@ export class UploadWindow {
     };
     const succeed = () => {
       const { load, ms } = end();
+      if (ms > this.#cut.ms * cutSpread) [this.#targetMs, this.#cut.ms] = [targetMsMax, Infinity];
       const fitting = load * this.#targetMs / Math.max(1, ms);
       // A small request is dominated by latency, so a quick one never shrinks the window.
       if (ms > this.#targetMs) this.#shrinkTo(fitting);
@@ -69,7 +75,11 @@ export class UploadWindow {
     const fail = (error?: unknown) => {
       const { load, ms } = end();
       if (ms < cutMsMin || load <= requestBytesMin || !isCutOff(error)) return false;
-      this.#targetMs = Math.min(targetMsMax, ms / 3);
+      // One failure cuts off all requests that were running together.
+      const isRepeated = startedAt >= this.#cut.at &&
+        Math.max(ms / this.#cut.ms, this.#cut.ms / ms) <= cutSpread;
+      if (isRepeated) this.#targetMs = Math.min(targetMsMax, ms / 3);
+      this.#cut = { at: startedAt + ms, ms };
       this.#shrinkTo(load / 4);
       return true;
     };

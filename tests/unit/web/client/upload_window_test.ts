@@ -49,3 +49,20 @@ Deno.test("UploadWindow makes a request wait while the window is full", async ()
   first.fail();
   assert.equal((await third).bytes, 2 * MiB);
 });
+
+Deno.test("UploadWindow returns to full speed after a restart has cut off its requests", async () => {
+  let now = 0;
+  const window = new UploadWindow(() => now);
+  const running = await Promise.all([1, 2, 3].map(() => window.take(partBytes)));
+  now += 1_200;
+  for (const lease of running) lease.fail(errorOfAnswer(502, ""));
+  const sizes: number[] = [];
+  for (let request = 0; request < 6; request++) {
+    const lease = await window.take(partBytes);
+    // A busy node needs most of a second even for a small request.
+    now += 800 + lease.bytes / MiB * 200;
+    lease.succeed();
+    sizes.push(lease.bytes);
+  }
+  assert.equal(sizes.at(-1), partBytes);
+});
