@@ -2,8 +2,10 @@
 // outputs a line every few seconds. The rate is smoothed, so that the time left does not jump.
 // Bytes from an earlier pull count as done, but not for the rate. Unchanged blocks do not count
 // for the rate either, but they do for the time left, since the rest is probably unchanged too.
+// With many files, the time left also allows for the cost of each (work_pace.ts).
 
 import { formatRate, formatSize, formatTimeLeft } from "../../shared/base/units.ts";
+import { WorkPace } from "../../shared/base/work_pace.ts";
 import { eraseLine, type Terminal } from "./terminal.ts";
 
 const redrawMs = 100;
@@ -19,8 +21,8 @@ export interface Progress {
   skip(bytes: number): void;
   /** Bytes that were just compared, and need no transfer. */
   keep(bytes: number): void;
-  /** What is done now, such as `3 of 120 files`. */
-  label(text: string): void;
+  /** What is done now, such as `3 of 120 files`. `files` also counts for the time left. */
+  label(text: string, files?: { readonly done: number; readonly total: number }): void;
   /** Why nothing moves. It replaces the label until the next bytes or the next label. */
   wait(text: string): void;
   /** Clears the bar. May be called twice. */
@@ -47,6 +49,8 @@ export function startProgress(options: ProgressOptions): Progress {
   const { terminal, total, now } = options;
   const hidden = terminal.quiet || (terminal.json && !terminal.errorIsTerminal);
   const [meter, pace] = [createMeter(now), createMeter(now)];
+  const work = new WorkPace(now());
+  let files = { done: 0, total: 0 };
   let { label } = options;
   let waiting: string | undefined;
   let ended = false;
@@ -64,7 +68,9 @@ export function startProgress(options: ProgressOptions): Progress {
     delayed = undefined;
     shownAt = now();
     const reading = { ...meter.read(), donePerSecond: pace.read().bytesPerSecond };
-    const line = progressLine({ label: waiting ?? label, total, ...reading }, terminal);
+    const left = { bytes: (total ?? 0) - reading.done, files: files.total - files.done };
+    const workLeft = files.total > 1 ? work.estimate(left, now()) : undefined;
+    const line = progressLine({ label: waiting ?? label, total, ...reading, workLeft }, terminal);
     terminal.complain(terminal.errorIsTerminal ? eraseLine + line : `${line}\n`);
   };
   show(terminal.errorIsTerminal);
@@ -72,6 +78,7 @@ export function startProgress(options: ProgressOptions): Progress {
     add: (bytes) => {
       meter.add(bytes);
       pace.add(bytes);
+      work.add({ bytes, files: 0 }, now());
       waiting = undefined;
       show(false);
     },
@@ -82,10 +89,12 @@ export function startProgress(options: ProgressOptions): Progress {
     keep: (bytes) => {
       meter.skip(bytes);
       pace.add(bytes);
+      work.add({ bytes, files: 0 }, now());
       show(false);
     },
-    label: (text) => {
-      [label, waiting] = [text, undefined];
+    label: (text, count = files) => {
+      work.add({ bytes: 0, files: count.done - files.done }, now());
+      [label, waiting, files] = [text, undefined, count];
       show(false);
     },
     wait: (text) => {
@@ -112,6 +121,8 @@ interface Reading {
   readonly bytesPerSecond: number;
   /** Includes unchanged bytes. */
   readonly donePerSecond?: number;
+  /** Replaces the bytes and their rate in the calculation of the time left. */
+  readonly workLeft?: { readonly amount: number; readonly perSecond: number } | undefined;
 }
 
 function createMeter(now: () => number) {
@@ -153,7 +164,7 @@ export function progressLine(
   state: Reading & { readonly label: string; readonly total: number | undefined },
   terminal: { readonly errorIsTerminal: boolean; readonly columns: number },
 ): string {
-  const { done, total, bytesPerSecond, donePerSecond = bytesPerSecond, label } = state;
+  const { done, total, bytesPerSecond, donePerSecond = bytesPerSecond, label, workLeft } = state;
   const isComparing = bytesPerSecond < 1 && donePerSecond >= 1;
   const rate = isComparing ? "unchanged" : formatRate(bytesPerSecond);
   const width = Math.max(10, terminal.columns - 1);
@@ -168,7 +179,7 @@ export function progressLine(
     `${percent(done, total)} %`,
     `${formatSize(done)} of ${formatSize(total)}`,
     rate,
-    formatTimeLeft(total - done, donePerSecond),
+    formatTimeLeft(workLeft?.amount ?? total - done, workLeft?.perSecond ?? donePerSecond),
   ];
   const shown = [parts, without(parts, 1), without(parts, 1, 2), without(parts, 1, 2, 4)]
     .map((some) => some.join("  "));

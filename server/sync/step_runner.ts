@@ -223,7 +223,8 @@ function trackProgress(
   steps: readonly { readonly size: number }[],
 ): Progress & { finishStep(): void } {
   const total = steps.reduce((sum, { size }) => sum + size, 0);
-  const bar = startProgress({ label: counted(steps.length, "file"), total });
+  const label = counted(steps.length, "file");
+  const bar = startProgress({ label, total });
   const done = { files: 0, filesTotal: steps.length, bytes: 0, bytesTotal: total };
   const report = () =>
     void host.onStatus?.({ ...status, phase: "transferring", progress: { ...done } });
@@ -233,7 +234,7 @@ function trackProgress(
     report();
   };
   const finishStep = () => {
-    done.files++;
+    bar.label(label, { done: ++done.files, total: steps.length });
     report();
   };
   report();

@@ -168,7 +168,7 @@ async function pullFolder(command: Command<PullFlags>): Promise<void> {
       await small.pull(wanted.file, (fetched) => pullFile(context, { ...options, fetched })),
     );
     if (isFile(wanted.file)) done++;
-    progress.label(label());
+    progress.label(label(), { done, total: fileCount });
   };
   let failed: readonly FailedFile[] = [...placed.refused, ...plan.failed];
   try {

@@ -126,7 +126,7 @@ async function push(command: Command<PushFlags>, as?: string): Promise<void> {
     };
     const file = await pushLatest(context, options);
     pushed.push(file);
-    if (isFile(task)) progress.label(label(++done));
+    if (isFile(task)) progress.label(label(++done), { done, total: fileCount });
     if (!terminal.quiet && sources.length === 1) tell(command, progress, file);
   };
   try {
