@@ -74,7 +74,7 @@ async function run(): Promise<number | void> {
   bypassProxy(name === "gateway" ? "all" : "loopback");
   // Its nodes are in the zone of every other node of this machine.
   if (name === "cluster") process.env[machineZoneVariable] = machineZone([]);
-  if (name === "cluster" || name === "gateway") process.env[memoryVariable] = String(nodeMemory());
+  if (name !== "node" && name !== "service") process.env[memoryVariable] = String(nodeMemory());
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const isNode = name === "node" && !isHelp;
   if (isNode && args.includes("--temporary")) {

@@ -10,6 +10,7 @@ import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { assertSameBytes, bytesOf, digestOfBody, digestOfSeed, partsOf } from "./content.ts";
 import { freePort } from "./free_port.ts";
 import { type GatewayChild, peakMemoryOf, withGateway } from "./gateway_child.ts";
+import { showLoad } from "./load_steps.ts";
 import { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 import { residentBytesOf } from "../bench/process_meter.ts";
@@ -32,6 +33,7 @@ Deno.test({
           assert.match(new TextDecoder().decode(refusal), /^ERR AUTH is needed first: .*\n$/);
           await scriptOver({ port, linePorts, auth: `AUTH ${testToken}\n` });
         });
+        await test.step("the pool shows why it is slow", () => showLoad(pool));
         await test.step("downloads through the gateway outlive the node that serves them", () =>
           outliveNodes(pool, gateway));
       }));

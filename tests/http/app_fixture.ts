@@ -374,6 +374,7 @@ function tokenServices(
 const absentServices: Pick<
   Services,
   | "callNode"
+  | "transfers"
   | "findRemoteDevice"
   | "thumbnails"
   | "fingers"
@@ -392,6 +393,7 @@ const absentServices: Pick<
     change: () => Promise.resolve(),
   },
   callNode: () => Promise.reject(new SkyringError("not_found", "Cannot find that node")),
+  transfers: () => Promise.resolve({ items: [], omitted: 0, unanswered: [] }),
   findRemoteDevice: () => Promise.resolve(undefined),
   thumbnails: { of: () => Promise.resolve(undefined) },
   fingers: () => Promise.resolve(null),

@@ -27,7 +27,7 @@ function withBudget(
   use: (rig: Rig) => Promise<void>,
 ): Promise<void> {
   const { clients, pages } = budgetLimitsOf(Infinity);
-  const limits = { pages, clients: { ...clients, bytes: budgetBytes, waitingMax } };
+  const limits = { pages, clients: { ...clients, bytes: budgetBytes, waitingMax, openMax: 4 } };
   const memory = new RequestMemory(limits, checkMs);
   const run = async (server: S3Server): Promise<void> => {
     const sockets: RawSocket[] = [];
@@ -48,7 +48,10 @@ function withBudget(
     const lanes = Object.values(memory.lanes);
     await until(
       "all shares are free",
-      () => lanes.every((one) => one.heldBytes + one.waiting === 0),
+      () =>
+        lanes.every((one) =>
+          one.heldBytes + one.waiting + one.openCountOf("poll") + one.openCountOf("stream") === 0
+        ),
     );
   };
   return withS3Server(run, undefined, memory);
@@ -124,4 +127,29 @@ Deno.test("stalled clients cannot hold the whole memory budget", () =>
     for (const socket of stalled) await socket.until(/100 Continue/);
     assert.equal((await admin("GET /api/files/a")).text, "text");
     await until("one is cut off", () => stalled.some(({ socket }) => socket.destroyed));
+  }));
+
+Deno.test("one user's long polls and event streams leave connections to the others", () =>
+  withBudget({ waitingMax: 9 }, async ({ add, keyOf, endpoint, memory }) => {
+    const [anna, ben] = [await add("anna"), await add("ben")];
+    const leaving = new AbortController();
+    const listen = ({ key }: Person) =>
+      fetch(`${endpoint}/api/events`, {
+        headers: { authorization: `Bearer ${key.secret}` },
+        signal: leaving.signal,
+      });
+    for (let count = 0; count < 2; count++) assert.equal((await listen(anna)).status, 200);
+    const { status, headers, json } = await (await keyOf("anna"))("GET /api/events");
+    assert.deepEqual([status, headers.get("retry-after")], [429, "2"]);
+    assert.match(json.detail, /too many event streams/);
+    assert.equal((await listen(ben)).status, 200);
+
+    const { cursor } = (await anna("GET /api/changes?prefix=anna/")).json;
+    const poll = `GET /api/changes?${new URLSearchParams({ prefix: "anna/", wait: "50", cursor })}`;
+    const waiting = anna(poll);
+    await until("the poll waits", () => memory.lanes.clients.openCountOf("poll") === 1);
+    assert.equal((await anna(poll)).status, 429);
+    assert.equal((await anna("PUT /api/files/anna/a", { body: "text" })).status, 201);
+    assert.equal((await waiting).status, 200);
+    leaving.abort();
   }));

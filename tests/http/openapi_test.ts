@@ -19,6 +19,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["POST /api/files", "/api/files", { names: ["a"] }],
   ["GET /api/versions", "/api/versions?name=a"],
   ["GET /api/files", "/api/files"],
+  ["GET /api/transfers", "/api/transfers"],
+  ["GET /api/timings", "/api/timings"],
   ["POST /api/access", "/api/access", { bucket: "photos", rights: "read" }],
   ["GET /api/access", "/api/access"],
   ["PUT /api/buckets/{bucket}", "/api/buckets/media", { public: "download" }],

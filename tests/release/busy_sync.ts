@@ -21,6 +21,8 @@ const pauseMs = 500;
 
 export class BusySync {
   readonly #root: string;
+  /** The folder in the pool. */
+  readonly #name: string;
   readonly #gateway: AnyNode;
   readonly #child: Deno.ChildProcess;
   readonly #reading: Promise<unknown>;
@@ -32,7 +34,11 @@ export class BusySync {
   #isWriting = true;
   #hasExited = false;
 
-  constructor({ checkout }: Program, { url, folder }: { url: string; folder: string }) {
+  constructor(
+    { checkout }: Program,
+    { url, folder, name = "running" }: { url: string; folder: string; name?: string },
+  ) {
+    this.#name = name;
     this.#root = join(folder, "running");
     this.#gateway = {
       name: "the gateway",
@@ -42,7 +48,7 @@ export class BusySync {
     Deno.mkdirSync(this.#root);
     const cli = ["run", "--quiet", "--no-check", "-A", join(checkout, lastRelease.cli)];
     this.#child = new Deno.Command(Deno.execPath(), {
-      args: [...cli, "sync", this.#root, "running"],
+      args: [...cli, "sync", this.#root, name],
       env: { SKYRING_HOME: folder, SKYRING_NODE: url, SKYRING_TOKEN: testToken },
       stdin: "null",
       stdout: "piped",
@@ -63,7 +69,7 @@ export class BusySync {
     const [up, down] = [newest("up"), newest("down") ?? ""];
     await this.#until(`the download of ${down}`, () => existsSync(join(this.#root, down)));
     await this.#until(`the upload of ${up}`, async () => {
-      return (await get(this.#gateway, `/api/files?prefix=running/${up}`)).items.length > 0;
+      return (await get(this.#gateway, `/api/files?prefix=${this.#name}/${up}`)).items.length > 0;
     });
   }
 
@@ -72,7 +78,7 @@ export class BusySync {
     this.#isWriting = false;
     await this.#writing;
     for (const [name, seed] of this.#written) {
-      const [expected, path] = [contentOf(seed), `/api/files/running/${name}`];
+      const [expected, path] = [contentOf(seed), `/api/files/${this.#name}/${name}`];
       await this.#until(`the sync of ${name}`, async () => {
         const stored = await (await node.request(path)).bytes();
         return existsSync(join(this.#root, name)) && Buffer.compare(stored, expected) === 0;
@@ -80,8 +86,8 @@ export class BusySync {
       assertSameBytes(await Deno.readFile(join(this.#root, name)), expected, name);
       await assertBody(this.#gateway, path, expected);
     }
-    const { items } = await get(node, "/api/files?prefix=running/&limit=1000");
-    const names = items.map(({ name }) => name.slice("running/".length));
+    const { items } = await get(node, `/api/files?prefix=${this.#name}/&limit=1000`);
+    const names = items.map(({ name }) => name.slice(this.#name.length + 1));
     assert.deepEqual(names.filter(Boolean).sort(), [...this.#written.keys()].sort());
   }
 
@@ -97,7 +103,7 @@ export class BusySync {
       this.#save(`up-${seed}`, seed);
       if (seed % 8 === 0) this.#save("edited", seed);
       const [name, body] = [`down-${seed}`, contentOf(seed + 1)];
-      await put(this.#gateway, `/api/files/running/${name}`, body).then(
+      await put(this.#gateway, `/api/files/${this.#name}/${name}`, body).then(
         () => this.#written.set(name, seed + 1),
         (error) => this.#failures.push(messageOf(error)),
       );

@@ -15,6 +15,7 @@ import { BusySync } from "./busy_sync.ts";
 import { moveAtEarlierNode, useClientLibrary } from "./earlier_programs.ts";
 import { backUpAndRestore, syncTwoFolders } from "./earlier_transfers.ts";
 import { cliOf, currentCli, lastRelease, presentProgram, programOf } from "./releases.ts";
+import { syncDespiteRefusedPolls } from "./refused_polls.ts";
 import { ask } from "./requests.ts";
 import { assertNoHarm } from "./stored/kind.ts";
 import { useKeysAtBoth } from "./mixed_keys.ts";
@@ -89,6 +90,14 @@ Deno.test({
       const earlier = { ...user, pool, cli: cliOf(old, { ...user, home: user.folder }) };
       await step("the earlier backup, prune and restore", () => backUpAndRestore(earlier));
       await step("the earlier sync", () => syncTwoFolders(earlier));
+      await step(
+        "the earlier sync, while its polls are refused",
+        () =>
+          syncDespiteRefusedPolls(old, {
+            node: pool.node(1),
+            folder: join(pool.folder, "refused"),
+          }),
+      );
       await step("the earlier client library", () => useClientLibrary(lastRelease, pool));
 
       await step("a refused member is shown as that", () => showsRefused(pool, cli));

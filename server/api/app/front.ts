@@ -4,7 +4,13 @@
 //
 // It is no middleware of the router, which would cost more than finding the route.
 
-import { needOf, requesterOf, strangerAt } from "../../../shared/access/memory/request_shares.ts";
+import {
+  linkIdIn,
+  needOf,
+  requesterOf,
+  strangerAt,
+} from "../../../shared/access/memory/request_shares.ts";
+import { fileNameIn } from "../../../shared/access/memory/transfer_rows.ts";
 import { type Caller, tokenHolder } from "../../../shared/access/people/rights.ts";
 import {
   type AccessQuestion,
@@ -16,13 +22,12 @@ import {
 } from "../http/auth.ts";
 import { restrictCaching } from "../http/caching.ts";
 import type { Connection } from "../http/http_sockets.ts";
-import { coverResponse, headOf } from "../http/http_shares.ts";
+import { coverResponse, headOf, slowDown } from "../http/http_shares.ts";
 import { shareOf, urlOf } from "../http/plain_request.ts";
 import { problemResponse } from "../http/problems.ts";
 import { isOverloaded } from "../http/request_memory.ts";
-import { textResponse } from "../http/responses.ts";
 import { type LoginDesk, loginPage, wantsLogin } from "./login.ts";
-import { hasCode, type SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode } from "../../../shared/base/errors.ts";
 import { isPreflight, preflightResponse } from "../../../shared/peer/cross_origin.ts";
 import { addressOf } from "./gateway_word.ts";
 import { requestIdHeader } from "../../../shared/api/pending_request.ts";
@@ -47,9 +52,6 @@ export interface FrontOptions {
 
 /** Matches the URL paths that the dashboard polls. Polling does not count as user activity. */
 const pollingPath = /^\/(ui\/part\/|(ui|api)\/events$)/;
-
-/** The kind and the ID of a link. */
-const linkPath = /^\/s\/(?:parts\/)?(\w+\.[\w-]+)/;
 
 type Fields = readonly (readonly [name: string, value: string])[];
 
@@ -133,28 +135,18 @@ async function answerWithShare(
   const share = shareOf(request);
   if (share === undefined) return await answer(who);
   const url = urlOf(request);
-  const need = needOf(headOf(request.method, (name) => request.headers.get(name)), url);
+  const head = headOf(request.method, (name) => request.headers.get(name));
+  const need = needOf({ ...head, isUser: who.caller.kind === "user" }, url);
   const requester = who.caller.kind === "stranger"
-    ? strangerAt(addressOf(request, { config, connection }), linkPath.exec(url.pathname)?.[1])
+    ? strangerAt(addressOf(request, { config, connection }), linkIdIn(url.pathname))
     : requesterOf(who.caller);
+  const caller = who.caller.kind === "stranger" ? undefined : who.caller;
+  share.subject = { caller, name: () => fileNameIn(url.pathname) };
   const waiting = share.take(requester, need);
   if (waiting !== undefined) await waiting;
   const response = await answer(who);
-  const isCounted = need.bytes > 0 || need.isLongPoll === true;
+  const isCounted = need.bytes > 0 || need.open === "poll";
   return isCounted ? coverResponse(response, { method: request.method, share }) : response;
-}
-
-/** WebDAV clients know only 503 as a reason to retry. A browser reloads a page by itself. */
-function slowDown(error: SkyringError, request: Request): Response {
-  const { method, headers } = request;
-  if (/^\/dav(\/|$)/.test(urlOf(request).pathname)) return problemResponse(error, 503);
-  if (!headers.has("upgrade-insecure-requests")) return problemResponse(error);
-  const seconds = String(error.data["retryAfterSeconds"]);
-  return textResponse(error.message, {
-    type: "text/plain; charset=utf-8",
-    status: 429,
-    headers: { "retry-after": seconds, ...method === "GET" && { refresh: seconds } },
-  });
 }
 
 /** @throws {SkyringError} unauthorized, forbidden, not_ready */

@@ -23,6 +23,7 @@ export interface MetricSample {
 
 /** The only labels there are; each has few values. */
 export type MetricLabel =
+  | "lane"
   | "node"
   | "id"
   | "version"

@@ -2,6 +2,7 @@
 
 import type { DamagedRecords } from "../../engine/jobs/resets/damage_resets.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
+import type { TransferList } from "../../../shared/api/load_answers.ts";
 import type { ringShape } from "../../../shared/api/ring_answers.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
@@ -216,6 +217,8 @@ export interface Services {
   readonly heal: (signal: AbortSignal) => AsyncIterable<HealLine>;
   /** The answers that the HTTP server has given. */
   readonly requests: () => readonly AnswerCount[];
+  /** The running transfers of all nodes that the caller may see. */
+  readonly transfers: (caller: Caller) => Promise<TransferList>;
   /** Metrics of the engines. */
   readonly metrics: () => readonly MetricFamily[];
 }

@@ -3,19 +3,24 @@
 import type { IncomingMessage } from "node:http";
 import type { Requester } from "../../../shared/access/memory/memory_budget.ts";
 import { type RequestHead, transferNeedOf } from "../../../shared/access/memory/request_shares.ts";
+import type { SkyringError } from "../../../shared/base/errors.ts";
+import { urlOf } from "./plain_request.ts";
+import { problemResponse } from "./problems.ts";
 import type { RawRequest } from "./raw_request.ts";
 import type { ClientLink, MemoryShare } from "./request_memory.ts";
-import { wholeBodyOf } from "./responses.ts";
+import { textResponse, wholeBodyOf } from "./responses.ts";
 
 /** The connection of a request, as the budget sees it. */
 export function linkOf(incoming: IncomingMessage): ClientLink {
   return {
-    movedIfWaiting() {
+    moved() {
       const { bytesRead, bytesWritten, writableLength } = incoming.socket;
+      return bytesRead + bytesWritten - writableLength;
+    },
+    isWaiting() {
       // body_chunks.ts pauses a body as soon as its reader falls behind.
       const awaitsBody = !incoming.complete && incoming.readableFlowing === true;
-      const isWaiting = awaitsBody || writableLength > 0;
-      return isWaiting ? bytesRead + bytesWritten - writableLength : undefined;
+      return awaitsBody || incoming.socket.writableLength > 0;
     },
     cut: () => void incoming.socket.destroy(),
   };
@@ -40,6 +45,19 @@ export function coverResponse(
 ): Response {
   if (method === "GET") share?.cover(wholeBodyOf(response)?.length ?? 0);
   return response;
+}
+
+/** WebDAV clients know only 503 as a reason to retry. A browser reloads a page by itself. */
+export function slowDown(error: SkyringError, request: Request): Response {
+  const { method, headers } = request;
+  if (/^\/dav(\/|$)/.test(urlOf(request).pathname)) return problemResponse(error, 503);
+  if (!headers.has("upgrade-insecure-requests")) return problemResponse(error);
+  const seconds = String(error.data["retryAfterSeconds"]);
+  return textResponse(error.message, {
+    type: "text/plain; charset=utf-8",
+    status: 429,
+    headers: { "retry-after": seconds, ...method === "GET" && { refresh: seconds } },
+  });
 }
 
 /** What a request's headers say about its size. `header` takes a name in lower case. */

@@ -31,8 +31,8 @@ export interface HttpSocket extends Connection {
   begin(answer: ServerResponse): void;
   /** A request has its answer, or never gets one. */
   end(answer: ServerResponse): void;
-  /** Whether a request waits for its answer, or for the rest of it. */
-  isAnswered(): boolean;
+  /** Whether a request waits for its answer, or for the rest of it. `route` tests "GET /path". */
+  isAnswered(route?: RegExp): boolean;
   /** Whether the server is still working on this request, and not waiting for the client. */
   isWorkingOn(requestId: string): boolean;
   /** The socket has closed or becomes a WebSocket, which the limits of libp2p count. */
@@ -43,6 +43,7 @@ export interface HttpSocket extends Connection {
 /** All connections of a server. */
 interface HttpSockets extends Pick<HttpSocket, "isWorkingOn"> {
   connectionOf(socket: Socket): HttpSocket;
+  isAnswering(route: RegExp): boolean;
 }
 
 /** Manages all sockets of `node`, and finds what it knows of one. @throws never */
@@ -74,7 +75,8 @@ export function keepSockets(
         answers.delete(answer);
         if (answers.size === 0) places.setBusy(own, false);
       },
-      isAnswered: () => answers.size > 0,
+      isAnswered: (route) =>
+        answers.values().some(({ req }) => route?.test(`${req.method} ${req.url}`) ?? true),
       isWorkingOn: (requestId) =>
         answers.values().some(({ req, writableLength }) =>
           req.headers[requestIdHeader] === requestId && writableLength === 0
@@ -118,6 +120,7 @@ export function keepSockets(
   });
   return {
     connectionOf: (socket) => known.get(socket) ?? keep(socket),
+    isAnswering: (route) => open.values().some((each) => each.isAnswered(route)),
     isWorkingOn: (requestId) => open.values().some((each) => each.isWorkingOn(requestId)),
   };
 }

@@ -47,6 +47,8 @@ export interface HttpServer {
   readonly certificate: ServedCertificate | undefined;
   readonly https: ManagedHttps | undefined;
   readonly memory: RequestMemory | undefined;
+  /** Whether a request whose method and path match, as in "GET /path", awaits its response. */
+  isAnswering(route: RegExp): boolean;
   /** Listens; resolves with the port in use. @throws {SkyringError} conflict: port in use */
   start(): Promise<number>;
   /** Stops accepting, waits a moment for running answers, then closes the rest. */
@@ -126,7 +128,11 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   skipLateHeaderChecks(node);
   certificate?.onRenewed((pair) => (node as TlsServer).setSecureContext(pair));
   node.once("listening", () => certificate && node.once("close", certificate.follow()));
-  const { connectionOf, isWorkingOn } = keepSockets(node, { log, encrypted, ...limits });
+  const { connectionOf, isWorkingOn, isAnswering } = keepSockets(node, {
+    log,
+    encrypted,
+    ...limits,
+  });
   const { idleMs = httpIdleTimeoutMs } = limits;
   node.setTimeout(
     idleMs,
@@ -154,7 +160,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     if (socket.bytesRead === 0) socket.destroy();
     else rejectRequest(socket, { code, connection, version });
   });
-  return { node, end, certificate, https, memory, ...ports };
+  return { node, end, certificate, https, memory, isAnswering, ...ports };
 }
 
 /** Closes a socket after its inactivity timeout, unless the client is waiting for a response. */

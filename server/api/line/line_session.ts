@@ -133,8 +133,14 @@ async function transfer(
   command: Extract<LineCommand, { kind: "file_push" | "file_pull" | "file_list" }>,
 ): Promise<After> {
   const { socket, memory } = session;
-  const link = { movedIfWaiting: () => socket.movedIfWaiting(), cut: () => socket.reset() };
+  const link = {
+    moved: () => socket.moved(),
+    isWaiting: () => socket.isWaiting(),
+    cut: () => socket.reset(),
+  };
   const share = memory && new MemoryShare(memory, link);
+  const name = () => command.kind === "file_list" ? undefined : command.name;
+  if (share) share.subject = { caller: tokenHolder, name };
   const isPush = command.kind === "file_push";
   const bodyBytes = isPush ? command.size : 0;
   const need = transferNeedOf({ method: isPush ? "PUT" : "GET", bodyBytes, contentType: "" });

@@ -48,11 +48,15 @@ export class LineSocket {
     return this.#socket.remoteAddress ?? "";
   }
 
-  /** The bytes moved so far, if a read or a write is waiting for the client. */
-  movedIfWaiting(): number | undefined {
+  /** The bytes moved so far. */
+  moved(): number {
     const { bytesRead, bytesWritten, writableLength } = this.#socket;
-    const isWaiting = this.#isReading || writableLength > 0;
-    return isWaiting ? bytesRead + bytesWritten - writableLength : undefined;
+    return bytesRead + bytesWritten - writableLength;
+  }
+
+  /** Whether a read or a write is waiting for the client. */
+  isWaiting(): boolean {
+    return this.#isReading || this.#socket.writableLength > 0;
   }
 
   /** The next bytes, or "idle" after `idleMs`. @throws never */

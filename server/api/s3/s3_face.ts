@@ -88,8 +88,11 @@ async function answer(
   const { bucket, key, hosted } = place;
   const query = new Map(queryOf(raw.target));
   const request: UncheckedRequest = { ...withQueryHeaders(raw), bucket, key, query, settings };
+  const name = () => key === "" ? undefined : `${bucket}/${key}`;
+  if (raw.share) raw.share.subject = { caller: undefined, name };
   if (hosted !== "site" && isSigned(raw.target, headerOf(raw, "authorization"))) {
     const signer = await signerOf(raw, { place, ports });
+    if (raw.share) raw.share.subject = { caller: signer.caller, name };
     const waiting = takeS3Share(raw, requesterOf(signer.caller));
     if (waiting !== undefined) await waiting;
     return await runIfAllowed(request, { signer, ports });

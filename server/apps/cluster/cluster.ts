@@ -16,6 +16,7 @@ import { inheritSecret } from "../launch/inherited_secret.ts";
 import { localUrl } from "../../platform/net/addresses/http_address.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import type { Config } from "../launch/config.ts";
+import { clusterMemory, memoryVariable } from "../launch/machine_memory.ts";
 import { allocatorVariables, nodeRights } from "../launch/permissions.ts";
 import { homeFolder, partArguments, programFolder } from "../../platform/program/program.ts";
 import { founderVariable } from "../launch/supervisor.ts";
@@ -300,6 +301,7 @@ function supervise(
       ...options.environment,
       ...spaceUnitVariables([node.folder]),
       SKYRING_CWD: userFolder,
+      [memoryVariable]: String(clusterMemory(Math.max(plan.nodes.length, slots.size + 1))),
     },
     say: (line) => options.say(node.name, line),
   });

@@ -4,6 +4,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { gatewayFolder } from "../gateway/gateway_folder.ts";
+import { clusterMemory, memoryVariable } from "../launch/machine_memory.ts";
 import { gatewayRights } from "../launch/permissions.ts";
 import { partArguments, partFile, programFolder } from "../../platform/program/program.ts";
 import type { ClusterNode, ClusterOrders } from "./cluster.ts";
@@ -50,7 +51,10 @@ export async function startGatewayChild(options: GatewayChildOptions): Promise<G
   });
   const supervised = new SupervisedNode({
     args: () => partArguments(entry, rights),
-    environment: output.environment,
+    environment: {
+      ...output.environment,
+      [memoryVariable]: String(clusterMemory(gateway.nodes.length)),
+    },
     say,
     onProcess,
     talk: (write) => {

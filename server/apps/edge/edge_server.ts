@@ -24,7 +24,7 @@ export interface EdgeRoutes extends Pick<HttpServerOptions, "s3"> {
 /** A server that is not listening yet. */
 export function createEdgeServer(
   { handler, s3, upgrades }: EdgeRoutes,
-  options: Pick<HttpServerOptions, "host" | "port" | "log">,
+  options: Pick<HttpServerOptions, "host" | "port" | "log" | "memory">,
 ): Pick<HttpServer, "start" | "stop"> {
   // Cached blocks are sent as copies, so no piece of a response has a second reader.
   const http = createHttpServer(handler, { ...options, s3, stopGraceMs, onWritten: discardPiece });

@@ -1,10 +1,14 @@
 // Without the admin token, `skyring edge` serves the same requests as the script for edge runtimes.
 
+import { linkIdIn, needOf, strangerAt } from "../../../shared/access/memory/request_shares.ts";
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { readEdgeSettings } from "../../../web/edge/edge_settings.ts";
 import { createPublicEdge, failureResponse } from "../../../web/edge/public_edge.ts";
 import { visitorAddress } from "../../api/app/gateway_word.ts";
 import { checkHost } from "../../api/http/auth.ts";
+import { headOf, slowDown } from "../../api/http/http_shares.ts";
+import { shareOf } from "../../api/http/plain_request.ts";
+import { isOverloaded } from "../../api/http/request_memory.ts";
 import { loggedOf } from "../../api/http/request_end.ts";
 import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -46,10 +50,15 @@ export function createPublicService({ config, nodes, store, log }: EdgeParts): E
     async handler(request, { remoteAddress }) {
       const { headers, signal } = request;
       try {
-        checkHost({ headers, url: new URL(request.url) }, hosts);
+        const url = new URL(request.url);
+        checkHost({ headers, url }, hosts);
         const address = visitorAddress(request, { peer: remoteAddress, config });
+        // Only a node can verify a credential, so every visitor counts as a stranger here.
+        const need = needOf(headOf(request.method, (name) => headers.get(name)), url);
+        await shareOf(request)?.take(strangerAt(address, linkIdIn(url.pathname)), need);
         return await serve(request, { ...runtime, address, signal });
       } catch (error) {
+        if (isOverloaded(error)) return slowDown(error, request);
         const isExpected = isRefusal(error) || signal.aborted;
         if (!isExpected) log.error("http_failed", { ...loggedOf(request), error });
         return failureResponse(error, request);

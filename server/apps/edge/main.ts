@@ -2,6 +2,7 @@
 // environment variables, as hosts for such programs offer them.
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { MiB } from "../../../shared/base/limits.ts";
 import { version } from "../../../shared/base/version.ts";
 import { localUrl } from "../../platform/net/addresses/http_address.ts";
 import { banner, createProcessLog, isForPerson } from "../launch/process_output.ts";
@@ -19,10 +20,14 @@ import { FrequentBlocks } from "./frequent_blocks.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
 import { supervisorGone } from "../launch/supervisor.ts";
+import { budgetLimitsOf } from "../../../shared/access/memory/request_shares.ts";
+import { RequestMemory } from "../../api/http/request_memory.ts";
+import { nodeMemory } from "../launch/machine_memory.ts";
 
 const defaultPort = 8_000;
 /** The process needs up to 256 MiB beside it, and small hosts offer 512 MB. */
-const defaultCapacity = "64MiB";
+const defaultCapacityMiB = 64;
+const defaultCapacity = `${defaultCapacityMiB}MiB`;
 const help = `Usage: deno task edge --join URL,URL [flags]
 
   --join URL,URL    nodes of the pool
@@ -61,7 +66,10 @@ async function run(args: readonly string[]): Promise<Pick<HttpServer, "stop">> {
   logUncaught(log);
   const parts = { config, port, nodes, log, store: new FrequentBlocks(config.capacity) };
   const service = await startService(parts);
-  const server = createEdgeServer(service, { host, port, log });
+  // What the budget leaves to a node's own use also covers a cache of the default size.
+  const extraCacheBytes = Math.max(0, config.capacity - defaultCapacityMiB * MiB);
+  const memory = new RequestMemory(budgetLimitsOf(nodeMemory() - extraCacheBytes));
+  const server = createEdgeServer(service, { host, port, log, memory });
   await server.start();
   announce(service, parts);
   return server;

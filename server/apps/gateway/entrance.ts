@@ -8,6 +8,8 @@ import { answerLogin, type LoginDesk } from "../../api/app/login.ts";
 import { isForeignPage, isOwnPage } from "../../api/http/auth.ts";
 import { readIfMatch } from "../../api/http/conditions.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
+import { seeOther } from "../../api/app/page_answer.ts";
+import { sessionCookie } from "../../api/http/session.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import {
   type ClusterWord,
@@ -17,7 +19,7 @@ import {
 } from "../../api/app/gateway_word.ts";
 import { ownPoolCa } from "../../api/app/shared_urls.ts";
 import type { NodeSet } from "./node_set.ts";
-import { passTokenOrder, tokenOrders } from "./token_order.ts";
+import { isNodeOrder, passNodeOrder } from "./node_orders.ts";
 
 export interface EntranceOptions {
   readonly desk: LoginDesk;
@@ -27,7 +29,11 @@ export interface EntranceOptions {
   readonly client: string;
   readonly cluster: ClusterWord | null;
   /** Brings a request to a node, with the value of the sealed header if it needs one. */
-  readonly pass: (word: string | undefined, request: Request) => Promise<Response>;
+  readonly pass: (
+    word: string | undefined,
+    request: Request,
+    avoided?: readonly string[],
+  ) => Promise<Response>;
 }
 
 /** Answers about stored data do not depend on the visitor, and their requests are many. */
@@ -72,8 +78,19 @@ export async function answerAtEntrance(
   const { publicUrl } = desk.config;
   const httpsOrigin = publicUrl?.startsWith("https:") ? new URL(publicUrl).origin : undefined;
   const word = () => sealWord({ origin, httpsOrigin, poolCa, client, cluster }, desk.config.token);
-  if (tokenOrders.includes(`${method} ${url.pathname}`) && !isMember(caller)) {
-    return await passTokenOrder(request, { nodes, pass: (order) => pass(word(), order) });
+  if (!isNodeOrder(`${method} ${url.pathname}`) || isMember(caller)) {
+    return await pass(word(), request);
   }
-  return await pass(word(), request);
+  const pageAfter = (token: string): Response => {
+    const page = seeOther(url.pathname.endsWith("/revoke") ? "/ui/revocation" : "/ui/settings");
+    const secure = origin.startsWith("https:");
+    const session = { headers, port: desk.config.port, secure, now: desk.now() };
+    if (caller.kind === "token") page.headers.append("set-cookie", sessionCookie(token, session));
+    return page;
+  };
+  return await passNodeOrder(request, {
+    nodes,
+    pageAfter,
+    pass: (order, avoided) => pass(word(), order, avoided),
+  });
 }

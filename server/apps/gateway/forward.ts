@@ -9,7 +9,8 @@
 //   all else               fails, and says that nothing was stored or that nobody knows
 //
 // A refusal by a node that is starting or stopping counts as not reached. After a kept
-// connection has broken, the same node may get the request again, over a new one.
+// connection has broken, the same node may get the request again, over a new one. Before a request
+// is refused, a node that has been slow or has closed a connection gets it as a last resort.
 
 import { bytesResponse, piecesResponse } from "../../api/http/responses.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
@@ -19,6 +20,7 @@ import { readSmall, requestKeyHeader } from "../../api/http/requests.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { AnswerBody } from "./answer_body.ts";
 import type { HeldBodies } from "./held_body.ts";
+import { isAmong } from "./listed_nodes.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import { answerHeaders, requestHeaders } from "./passed_headers.ts";
 import { mayBeAnswer } from "./named_content.ts";
@@ -37,6 +39,8 @@ export interface ForwardOptions {
   readonly bodies: HeldBodies;
   /** What the node learns about the visitor, sealed. */
   readonly word?: string | undefined;
+  /** The names or IDs of nodes that get the request only as a last resort. */
+  readonly avoided?: readonly string[] | undefined;
   readonly log: Log;
 }
 
@@ -114,19 +118,25 @@ export async function carry(
 }
 
 async function askInTurn(passage: Carried): Promise<Response> {
-  const { nodes, safe, spread } = passage;
-  const tried = new Set<KnownNode>();
+  const { nodes, safe, spread, avoided } = passage;
+  const tried = new Set(avoided && nodes.all().filter((node) => isAmong(node.listed, avoided)));
+  /** The nodes that have refused the request, or have had it as a last resort. */
+  const spent = new Set<KnownNode>();
   let refusal: Refusal | undefined;
   let refusals = 0;
   /** This node may have made the change without an answer, so a later refusal proves nothing. */
   let silent: Silence | undefined;
   for (let reuses = mayRepeat(passage);;) {
-    const node = nodes.choose({ spread, except: tried });
+    const chosen = nodes.choose({ spread, except: tried });
+    const node = chosen ?? await nodes.lastResort(spent);
     if (node === undefined) break;
     tried.add(node);
+    spent.add(node);
     const leave = nodes.occupy(node);
+    let hasAnswered = false;
     try {
-      const answer = await askNode(passage, { node, reuses });
+      const answer = await askNode(passage, { node, reuses, isLast: chosen === undefined });
+      hasAnswered = true;
       if (safe) refuseProxyOutage(answer);
       if (safe) await refuseOther(passage, answer);
       if (silent !== undefined && answer.status >= 300) {
@@ -150,6 +160,7 @@ async function askInTurn(passage: Carried): Promise<Response> {
       reuses = false;
       if (error.isStale) tried.delete(node);
       else noteFailure(passage, { node, error });
+      if (chosen !== undefined && !hasAnswered) spent.delete(node);
       if (error.broken === "not_reached") continue;
       if (!mayRepeat(passage)) throw brokenOff(passage, { node, error });
       if (!safe) silent ??= { node, error };
@@ -188,19 +199,23 @@ async function refuseOther(passage: Passage, answer: UpstreamAnswer): Promise<vo
 }
 
 function noteFailure({ log, nodes }: Passage, { node, error }: Silence): void {
-  log.warn("gateway_node_failed", { node: node.base, error: messageOf(error) });
+  log.warn("gateway_request_failed", { node: node.base, error: messageOf(error) });
   nodes.failed(node);
 }
 
 function askNode(
   passage: Carried,
-  { node, reuses }: { readonly node: KnownNode; readonly reuses: boolean },
+  { node, reuses, isLast }: {
+    readonly node: KnownNode;
+    readonly reuses: boolean;
+    readonly isLast: boolean;
+  },
 ): Promise<UpstreamAnswer> {
   return ask(node, {
     ...passage,
     reuses,
     until: {
-      headers: mayRepeat(passage) ? "quiet" : "gone",
+      headers: mayRepeat(passage) && !isLast ? "quiet" : "gone",
       // A download that another node can continue moves on soon; others wait longer.
       bytes: (answer) => pinnedBy(passage, answer) === undefined ? "gone" : "quiet",
     },

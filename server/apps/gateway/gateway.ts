@@ -187,11 +187,14 @@ function handlerOf({ desk, passing, routes: own }: {
         caller,
         client: connection.remoteAddress,
         cluster: routes?.clusterAt(urlOf(request)) ?? null,
-        pass: (word, passed) => pass(passed, { routes, passing: { ...passing, word } }),
+        pass: (word, passed, avoided) =>
+          pass(passed, { routes, passing: { ...passing, word, avoided } }),
       });
     };
     const revise = (response: Response): Response => {
-      if (nodes.ready || !needsNoNodePage(request, response)) return response;
+      // While a node is ready, its own refusals say more than this page.
+      const isNodes = response.headers.has("skyring-version");
+      if (nodes.ready && isNodes || !needsNoNodePage(request, response)) return response;
       const cluster = isAdmin ? own?.cluster(urlOf(request)) ?? null : null;
       return noNodePage(request, { isCluster: own !== undefined, cluster });
     };

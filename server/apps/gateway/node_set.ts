@@ -10,11 +10,8 @@
 //
 // Invariants: ready, live nodes are chosen first, and one that has just missed a poll last.
 // `quiet` aborts at the first poll that only this node misses, so that reads move on; `gone` aborts
-// after several, so that nothing waits longer. Neither ends an answer whose bytes still come. A
-// loopback address counts only if a node on loopback tells it, because on another machine it means
-// that machine.
+// after several, so that nothing waits longer. Neither ends an answer whose bytes still come.
 
-import * as v from "valibot";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import {
@@ -32,12 +29,11 @@ import {
 } from "../../api/http/token_proof.ts";
 import { httpsOnlyHeader, plainTextReason } from "../../api/http/plain_refusal.ts";
 import { unreachable } from "../../../web/client/answer_error.ts";
-import { nodeAnswer } from "../../../shared/api/node_answers.ts";
-import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
 import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
 import { within } from "../../platform/work/until_aborted.ts";
+import { type ListedNode, netmapPath, readNetmap } from "./listed_nodes.ts";
 import { NodeConnections } from "./node_connections.ts";
 import { PollDeadline } from "./poll_deadline.ts";
 
@@ -51,6 +47,7 @@ export interface KnownNode {
   readonly ready: boolean;
   /** Its state in the netmap; undefined before a netmap names it. */
   readonly state: string | undefined;
+  readonly listed?: ListedNode | undefined;
   /** Requests that it is answering. */
   readonly active: number;
   /** Aborts when it misses a poll that others answer; replaced when it answers again. */
@@ -74,6 +71,7 @@ interface Entry extends KnownNode {
   /** Whether the log already says that it gave no valid proof. */
   isDoubted: boolean;
   state: string | undefined;
+  listed?: ListedNode | undefined;
   active: number;
   failures: number;
   readonly deadline: PollDeadline;
@@ -84,9 +82,14 @@ interface Entry extends KnownNode {
   isLate: boolean;
   /** The poll in progress. For a distant node, it can outlast several polling intervals. */
   polling: Promise<void> | undefined;
+  /** The same for lastResort(). It rejects unless the node proves itself. */
+  checking?: Promise<KnownNode> | undefined;
   silence: AbortController;
   leaving: AbortController;
 }
+
+type Netmap = ReadonlyMap<string, ListedNode>;
+type PollAnswer = { readonly challenge: Challenge; readonly headers: Headers };
 
 /** How a gateway follows a change of the pool's token. */
 export interface TokenSource {
@@ -116,8 +119,6 @@ export interface NodeSetOptions {
 const earlyMs = 10_000;
 const earlyPollMs = 250;
 
-const netmapSchema = listOf(fieldsOf(nodeAnswer, ["http", "state"]));
-
 /** Which node a caller wants. */
 export interface Choice {
   /** True: the least busy one. False: the same one as long as it works. */
@@ -133,7 +134,7 @@ export class NodeSet {
   #polling: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** The latest request for the node list. It is kept until read, so a late reply is not lost. */
-  #netmap: Promise<{ readonly learned: Map<string, string> | undefined }> | undefined;
+  #netmap: Promise<{ readonly learned: Netmap | undefined }> | undefined;
   #turn = 0;
   readonly #earlyUntil = performance.now() + earlyMs;
   #isTold = true;
@@ -235,10 +236,24 @@ export class NodeSet {
     };
   }
 
-  /** A connection to the node failed. It gets no requests until it answers a poll. */
+  /** A connection to the node failed. A busy node closes some, too, so a poll decides. */
   failed(node: KnownNode): void {
     const entry = this.#entries.get(node.base);
-    if (entry !== undefined) entry.answers = entry.isLate = false;
+    if (entry !== undefined && !this.#stopping.signal.aborted) void this.#ask(entry);
+  }
+
+  /**
+   * For a request that has no other node left: asks the nodes again, and returns the first that
+   * proves itself, however slowly. A node that is gone gets only the usual time. @throws never
+   */
+  lastResort(except: ReadonlySet<KnownNode>): Promise<KnownNode | undefined> {
+    const checks = [...this.#entries.values()].filter((one) => !except.has(one)).map((entry) => {
+      const extraMs = entry.gone.aborted ? 0 : gatewayGonePolls * this.#lanTimeoutMs;
+      return entry.checking ??= this.#challenge(entry.base, extraMs)
+        .then(async (answer) => await this.#acceptLate(entry, answer) ? entry : Promise.reject())
+        .finally(() => entry.checking = undefined);
+    });
+    return Promise.any(checks).catch(() => undefined);
   }
 
   /** Whether an origin belongs to a node that answers. */
@@ -331,7 +346,8 @@ export class NodeSet {
     if (learned === undefined) return;
     const fresh = [...learned.keys()].flatMap((base) => this.#add(base, false) ?? []);
     for (const [base, entry] of this.#entries) {
-      entry.state = learned.get(base);
+      entry.listed = learned.get(base);
+      entry.state = entry.listed?.state;
       if (!entry.given && !learned.has(base) && !entry.answers) this.#entries.delete(base);
     }
     await Promise.all(fresh.map((entry) => this.#ask(entry)));
@@ -374,14 +390,6 @@ export class NodeSet {
     const sentAt = performance.now();
     const overdue = AbortSignal.timeout(this.#lanTimeoutMs + entry.deadline.allowanceMs);
     const response = this.#challenge(entry.base, gatewayGonePolls * this.#lanTimeoutMs);
-    // A response that misses the poll's deadline still shows that the node is overloaded rather
-    // than frozen, so requests that are waiting for the node must not be aborted. The node
-    // becomes a last resort even if it was considered offline: it may never meet the deadline.
-    const acceptLateResponse = async () => {
-      const isNode = await this.#believes(entry, await response);
-      entry.isLate = isNode && !entry.answers;
-      if (isNode) this.#resetFailures(entry);
-    };
     try {
       const answer = await orAborted(response, overdue);
       entry.deadline.noteResponse({ sentAt, now: performance.now() });
@@ -391,7 +399,6 @@ export class NodeSet {
       entry.answers = isNode;
       entry.isLate = false;
       entry.ready = answer.status === 200;
-      if (entry.answers) this.#resetFailures(entry);
     } catch (error) {
       const failure = unreachable(entry.base, error);
       // Nobody listens while a node starts. Any other failure may need the operator.
@@ -401,7 +408,7 @@ export class NodeSet {
       if (isTimeout) {
         entry.deadline.noteTimeout();
         // A poll that never gets a response needs no further handling: its timeout counts below.
-        acceptLateResponse().catch(() => undefined);
+        response.then((late) => this.#acceptLate(entry, late)).catch(() => undefined);
       }
       const mayBeQueued = isTimeout && entry.deadline.isDistant;
       // File transfers can fill the connection to a distant node and make its polls time out. Do
@@ -414,11 +421,15 @@ export class NodeSet {
     }
   }
 
+  /** Makes a node a last resort, even if it was offline: it may never meet a poll's deadline. */
+  async #acceptLate(entry: Entry, answer: PollAnswer): Promise<boolean> {
+    const isNode = await this.#believes(entry, answer);
+    entry.isLate = isNode && !entry.answers;
+    return isNode;
+  }
+
   /** Whether the answer came from a node of the pool, and not from another server. */
-  async #believes(
-    entry: Entry,
-    answer: { readonly challenge: Challenge; readonly headers: Headers },
-  ): Promise<boolean> {
+  async #believes(entry: Entry, answer: PollAnswer): Promise<boolean> {
     const proofs = proofsIn(answer.headers);
     const isProven = await this.#prover.isProven(answer.challenge, ...proofs);
     const httpsUrl = answer.headers.get(httpsOnlyHeader);
@@ -426,7 +437,10 @@ export class NodeSet {
     const hasProof = proofs.length > 0;
     if (isProven) [entry.trusted, entry.proof] = [false, "own"];
     else if (hasProof) entry.proof = ["own", "lost"].includes(entry.proof) ? "lost" : "other";
-    if (isProven || (isNode && !hasProof && entry.trusted)) return true;
+    const isBelieved = isProven || (isNode && !hasProof && entry.trusted);
+    // The node is not frozen, so requests keep waiting for it. One may have changed its token.
+    if (isBelieved || entry.proof === "lost") this.#resetFailures(entry);
+    if (isBelieved) return true;
     const why = httpsUrl !== null
       ? plainTextReason(httpsUrl)
       : hasProof
@@ -453,7 +467,7 @@ export class NodeSet {
    * Fetches the node list. After the LAN timeout it returns undefined, but the request continues,
    * and a later call returns its result.
    */
-  async #netmapOf(node: KnownNode): Promise<Map<string, string> | undefined> {
+  async #netmapOf(node: KnownNode): Promise<Netmap | undefined> {
     // The request carries the admin token, so the node must have proved itself in its last poll.
     if (!node.answers) return undefined;
     this.#netmap ??= this.#fetchNetmap(node).then((learned) => ({ learned }));
@@ -462,23 +476,17 @@ export class NodeSet {
     return result?.learned;
   }
 
-  async #fetchNetmap(node: KnownNode): Promise<Map<string, string> | undefined> {
+  async #fetchNetmap(node: KnownNode): Promise<Netmap | undefined> {
     try {
       const headers = { authorization: `Bearer ${this.#token}` };
-      const url = `${node.base}/api/nodes?limit=1000`;
-      const response = await this.#fetch(url, headers, node.deadline.allowanceMs);
-      const answer = await response.json();
-      if (!response.ok) throw new Error(`it responded with status ${response.status}`);
-      const { items } = v.parse(netmapSchema, answer);
-      const near = isLoopback(new URL(node.base).hostname);
-      const learned = new Map<string, string>();
+      const response = await this.#fetch(
+        node.base + netmapPath,
+        headers,
+        node.deadline.allowanceMs,
+      );
+      const listed = await readNetmap(response, node.base);
       this.#isTold = true;
-      for (const { http, state } of items) {
-        if (http === null || !URL.canParse(http)) continue;
-        const { origin, hostname } = new URL(http);
-        if (near || !isLoopback(hostname)) learned.set(origin, state);
-      }
-      return learned;
+      return listed;
     } catch (error) {
       // Logged once, because without the token every poll would fail in the same way.
       if (this.#isTold) this.#log("gateway_netmap_failed", node, unreachable(node.base, error));

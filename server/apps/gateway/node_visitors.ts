@@ -18,7 +18,7 @@ import { withLoginLog } from "../../engine/access/auth/login_log.ts";
 
 const keepMs = 2_000;
 const keptMax = 1_000;
-/** A password may wait for many others. */
+/** A password may wait for many others. The last node gets as long for any question. */
 const waitMs = { login: 20_000, other: 3_000 };
 
 const refusalShape = v.object({
@@ -109,15 +109,28 @@ async function askAny(
       cause = error;
     }
   }
+  // A login or a code that may have arrived must not count twice.
+  const mayRepeat = cause === undefined || !(question.login || question.redeemCode);
+  const node = mayRepeat ? await nodes.lastResort(new Set()) : undefined;
+  try {
+    if (node) return await askOne(question, { node, token: nodes.token, isLast: true });
+  } catch (error) {
+    if (error instanceof SkyringError) throw error;
+    cause = error;
+  }
   const text = "Cannot check permissions: no node is responding";
   throw new SkyringError("not_ready", text, { retriable: true, cause });
 }
 
 async function askOne(
   question: VisitorQuestion,
-  { node: { base, deadline }, token }: { readonly node: KnownNode; readonly token: string },
+  { node: { base, deadline }, token, isLast }: {
+    readonly node: KnownNode;
+    readonly token: string;
+    readonly isLast?: boolean;
+  },
 ): Promise<VisitorAnswer> {
-  const mayBeSlow = question.login || question.logout || question.redeemCode;
+  const mayBeSlow = isLast || question.login || question.logout || question.redeemCode;
   const lanMs = mayBeSlow ? waitMs.login : waitMs.other;
   const response = await fetch(`${base}/api/callers`, {
     method: "POST",

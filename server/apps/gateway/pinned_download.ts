@@ -105,7 +105,7 @@ async function askRest(
     log.warn("gateway_rest_refused", { node: node.base, status: answer.status });
     answer.body.drop();
   } catch (error) {
-    log.warn("gateway_node_failed", { node: node.base, error: messageOf(error) });
+    log.warn("gateway_request_failed", { node: node.base, error: messageOf(error) });
     nodes.failed(node);
   }
   return undefined;
@@ -144,7 +144,7 @@ export async function loadBlock(
     } catch (error) {
       if (request.signal.aborted) throw error;
       if (error instanceof UpstreamFailure && error.isStale) tried.delete(node);
-      else log.warn("gateway_node_failed", { node: node.base, error: messageOf(error) });
+      else log.warn("gateway_request_failed", { node: node.base, error: messageOf(error) });
     }
   }
 }

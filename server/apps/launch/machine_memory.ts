@@ -13,24 +13,33 @@ export const memoryVariable = "SKYRING_MACHINE_MEMORY";
 /** The bytes for this node; Infinity if it was started without a launcher, and may not find out. */
 export function nodeMemory(): number {
   try {
-    return Number(process.env[memoryVariable]) || Math.min(totalmem(), groupLimit());
+    return Number(process.env[memoryVariable]) || Math.min(totalmem(), memoryLimit());
   } catch {
     return Infinity;
   }
 }
 
+/** The bytes for each process of a cluster with this many nodes and a gateway. */
+export function clusterMemory(nodes: number): number {
+  return Math.floor(nodeMemory() / (nodes + 1));
+}
+
 /** The least limit of this process's control group and of those above it, in bytes. */
-export function groupLimit(read: (path: string) => string = readSystemFile): number {
+export function memoryLimit(read: (path: string) => string = readSystemFile): number {
   const limits = read("/proc/self/cgroup").split("\n").flatMap((line) => {
     const [, controllers, path] = /^\d+:(|memory):(\/.*)/.exec(line) ?? [];
     if (path === undefined) return [];
-    const file = controllers === "" ? "memory.max" : "memory.limit_in_bytes";
+    // Above memory.high, the kernel throttles a group until it has shrunk.
+    const files = controllers === "" ? ["memory.max", "memory.high"] : ["memory.limit_in_bytes"];
     // A container sees its own group at the top, also where the path names it as the host does.
-    return path.split("/").map((_, depth, names) =>
-      read(posix.join("/sys/fs/cgroup", controllers ?? "", ...names.slice(0, depth + 1), file))
-    );
+    return path.split("/").flatMap((_, depth, names) => {
+      const folder = posix.join("/sys/fs/cgroup", controllers ?? "", ...names.slice(0, depth + 1));
+      return files.map((file) => Number(read(posix.join(folder, file))));
+    });
   });
-  return Math.min(...limits.map((text) => Number(text) || Infinity));
+  // Proxmox limits a group that its container cannot see. Only this file shows that limit.
+  const total = 1_024 * Number(/^MemTotal: *(\d+) kB/m.exec(read("/proc/meminfo"))?.[1]);
+  return Math.min(...[total, ...limits].map((bytes) => bytes || Infinity));
 }
 
 /** The text of a file that only some Linux systems have; empty if it cannot be read. */

@@ -6,10 +6,14 @@
 // Strangers can pose as any number of clients, so those from one network also form a group.
 // Source: Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches"
 //
+// A client may feed its downloads into its uploads. So the two directions queue separately, and a
+// client's first request in one direction is judged only by what is held in that direction.
+//
 // Invariants: no request waits while it holds a share, so shares cannot deadlock. Only settle()
-// can exceed the budget. A client's requests start in the order of their arrival.
+// can exceed the budget. A client's requests of one direction start in the order of their arrival.
 
 import { assert } from "../../base/assert.ts";
+import { type OpenKind, OpenRequests } from "./open_requests.ts";
 
 /** Shorter than the 30 seconds after which davfs2, several S3 SDKs and our library give up. */
 export const shareWaitMsMax = 20_000;
@@ -24,14 +28,17 @@ export type Requester = Readonly<Record<Level, string>>;
 /** A request for a share. */
 export interface Demand extends Requester {
   readonly bytes: number;
+  readonly isUpload?: boolean | undefined;
 }
 
 export interface BudgetLimits {
   readonly bytes: number;
   readonly sharesMax: number;
   readonly waitingMax: number;
-  /** Requests that hold a share or wait for one. It keeps connections free for others. */
+  /** Requests that hold a share, wait for one or stay open. It keeps connections free. */
   readonly requestsMax: number;
+  /** Long polls and event streams. */
+  readonly openMax: number;
 }
 
 /** What the caller must do with a request. An evicted one has already lost its share. */
@@ -45,13 +52,18 @@ interface Holding {
   shares: number;
 }
 
+interface Claim extends Demand {
+  /** The names under which the requester's holdings of this direction are counted. */
+  readonly directed: Requester;
+}
+
 /** A granted demand, with the totals that it is part of. */
-interface Share extends Requester {
+interface Share extends Claim {
   bytes: number;
   readonly totals: readonly Holding[];
 }
 
-interface Waiting<Key> extends Demand {
+interface Waiting<Key> extends Claim {
   readonly key: Key;
   readonly since: number;
 }
@@ -60,21 +72,24 @@ const nothing: Readonly<Holding> = { bytes: 0, shares: 0 };
 
 /** One budget. A key names a request. */
 export class MemoryBudget<Key> {
-  readonly #limits: BudgetLimits;
+  readonly limits: BudgetLimits;
+  readonly #open: OpenRequests<Key>;
   readonly #shares = new Map<Key, Share>();
   readonly #held: Record<Level, Map<string, Holding>> = {
     owner: new Map(),
     group: new Map(),
     client: new Map(),
   };
-  /** In the order of arrival, as is each client's queue. */
+  /** In the order of arrival, as is the queue of each client and direction. */
   readonly #waiting = new Map<Key, Waiting<Key>>();
   readonly #queues = new Map<string, Waiting<Key>[]>();
   #heldBytes = 0;
 
   constructor(limits: BudgetLimits) {
     assert(limits.sharesMax < limits.requestsMax, "a request can wait while all shares are taken");
-    this.#limits = limits;
+    assert(limits.openMax + 1 < limits.requestsMax, "open requests leave a share to others");
+    this.limits = limits;
+    this.#open = new OpenRequests(limits.openMax);
   }
 
   get heldBytes(): number {
@@ -83,6 +98,19 @@ export class MemoryBudget<Key> {
 
   get waiting(): number {
     return this.#waiting.size;
+  }
+
+  get running(): number {
+    return this.#shares.size;
+  }
+
+  openCountOf(kind: OpenKind): number {
+    return this.#open.countOf(kind);
+  }
+
+  /** The requests that wait for a share. */
+  waiters(): Iterable<Key> {
+    return this.#waiting.keys();
   }
 
   /** The requests that hold a share. */
@@ -99,11 +127,17 @@ export class MemoryBudget<Key> {
       return [{ kind: "start", key }];
     }
     const waiting = { ...wanted, key, since: now };
-    const queue = this.#queues.get(wanted.client) ?? [];
+    const queue = this.#queues.get(wanted.directed.client) ?? [];
     queue.push(waiting);
-    this.#queues.set(wanted.client, queue);
+    this.#queues.set(wanted.directed.client, queue);
     this.#waiting.set(key, waiting);
     return [...this.#startWaiting(), ...this.#refuseExcess()];
+  }
+
+  /** Starts or refuses a request that stays open. It may take the place of a waiting one. */
+  open(key: Key, request: { readonly kind: OpenKind; readonly owner: string }): Verdict<Key>[] {
+    const hasPlace = this.#shares.size < this.#places && this.#open.add(key, request);
+    return hasPlace ? [{ kind: "start", key }, ...this.#refuseExcess()] : [{ kind: "refuse", key }];
   }
 
   /**
@@ -115,7 +149,7 @@ export class MemoryBudget<Key> {
     if ((this.#shares.get(key)?.bytes ?? -1) >= wanted.bytes) return true;
     if (this.#waiting.has(key)) return false;
     const before = this.#remove(key);
-    const hasPlace = this.#shares.size + this.#waiting.size < this.#limits.requestsMax;
+    const hasPlace = this.#shares.size + this.#waiting.size < this.#places;
     const fits = hasPlace && this.#fits(wanted, ["owner"]);
     const after = fits ? wanted : before;
     if (after !== undefined) this.#add(key, after);
@@ -129,8 +163,9 @@ export class MemoryBudget<Key> {
     return this.#startWaiting();
   }
 
-  /** Ends a request, whether it holds a share, waits or is unknown. */
+  /** Ends a request, whether it holds a share, waits, stays open or is unknown. */
   release(key: Key): Verdict<Key>[] {
+    this.#open.remove(key);
     this.#remove(key);
     this.#dequeue(key);
     return this.#startWaiting();
@@ -158,21 +193,29 @@ export class MemoryBudget<Key> {
     return [...verdicts, ...this.#startWaiting()];
   }
 
+  /** How many requests may hold a share or wait for one. */
+  get #places(): number {
+    return this.limits.requestsMax - this.#open.size;
+  }
+
   /** Any request must be able to run, even on the smallest machine. */
-  #capped(demand: Demand): Demand {
-    const most = Math.floor(this.#limits.bytes / 2);
-    return demand.bytes > most ? { ...demand, bytes: most } : demand;
+  #capped({ owner, group, client, bytes, isUpload }: Demand): Claim {
+    const way = isUpload ? ">" : "<";
+    const directed = { owner: way + owner, group: way + group, client: way + client };
+    const most = Math.floor(this.limits.bytes / 2);
+    return { owner, group, client, directed, bytes: Math.min(bytes, most) };
   }
 
   #holding(level: Level, who: Requester): Readonly<Holding> {
     return this.#held[level].get(who[level]) ?? nothing;
   }
 
-  #fits(demand: Demand, limited: readonly Level[] = levels): boolean {
-    const freeBytes = this.#limits.bytes - this.#heldBytes - demand.bytes;
-    const freeShares = this.#limits.sharesMax - this.#shares.size - 1;
+  #fits(demand: Claim, limited: readonly Level[] = levels): boolean {
+    const freeBytes = this.limits.bytes - this.#heldBytes - demand.bytes;
+    const freeShares = Math.min(this.limits.sharesMax, this.#places - 1) - this.#shares.size - 1;
+    const who = this.#holding("client", demand.directed).shares === 0 ? demand.directed : demand;
     const isFair = (level: Level): boolean => {
-      const { bytes, shares } = this.#holding(level, demand);
+      const { bytes, shares } = this.#holding(level, who);
       return shares === 0 || bytes + demand.bytes <= factors[level] * freeBytes &&
           shares + 1 <= factors[level] * freeShares;
     };
@@ -231,8 +274,8 @@ export class MemoryBudget<Key> {
 
   /** If too many wait, refuses the latest request of the longest queue. */
   #refuseExcess(): Verdict<Key>[] {
-    const { waitingMax, requestsMax } = this.#limits;
-    if (this.#waiting.size <= Math.min(waitingMax, requestsMax - this.#shares.size)) return [];
+    const waitingMax = Math.min(this.limits.waitingMax, this.#places - this.#shares.size);
+    if (this.#waiting.size <= waitingMax) return [];
     const lengthOf = (queues: readonly Waiting<Key>[][]): number =>
       queues.reduce((sum, queue) => sum + queue.length, 0);
     let queues = [...this.#queues.values()];
@@ -240,7 +283,7 @@ export class MemoryBudget<Key> {
       queues = Map.groupBy(queues, ([head]) => head?.[level]).values()
         .reduce((most, each) => lengthOf(each) >= lengthOf(most) ? each : most);
     }
-    const last = queues[0]?.at(-1);
+    const last = queues.toSorted((one, other) => other.length - one.length)[0]?.at(-1);
     assert(last !== undefined, "no queue is empty");
     this.#dequeue(last.key);
     return [{ kind: "refuse", key: last.key }, ...this.#startWaiting()];
@@ -250,15 +293,18 @@ export class MemoryBudget<Key> {
     const waiting = this.#waiting.get(key);
     if (waiting === undefined) return;
     this.#waiting.delete(key);
-    const queue = this.#queues.get(waiting.client) ?? [];
+    const queue = this.#queues.get(waiting.directed.client) ?? [];
     queue.splice(queue.indexOf(waiting), 1);
-    if (queue.length === 0) this.#queues.delete(waiting.client);
+    if (queue.length === 0) this.#queues.delete(waiting.directed.client);
   }
 
-  #add(key: Key, demand: Demand): void {
-    const { owner, group, client, bytes } = demand;
-    const totals = levels.map((level) => this.#join(level, demand[level]));
-    const share = { owner, group, client, bytes: 0, totals };
+  #add(key: Key, demand: Claim): void {
+    const { owner, group, client, directed, bytes } = demand;
+    const totals: Holding[] = [];
+    for (const level of levels) {
+      totals.push(this.#join(level, demand[level]), this.#join(level, directed[level]));
+    }
+    const share = { owner, group, client, directed, bytes: 0, totals };
     this.#shares.set(key, share);
     this.#resize(share, bytes);
   }
@@ -271,17 +317,19 @@ export class MemoryBudget<Key> {
   }
 
   /** @returns what the request held */
-  #remove(key: Key): Demand | undefined {
+  #remove(key: Key): Claim | undefined {
     const share = this.#shares.get(key);
     if (share === undefined) return undefined;
-    const { owner, group, client, bytes, totals } = share;
+    const { owner, group, client, directed, bytes, totals } = share;
     this.#shares.delete(key);
     this.#resize(share, 0);
     for (const total of totals) total.shares--;
     for (const level of levels) {
-      if (this.#holding(level, share).shares === 0) this.#held[level].delete(share[level]);
+      for (const who of [share, directed]) {
+        if (this.#holding(level, who).shares === 0) this.#held[level].delete(who[level]);
+      }
     }
-    return { owner, group, client, bytes };
+    return { owner, group, client, directed, bytes };
   }
 
   #resize(share: Share, bytes: number): void {

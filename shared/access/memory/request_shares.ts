@@ -8,6 +8,7 @@ import { httpConnectionsMax, httpJsonBytesMax, KiB, MiB } from "../../base/limit
 import { networkOf } from "../../base/places.ts";
 import type { Caller } from "../people/rights.ts";
 import type { BudgetLimits, Requester } from "./memory_budget.ts";
+import { type OpenKind, openRequestsMax } from "./open_requests.ts";
 
 /** A block on its way to the client, or one page of a listing. */
 export const responseShareBytes = 1_536 * KiB;
@@ -37,8 +38,10 @@ export type Lane = "clients" | "pages";
 export interface Need {
   readonly lane: Lane;
   readonly bytes: number;
-  /** It takes a share only if its response turns out to be large. */
-  readonly isLongPoll?: boolean;
+  /** Whether it has a body. */
+  readonly isUpload?: boolean;
+  /** Set if it stays open. A poll takes a share only if its response turns out to be large. */
+  readonly open?: OpenKind;
 }
 
 /** What the head of a request says about its size. */
@@ -53,7 +56,8 @@ export interface RequestHead {
 const freePath = /^\/((health|ready|api\/(status|me|nodes|certificates))$|static\/)/;
 const eventsPath = /^\/(api|ui)\/events$/;
 const longPollPath = /^\/api\/(changes|(syncs|jobs|copy|undo)\/[^/]+)$/;
-const pagePath = /^\/((login|logout|metrics|api\/health)?$|ui\/(?!preview\/)|invitation\/)/;
+const pagePath =
+  /^\/((login|logout|metrics|api\/(health|transfers|timings))?$|ui\/(?!preview\/)|invitation\/)/;
 const archivePath = /^\/(ui\/.*\/archive|s\/.*\/)$/;
 
 /** The limits of both lanes on a machine with this much memory. */
@@ -63,31 +67,40 @@ export function budgetLimitsOf(machineBytes: number): Readonly<Record<Lane, Budg
   const bytes = Math.max(budgetBytes.least, Math.min(budgetBytes.most, half));
   const waitingMax = Math.floor(bytes / budgetBytesPerWaiting);
   return {
-    clients: { bytes, sharesMax: 640, waitingMax, requestsMax: requestsMax.clients },
+    clients: {
+      bytes,
+      sharesMax: 640,
+      waitingMax,
+      requestsMax: requestsMax.clients,
+      openMax: openRequestsMax,
+    },
     pages: {
       bytes: Math.floor(bytes / 8),
       sharesMax: 64,
       waitingMax,
       requestsMax: requestsMax.pages,
+      openMax: 0,
     },
   };
 }
 
-/** The share of a request to anything but S3. */
+/** The share of a request to anything but S3. `isUser`: it has shown a user's credential. */
 export function needOf(
-  head: RequestHead,
+  head: RequestHead & { readonly isUser?: boolean },
   url: { readonly pathname: string; readonly search: string },
 ): Need {
   const { method, bodyBytes = Infinity } = head;
   const { pathname } = url;
-  const isFree = method === "GET" || method === "HEAD"
-    ? freePath.test(pathname) || eventsPath.test(pathname)
-    : pathname === "/api/callers";
-  if (isFree) return { lane: "clients", bytes: 0 };
+  const isRead = method === "GET" || method === "HEAD";
+  if (isRead ? freePath.test(pathname) : pathname === "/api/callers") {
+    // A user's connection is never closed for a newcomer while it is busy, so it must count.
+    return head.isUser ? { lane: "pages", bytes: baseShareBytes } : { lane: "clients", bytes: 0 };
+  }
+  if (isRead && eventsPath.test(pathname)) return { lane: "clients", bytes: 0, open: "stream" };
   const isLongPoll = method === "GET"
     ? longPollPath.test(pathname) && /[?&]wait=0*[1-9]/.test(url.search)
     : method === "POST" && pathname.startsWith("/s/") && url.search === "?view=crowd";
-  if (isLongPoll) return { lane: "clients", bytes: 0, isLongPoll };
+  if (isLongPoll) return { lane: "clients", bytes: 0, open: "poll" };
   if (archivePath.test(pathname) && method === (pathname.startsWith("/s/") ? "GET" : "POST")) {
     return { lane: "clients", bytes: archiveShareBytes };
   }
@@ -105,7 +118,12 @@ export function transferNeedOf({ method, bodyBytes, contentType }: RequestHead):
     : Math.min(bodyCopies * (bodyBytes ?? Infinity), uploadShareBytes);
   const hasSmallResponse = ["PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"].includes(method);
   const rest = hasSmallResponse ? baseShareBytes : responseShareBytes;
-  return { lane: "clients", bytes: body + rest };
+  return { lane: "clients", bytes: body + rest, isUpload: bodyBytes !== 0 };
+}
+
+/** The kind and the ID of the link in a path, without its secret. */
+export function linkIdIn(path: string): string | undefined {
+  return /^\/s\/(?:parts\/)?(\w+\.[\w-]+)/.exec(path)?.[1];
 }
 
 /** The requester for a verified credential. */

@@ -3,6 +3,7 @@
 import { declareApi } from "../endpoint.ts";
 import { text } from "../fields.ts";
 import { healthAnswer } from "../health_answers.ts";
+import { timingsAnswer, transfersAnswer } from "../load_answers.ts";
 import { fileIndexAnswer, okAnswer } from "../node_answers.ts";
 import { onOff, required } from "../parameters.ts";
 import { lookupAnswer, ringAnswer } from "../ring_answers.ts";
@@ -40,6 +41,18 @@ export const healthApi = declareApi("Health", {
     summary: "Shows dismissed warnings again",
     access: "admin",
     gives: healthAnswer,
+  },
+  listTransfers: {
+    at: "GET /api/transfers",
+    summary: "The running uploads and downloads of all nodes; a member gets only their own",
+    access: "member",
+    gives: transfersAnswer,
+  },
+  timeNodes: {
+    at: "GET /api/timings",
+    summary: "Times a disk sync on each node, and a block's way to it",
+    access: "admin",
+    gives: timingsAnswer,
   },
   lookUpKey: {
     at: "GET /api/ring/lookup",

@@ -160,6 +160,8 @@ export const nodeReportShape = v.object({
   widest: fact(count),
   /** Present while syncs of the disk are slow: how long a typical one takes. */
   slowDisk: fact(v.object({ syncMs: count })),
+  /** Present while its process keeps stalling. */
+  overloaded: fact(v.literal(true)),
   /** Present while reads of the database often wait for a hard disk. */
   slowDatabase: fact(v.literal(true)),
   /** Present while the file system has no space, whatever the node's capacity says. */

@@ -3,6 +3,7 @@
 
 import * as v from "valibot";
 import { accessWays } from "./access_recipes.ts";
+import { transferShape } from "../../access/memory/transfer.ts";
 import { publicPlanShape, scheduleShape, taskShape } from "../../backup/backup_plan.ts";
 
 const [text, number, flag, nothing] = [v.string(), v.number(), v.boolean(), v.object({})];
@@ -174,6 +175,18 @@ export const nodeCalls = {
     isRead: true,
     input: nothing,
     output: v.object({ bytes: number, isEstimate: flag, dueAt: number }),
+  },
+  /** The running transfers, or those of the user with this ID. */
+  "transfers.read": {
+    isRead: true,
+    input: v.object({ user: v.optional(text) }),
+    output: v.object({ items: v.array(transferShape), omitted: number }),
+  },
+  /** Times a disk sync. `block` is ignored: the caller times its way there. */
+  "timing.probe": {
+    isRead: true,
+    input: v.object({ block: text }),
+    output: v.object({ syncMs: number }),
   },
   "restart.state": {
     isRead: true,

@@ -17,6 +17,7 @@ import { memberProblems } from "./member_problems.ts";
 import { nodeProblems, ownProblems, unreadyProblems } from "./node_problems.ts";
 import { type HealthReport, isCalmChange, type Problem, problem } from "./problem.ts";
 import { problemCodes } from "./problem_kinds.ts";
+import { overloadAdvice } from "./overload.ts";
 import { roomOf } from "./room.ts";
 import { surveyOf } from "./survey.ts";
 import { backlogProblems, zoneBacklogOf } from "./zone_backlog.ts";
@@ -65,6 +66,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
   const unready = isKnown ? [...ownProblems(facts, found), ...unreadyProblems(pool, found)] : [];
   const problems = [...found, ...unready, ...holdProblems(facts.holds ?? [])].sort(byRank);
   const advice = [
+    ...overloadAdvice(pool),
     ...sleepAdvice(pool),
     ...timeGapAdvice(pool),
     ...quotaPurgeAdvice(facts),

@@ -40,6 +40,7 @@ export const adviceLinks: Readonly<Record<string, Link>> = {
   clock_unconfirmed: links.nodes,
   name_conflict: links.address,
   node_sleeps: links.settings,
+  node_overloaded: links.nodes,
   not_a_service: links.nodes,
   quota_shortened_retention: links.quotas,
   reads_need_both: links.addMachine,

@@ -23,6 +23,7 @@ import { SelectField } from "../base/fields.tsx";
 import { tokenAuthor } from "../../../shared/jobs/undo/authors.ts";
 import { compareNames } from "../../../shared/names/folder_level.ts";
 import { shortTrail } from "./trail.ts";
+import { RunningTransfers } from "./running_transfers.tsx";
 
 type Change = RecentChange & { readonly isDeletion: boolean };
 
@@ -68,6 +69,7 @@ export function RecentPage({ view, frame }: PageProps<RecentView>) {
         title="Recent"
         says="Uploads, deletions and renames in the folders that you can access."
       />
+      <RunningTransfers />
       <RecentChanges view={view} />
     </Page>
   );

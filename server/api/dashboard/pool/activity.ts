@@ -3,8 +3,9 @@
 import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
 import { ActivityPage } from "../../../../web/pages/pool/status/activity.tsx";
 import { cancelJobForm, JobsPart, type JobsView } from "../../../../web/pages/pool/status/jobs.tsx";
+import { TransfersPart } from "../../../../web/pages/files/running_transfers.tsx";
 import { within } from "../../../platform/work/until_aborted.ts";
-import type { App } from "../../app/routes.ts";
+import { type App, openTo } from "../../app/routes.ts";
 import { page, part, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { recentView } from "../files/recent.ts";
 import { serveForm } from "../base/serve_form.ts";
@@ -21,6 +22,11 @@ export function routeActivity(app: App, ui: Ui): void {
   });
   const read = ({ url }: Request): Promise<RecentView> =>
     recentView(services, new URL(url).searchParams);
+  const transfers = () => services.transfers(services.caller);
+  openTo(app, "member").get(
+    "/ui/part/transfers",
+    async ({ req }) => part(req.raw, TransfersPart({ view: await transfers() })),
+  );
   routeLive(app, ui, {
     path: "recent",
     access: "member",
@@ -32,8 +38,12 @@ export function routeActivity(app: App, ui: Ui): void {
     Part: RecentPart,
   });
   app.get("/ui/jobs", async ({ req }) => {
-    const recent = await within(unlessRefused(read(req.raw)), recentMsMax);
-    return page(ui, req.raw, (frame) => ActivityPage({ view: { jobs: jobs(), recent }, frame }));
+    const [recent, running] = await Promise.all([
+      within(unlessRefused(read(req.raw)), recentMsMax),
+      within(transfers(), recentMsMax),
+    ]);
+    const view = { jobs: jobs(), recent, transfers: running };
+    return page(ui, req.raw, (frame) => ActivityPage({ view, frame }));
   });
   app.get("/ui/part/jobs", ({ req }) => part(req.raw, JobsPart({ view: jobs() })));
   serveForm(app, {

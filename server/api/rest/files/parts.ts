@@ -15,7 +15,7 @@ import type { App } from "../../app/routes.ts";
 import { serve } from "../../app/serve.ts";
 import type { Services } from "../../app/services.ts";
 import { requestDigests } from "../../http/digests.ts";
-import { chunksOf } from "../../http/plain_request.ts";
+import { chunksOf, shareOf } from "../../http/plain_request.ts";
 import { callerOf, checkedName, contentLength } from "../../http/requests.ts";
 import { jsonResponse } from "../../http/responses.ts";
 import { attributesOf, formOf, pushAnswer } from "./file_push.ts";
@@ -98,6 +98,7 @@ export function partIn(request: Request, number: number): SentPart {
   return {
     number,
     bytes: chunksOf(request),
+    onName: (name) => shareOf(request)?.nameFile(name),
     contentLength: contentLength(request.headers),
     digests: requestDigests(request.headers),
     signal: request.signal,

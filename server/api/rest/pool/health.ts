@@ -1,10 +1,11 @@
 // /health: the process answers, and proves to a client that it belongs to the client's pool.
 // /ready: the node has joined and takes writes; the answer also proves to a gateway that the node
 // has its token. Both are open to strangers and reveal nothing private. /api/health: all problems
-// of the pool, for those with a token.
+// of the pool, for those with a token. /api/transfers and /api/timings: why it is slow.
 
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { timeNodes } from "../../../engine/upkeep/health/pool_load.ts";
 import type { App } from "../../app/routes.ts";
 import { serve } from "../../app/serve.ts";
 import { inOtherForm, jsonResponse } from "../../http/responses.ts";
@@ -45,6 +46,16 @@ export function routeHealth(app: App, services: Services): void {
   };
   serve(app, healthApi.dismissWarnings, accepting(true));
   serve(app, healthApi.showWarnings, accepting(false));
+  serve(
+    app,
+    healthApi.listTransfers,
+    async () => jsonResponse(await services.transfers(services.caller)),
+  );
+  serve(
+    app,
+    healthApi.timeNodes,
+    async () => jsonResponse({ items: await timeNodes(services, services.status().id) }),
+  );
 }
 
 /**

@@ -6,10 +6,11 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { healthApi } from "../../../../shared/api/endpoints/health_endpoints.ts";
 import { nodeApi } from "../../../../shared/api/endpoints/node_endpoints.ts";
-import { messageOf } from "../../../../shared/base/errors.ts";
+import { messageOf, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
-import { listApi, requestFor } from "../../../../web/client/api_call.ts";
+import { timingFindings } from "../../../../shared/upkeep/health/overload.ts";
+import { callApi, listApi, requestFor } from "../../../../web/client/api_call.ts";
 import { examinePool } from "../../../engine/upkeep/health/findings.ts";
 import { foldersElsewhere, foldersIn } from "../../../platform/disk/folder_lock.ts";
 import { exposesSecrets, privacyAdvice } from "../../../platform/disk/secret_file.ts";
@@ -80,10 +81,13 @@ async function aboutNode(command: Command<DoctorFlags>): Promise<Examined> {
   const report = await awaitHealth(command, { isPassing, withinMs: startMsMax });
   const items = await listApi(client, nodeApi.listNodes);
   const peers = await listApi(client, nodeApi.listPeers);
+  // During a rolling upgrade, the node may not have this route yet.
+  const timings = await undefinedIf("not_found", callApi(client, healthApi.timeNodes));
   const findings: readonly Finding[] = [
     { what: "node", state: "good", found },
     clock,
     ...await examinePool(report, { members: items, peers }),
+    ...timingFindings(timings?.items ?? []),
     ...await aboutIndex(command),
   ];
   return { findings, health: report };

@@ -19,7 +19,8 @@ import { readSecret } from "../../../platform/disk/secret_file.ts";
 import { CliFailure, type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
 import { type Command, linkIn } from "../../../command/command.ts";
 import { defineVerb, type Verb } from "../../../command/verb.ts";
-import { healthRows, readHealth } from "./health_verb.ts";
+import { readTransfers, transferRows } from "./running_transfers.ts";
+import { adviceRows, healthRows, readHealth } from "./health_verb.ts";
 import { showSyncStatus } from "./sync_status.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 
@@ -29,7 +30,7 @@ const statusFlags = { "--sync": "shows this computer's synced folders, even for 
 export const statusVerb: Verb = defineVerb({
   name: "status",
   group: "Pool",
-  help: "shows node status and pool health",
+  help: "shows node status, running transfers and pool health",
   details: "For a member, it shows whether this computer is in sync, even without the pool.",
   examples: ["status", "status --json"],
   flags: statusFlags,
@@ -41,6 +42,7 @@ async function status(command: Command<FlagsOf<typeof statusFlags>>): Promise<vo
   if (await showSyncStatus(command, { isAsked: flags.has("sync") })) return;
   const node = await callApi(client, nodeApi.getStatus);
   const health = await readHealth(command);
+  const transfers = await readTransfers(client);
   const { features } = node.roster;
   const rows = [
     ["node", `${node.name} of pool ${node.group}, version ${node.version}`],
@@ -57,9 +59,11 @@ async function status(command: Command<FlagsOf<typeof statusFlags>>): Promise<vo
     ],
     ["features", features.join(", ") || "none enabled"],
     ...(node.jobs ?? []).map(({ what, note }) => ["job", `${what}: ${note}`]),
+    ...transferRows(transfers),
     ...healthRows(health),
+    ...adviceRows(health.advice?.filter(({ code }) => code === "node_overloaded")),
   ];
-  terminal.table(rows, { ...node, health });
+  terminal.table(rows, { ...node, health, transfers });
 }
 
 /** The verb `nodes`. */

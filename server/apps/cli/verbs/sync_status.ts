@@ -3,12 +3,14 @@
 import { existsSync } from "node:fs";
 import { keyIdIn } from "../../../../shared/access/people/account_forms.ts";
 import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
-import { hasCode } from "../../../../shared/base/errors.ts";
+import { hasCode, isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { sinceText } from "../../../../shared/base/words.ts";
 import { type LocalState, localStateOf } from "../../../../shared/sync/local_status.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
 import { failureOf } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
+import { tableLines } from "../../../command/terminal.ts";
+import { readTransfers, transferRows } from "./running_transfers.ts";
 import { readSyncs } from "../../../sync/status_files.ts";
 
 const answerMsMax = 3_000;
@@ -62,8 +64,11 @@ export async function showSyncStatus(
   const states = syncs.flatMap((one) => one.folders.map(({ state }) => state));
   const isInSync = caller !== undefined && states.length > 0 &&
     states.every((state) => state === "synced" || state === "finished");
-  terminal.give({ isInSync, pool, syncs });
+  // This command must work without the pool.
+  const transfers = caller && await undefinedIf(isRefusal, readTransfers(client, { ...hurry }));
+  terminal.give({ isInSync, pool, syncs, transfers: transfers ?? null });
   terminal.say(pool.error ?? `connected to ${pool.url}${pool.user ? ` as ${pool.user}` : ""}`);
+  for (const line of tableLines(transferRows(transfers ?? null))) terminal.say(line);
   if (syncs.length === 0) terminal.say("no folder is synced here; see skyring sync --help");
   for (const line of syncs.flatMap(linesOf)) terminal.say(line);
   return true;

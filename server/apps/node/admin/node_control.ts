@@ -82,7 +82,8 @@ type Collect = (signal: AbortSignal) => Promise<string>;
 /** For the jobs that people ask of a node with a full disk. */
 const unsaved = { mayBeLost: true };
 const askMs = 2_000;
-const answerFirstMs = 150;
+const answerFirst = { ms: 150, checksMax: 100 } as const;
+const endingOrder = /^POST \/(api\/nodes\/[^/]+|ui\/forms\/nodes)\/(kill|drill|stop)\b/;
 /** The command line polls a job every 300 ms, and may know no other node than the leaving one. */
 const lastPollMs = 750;
 
@@ -125,7 +126,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     name: seat.name,
     leave: ports.leave,
     resize: ports.resize,
-    stop: (how, downtimeMs) => void setTimeout(() => options[how](downtimeMs), answerFirstMs),
+    stop: (how, downtimeMs) => afterAnswer(options, () => options[how](downtimeMs)),
     canRestart: () => isRestartable(config),
   });
   const collect = registerMaintenance(options, { jobs, control });
@@ -180,6 +181,15 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     lookup: (key, cid) => lookup(lookupPorts(options), { key, cid }),
     stop: async () => void await Promise.all([jobs.stop(), bulkJobs.stop()]),
   };
+}
+
+/** Calls `end` once the order has its response, which may have to wait for the audit log. */
+function afterAnswer(options: NodeControlOptions, end: () => void, checks = 1): void {
+  setTimeout(() => {
+    const isAnswering = options.network.http.isAnswering(endingOrder);
+    if (isAnswering && checks < answerFirst.checksMax) afterAnswer(options, end, checks + 1);
+    else end();
+  }, answerFirst.ms);
 }
 
 /** The targets of the backups that a node runs. */

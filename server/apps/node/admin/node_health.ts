@@ -8,6 +8,7 @@ import {
   reportedReasonCharactersMax,
   reportedTasksMax,
 } from "../../../../shared/cluster/membership/node_report.ts";
+import { StallCounter } from "../../../../shared/upkeep/health/overload.ts";
 import type { HealthReport } from "../../../../shared/upkeep/health/problem.ts";
 import {
   dialableAddress,
@@ -116,6 +117,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   report.add(() => watch.ownReport());
   report.add(() => taskReport(parts));
   report.add(network.absences.report);
+  report.add(stallReport(parts));
   report.add(() => ({ damagedRecords: engines.recordUpkeep.report() }));
   report.add(() => ({
     links: linksOf(network.host.peers()),
@@ -142,6 +144,12 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       unreadable.all().catch((error) => log.warn("records_not_checked", { error }));
     },
   };
+}
+
+function stallReport({ network: { netmap } }: HealthParts): () => NodeReport {
+  const stalls = new StallCounter();
+  netmap.onEvent(({ kind }) => kind === "paused" && stalls.add(monotonic()));
+  return () => ({ overloaded: stalls.isOverloaded(monotonic()) || undefined });
 }
 
 function taskReport({ workers, engines }: HealthParts): NodeReport {

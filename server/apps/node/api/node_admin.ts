@@ -45,6 +45,8 @@ import { givenCapacity } from "../../../engine/cluster/membership/capacity_row.t
 import { freeBytes } from "../../../platform/disk/disk_space.ts";
 import { deviceOf, isCapacitySet, shareDisk } from "../admin/automatic_capacity.ts";
 import { backupsOn } from "../admin/node_control.ts";
+import { transfersOf } from "../../../../shared/access/memory/transfer_rows.ts";
+import { timeSync } from "../../../engine/upkeep/health/pool_load.ts";
 import type { CommonParts } from "../base/engine_parts.ts";
 
 interface AdminParts
@@ -117,6 +119,9 @@ export function makeAdmin(
       }),
       ...networkCalls({ ...parts, backups }, () => callNode),
       "blocks.unused": () => parts.engines.repair.measureUnused(),
+      "transfers.read": ({ user }) =>
+        transfersOf(parts.network.http.memory?.requests() ?? [], user),
+      "timing.probe": async () => ({ syncMs: await timeSync(seat.lock.folder) }),
       "restart.state": () => ({
         bootId,
         isReady: view.ready().ready,

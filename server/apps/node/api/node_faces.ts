@@ -15,6 +15,8 @@ import { guardedOrders } from "./guarded_orders.ts";
 import type { EventHub } from "../../../api/app/event_hub.ts";
 import type { S3Handler } from "../../../api/http/raw_request.ts";
 import { blockFamilies } from "../../../api/rest/pool/block_metrics.ts";
+import { budgetFamilies } from "../../../api/rest/pool/budget_metrics.ts";
+import { listTransfers } from "../../../engine/upkeep/health/pool_load.ts";
 import { createS3Face } from "../../../api/s3/s3_face.ts";
 import { codesOfNode, type LoginCodes } from "../../../api/http/login_codes.ts";
 import type { App } from "../../../api/app/routes.ts";
@@ -171,7 +173,9 @@ function makeServices(
       ...timingFamilies(options.timings),
       ringFamily(engines.chord),
       ...blockFamilies(engines.repair.report()),
+      ...network.http.memory ? budgetFamilies(network.http.memory) : [],
     ],
+    transfers: (caller) => listTransfers({ nodes: view.nodes, callNode: options.callNode }, caller),
     holds: (cid) => disk.blocks.has(cid),
     fileCount: () => view.fileCount(),
     recordCount: (kind) => engines.catalog.count(kind),

@@ -4,7 +4,7 @@ import type { OwnRecords } from "../../../engine/files/own/own_records.ts";
 import { Accounts } from "../../../engine/access/people/accounts.ts";
 import type { EngineParts } from "../base/engine_parts.ts";
 import type { NodeCatalog } from "./node_catalog.ts";
-import { audit } from "../../../engine/access/people/audit.ts";
+import { newAuditEntry, storeAuditEntry } from "../../../engine/access/people/audit.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { waitForFirstSync } from "./first_sync_wait.ts";
 import { revocationProgress } from "../../../engine/access/revocation/revocation_records.ts";
@@ -59,5 +59,7 @@ export async function auditRoster(
     ...before.filter((id) => !after.includes(id)).map((id) => ({ action: "node.removed", id })),
   ].map(({ action, id }) => ({ action, subject: netmap.nameOf(id), detail: id }));
   if (deeds.length === 0 || !(await accounts.directory()).isUsed) return;
-  for (const deed of deeds) await audit({ accounts, caller: {} }, deed);
+  // A change of the roster can cost the quorum for a moment, as in a revocation.
+  const entries = deeds.map((deed) => newAuditEntry({ accounts, caller: {} }, deed));
+  for (const entry of entries) await storeAuditEntry(accounts, entry, { retries: 10 });
 }

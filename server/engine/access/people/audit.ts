@@ -4,7 +4,8 @@
 
 import * as v from "valibot";
 import type { AuditEntry } from "../../../../shared/api/people_answers.ts";
-import { isRefusal } from "../../../../shared/base/errors.ts";
+import { hasCode, isRefusal } from "../../../../shared/base/errors.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -14,6 +15,8 @@ import { randomBytes } from "../../../platform/work/random.ts";
 import { readablePart, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
 import { auditEntryShape } from "../../../../shared/access/people/audit_entry.ts";
+
+const retryMs = 3_000;
 
 /** What was done. */
 export type Deed = Pick<AuditEntry, "action" | "subject"> & { readonly detail?: string };
@@ -70,7 +73,11 @@ export function newAuditEntry(
 export async function storeAuditEntry(
   accounts: Accounts,
   { auditId, entry }: PreparedEntry,
-  { isAlwaysKept = false }: { readonly isAlwaysKept?: boolean } = {},
+  { isAlwaysKept = false, retries = 0 }: {
+    readonly isAlwaysKept?: boolean;
+    /** How often to wait for a quorum. */
+    readonly retries?: number;
+  } = {},
 ): Promise<void> {
   const { own, log } = accounts.options;
   const { action, subject, detail } = entry;
@@ -80,6 +87,10 @@ export async function storeAuditEntry(
     await own.change(auditRecords, { id: auditId, edit: () => entry });
   } catch (error) {
     if (!isRefusal(error)) throw error;
+    if (retries > 0 && hasCode(error, "no_quorum", "outcome_unknown")) {
+      await waitFor(retryMs);
+      return storeAuditEntry(accounts, { auditId, entry }, { isAlwaysKept, retries: retries - 1 });
+    }
     log.warn("audit_not_stored", { by: entry.by, action, subject, error });
   }
 }

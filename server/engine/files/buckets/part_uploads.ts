@@ -73,6 +73,8 @@ export type PartsWish =
 export interface SentPart extends Pick<PushOptions, "contentLength" | "digests" | "signal"> {
   readonly number: number;
   readonly bytes: AsyncIterable<Uint8Array>;
+  /** Called with the name of the part's file. */
+  readonly onName?: (name: string) => void;
 }
 
 /** Some bytes of a part, from a client whose connection is too slow for all of them at once. */
@@ -161,6 +163,7 @@ export class PartUploads {
   /** Stores a part, or replaces it. @throws {SkyringError} bad_request for a wrong size */
   async put(id: string, part: SentPart): Promise<Shaped<typeof partAnswer>> {
     const upload = await this.#open(id);
+    part.onName?.(upload.name);
     return await this.#store({ id, upload }, { ...part, contentLength: lengthOf(part, upload) });
   }
 
@@ -174,6 +177,7 @@ export class PartUploads {
   ): Promise<Shaped<typeof partAnswer>> {
     const { number } = sent;
     const upload = await this.#open(id);
+    sent.onName?.(upload.name);
     const name = partName(upload, number);
     const before = after === undefined ? undefined : await openIfThere(name, this.#ports.own.files);
     if (before?.info.cid !== after) {

@@ -14,7 +14,10 @@ import { isPublicAddress } from "../../../platform/net/addresses/entry_addresses
 import { hostsOf } from "../../../platform/net/addresses/http_address.ts";
 import { describeScrubPeriods } from "../../../../shared/upkeep/health/schedule_problems.ts";
 
-type Health = Pick<Shaped<typeof healthAnswer>, "problems" | "room" | "scrubs" | "summary">;
+type Health = Pick<
+  Shaped<typeof healthAnswer>,
+  "problems" | "room" | "scrubs" | "summary" | "advice"
+>;
 type Member = Pick<NodeSnapshot, "id" | "name" | "state" | "version" | "http" | "addresses"> & {
   readonly via?: string | undefined;
   readonly roundTripMs?: number | null | undefined;
@@ -38,6 +41,14 @@ export async function examinePool(
   const others = members.filter(({ id, state }) => state === "alive" && id !== self);
   return [
     ...findingsOf(report, members.length),
+    ...(report.advice ?? []).filter(({ code }) => code === "node_overloaded").map(
+      ({ message, action }): Finding => ({
+        what: "load",
+        state: "warning",
+        found: message,
+        todo: action,
+      }),
+    ),
     ...findingOfVersions(report, members),
     ...await Promise.all(others.map((one) => reach(one, { members, peers }))),
   ];

@@ -306,7 +306,11 @@ Deno.test("a client that does not show the token in time loses its place, howeve
 Deno.test("transfers draw on the memory budget, and a refused push skips its body", () => {
   const { clients, pages } = budgetLimitsOf(Infinity);
   const memory = new RequestMemory({ pages, clients: { ...clients, sharesMax: 1, waitingMax: 0 } });
-  const other = new MemoryShare(memory, { movedIfWaiting: () => undefined, cut: assert.fail });
+  const other = new MemoryShare(memory, {
+    moved: () => 0,
+    isWaiting: () => false,
+    cut: assert.fail,
+  });
   return withLine(async ({ talk }) => {
     other.take({ owner: "other", group: "other", client: "other" }, { lane: "clients", bytes: 1 });
     assert.match(

@@ -111,10 +111,11 @@ Deno.test("forward() keeps reading of a node that sends bytes and misses all pol
   });
 });
 
-Deno.test("forward() asks a node that broke off no more, until a poll finds it again", async () => {
+Deno.test("forward() lets a poll decide about a node that broke off", async () => {
   const asked = { broken: 0, well: 0 };
+  let status = 200;
   const broken = await listen({
-    ready: () => 200,
+    ready: () => status,
     answer: (response) => {
       asked.broken += 1;
       response.destroy();
@@ -135,11 +136,13 @@ Deno.test("forward() asks a node that broke off no more, until a poll finds it a
       );
       assert.equal(await response.text(), "answer");
     };
+    await until("further requests to it", () => read().then(() => asked.broken > 1));
+    status = 503;
+    // No regular poll is due.
+    await until("a poll", () => read().then(() => !passing.nodes.areGivenReady));
+    const before = asked.broken;
     for (let turn = 0; turn < 6; turn++) await read();
-    assert.deepEqual(asked, { broken: 1, well: 6 });
-    await passing.nodes.poll();
-    for (let turn = 0; turn < 6; turn++) await read();
-    assert.deepEqual(asked, { broken: 2, well: 12 });
+    assert.equal(asked.broken, before);
   });
 });
 

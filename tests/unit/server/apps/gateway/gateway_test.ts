@@ -355,7 +355,7 @@ Deno.test("a node that the netmap names is used too", async () => {
   const hidden = await startFake();
   try {
     await store([hidden], "f", randomBytes(10));
-    const row = { http: hidden.base, state: "alive" };
+    const row = { id: "an-id", name: "hidden", http: hidden.base, state: "alive" };
     const telling = { services: { nodes: () => [row as never] }, change: noName };
     await withGateway([telling], async ({ base }) => {
       const statuses = new Set<number>();

@@ -121,6 +121,8 @@ Deno.test("NodeSet chooses the least busy node, or always the same", async () =>
   });
 });
 
+const named = { id: "an-id", name: "a-name" };
+
 Deno.test("NodeSet passes over nodes that are dead, left or not ready while others are there", async () => {
   const rows: { http: string; state: string }[] = [];
   const telling: FakeOptions = { services: { nodes: () => rows as never } };
@@ -132,7 +134,10 @@ Deno.test("NodeSet passes over nodes that are dead, left or not ready while othe
     await allAnswer(set);
     const bases = () => new Set(Array.from({ length: 9 }, () => chosen(set)?.base));
     assert.deepEqual(bases(), new Set([first, second]));
-    rows.push({ http: first ?? "", state: "alive" }, { http: second ?? "", state: "dead" });
+    rows.push(
+      { ...named, http: first ?? "", state: "alive" },
+      { ...named, http: second ?? "", state: "dead" },
+    );
     await until("one node left", () => bases().size === 1);
     assert.deepEqual(bases(), new Set([first]));
     await nodes[0]?.stop();
@@ -178,7 +183,7 @@ Deno.test("NodeSet shows the token to no address that a member made up", async (
   const telling: FakeOptions = { services: { nodes: () => rows as never } };
   await withNodes([telling], async (set, [node]) => {
     await withRelay(() => node?.base ?? "", async ({ base, seen }) => {
-      rows.splice(0, 1, { http: base, state: "alive" });
+      rows.splice(0, 1, { ...named, http: base, state: "alive" });
       seen.length = 0;
       await until("the relay asked twice", () => seen.length >= 2);
       assert.deepEqual(set.all().map((each) => [each.base, each.answers]), [

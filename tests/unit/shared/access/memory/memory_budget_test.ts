@@ -8,7 +8,13 @@ import {
 } from "../../../../../shared/access/memory/memory_budget.ts";
 import { fc } from "../../../../property.ts";
 
-const limits: BudgetLimits = { bytes: 100, sharesMax: 12, waitingMax: 8, requestsMax: 16 };
+const limits: BudgetLimits = {
+  bytes: 100,
+  sharesMax: 12,
+  waitingMax: 8,
+  requestsMax: 16,
+  openMax: 8,
+};
 
 /** A client's name starts with the letter of its owner. A stranger's is "s", network, "/", link. */
 function demandOf(client: string, bytes: number): Demand {
@@ -194,4 +200,32 @@ Deno.test("MemoryBudget evicts the stalled requests of the client that holds mos
   assert.ok(seen.waiting.has(key));
   seen.step(1_000, [...seen.running.keys()]);
   assert.deepEqual([seen.running.has(key), seen.running.has(video)], [true, true]);
+});
+
+Deno.test("MemoryBudget lets a client copy, however many downloads or uploads it opens first", () => {
+  for (const isUpload of [false, true]) {
+    const budget = new MemoryBudget<number>({ ...limits, waitingMax: 99, requestsMax: 99 });
+    const starts = (key: number, demand: Demand) =>
+      budget.ask(key, { demand, now: 0 }).some((one) => one.kind === "start" && one.key === key);
+    // Its owner's other clients are at their limits too.
+    for (let key = 0; key < 30; key++) starts(key, { ...demandOf(`a${key % 3}`, 10), isUpload });
+    const opposite = { ...demandOf("a1", 10), isUpload: !isUpload };
+    assert.deepEqual([starts(30, opposite), starts(31, opposite)], [true, false]);
+    assert.deepEqual(budget.release(30), [{ kind: "start", key: 31 }]);
+  }
+});
+
+Deno.test("MemoryBudget limits each owner's polls, never evicts them, and counts their places", () => {
+  const seen = observed();
+  let key = 100;
+  const opened = (owner: string): number =>
+    Array.from({ length: 20 }, () => seen.budget.open(key++, { kind: "poll", owner })[0])
+      .filter(({ kind }) => kind === "start").length;
+  assert.deepEqual([opened("a"), opened("b"), opened("c"), opened("d")], [4, 2, 1, 1]);
+  for (let count = 0; count < 40; count++) seen.ask(`${"efgh"[count % 4]}1`, 1);
+  assert.ok(seen.running.size > 0);
+  assert.equal(seen.running.size + seen.waiting.size, limits.requestsMax - limits.openMax);
+  assert.deepEqual(seen.budget.step({ stalled: [100, 101], now: 1 }), []);
+  for (const open of [100, 101, 102, 103]) seen.release(open);
+  assert.equal(opened("a"), 2);
 });

@@ -40,4 +40,6 @@ Deno.test("needOf() keeps checks, long polls and pages from waiting behind trans
     for (const request of requests) assert.equal(laneOf(request), lane, request);
   }
   assert.equal(laneOf("POST /ui/forms/files/upload", MiB), "clients");
+  const ofUser = { method: "GET", bodyBytes: 0, contentType: "", isUser: true };
+  assert.deepEqual(needOf(ofUser, new URL("http://node/api/me")), { lane: "pages", bytes: 65_536 });
 });

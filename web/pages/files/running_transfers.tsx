@@ -1,0 +1,61 @@
+// The running transfers of all nodes, with what each one is waiting for.
+
+import type { TransferList } from "../../../shared/api/load_answers.ts";
+import { describeGaps, transferWords } from "../../../shared/words/transfer_words.ts";
+import { Live } from "../base/frame.tsx";
+import { Section } from "../base/picture.tsx";
+import { Table } from "../base/table.tsx";
+import { capital, whole } from "../base/words.ts";
+
+/** The section that keeps itself up to date. Without `view`, the first poll fills it. */
+export function RunningTransfers({ view }: { readonly view?: TransferList | undefined }) {
+  return (
+    <Live id="running-transfers" part="/ui/part/transfers">
+      <TransfersPart view={view} />
+    </Live>
+  );
+}
+
+/** The part that a poll replaces. */
+export function TransfersPart({ view }: { readonly view?: TransferList | undefined }) {
+  const count = view === undefined ? 0 : view.items.length + view.omitted;
+  const small = view === undefined
+    ? "asking the nodes"
+    : `${count ? whole(count) : "none"} running`;
+  return (
+    <Section id="transfers" title="Transfers" small={small} look="block-end">
+      {view !== undefined && count > 0 && (
+        <Table
+          label="Running transfers"
+          look="table-stack"
+          columns={["File", "User", "Node", ["Rate", "num"], ["Queued", "num"], "Waits for"]}
+        >
+          {view.items.map((transfer) => <Row transfer={transfer} />)}
+        </Table>
+      )}
+      {view && describeGaps(view).map((gap) => <p class="caption">{capital(gap)}.</p>)}
+    </Section>
+  );
+}
+
+function Row({ transfer }: { readonly transfer: TransferList["items"][number] }) {
+  const { who, what, rate, waited, cause } = transferWords(transfer);
+  return (
+    <tr>
+      <td class="clip" title={what}>
+        <span class="soft">{transfer.direction}</span> <bdi>{what}</bdi>
+      </td>
+      <td>{who}</td>
+      <td>
+        <span class="only-s">on</span> {transfer.node}
+      </td>
+      <td class="num">{rate}</td>
+      <td class="num">
+        <span class="only-s">queued</span> {waited}
+      </td>
+      <td class="soft">
+        <span class="only-s">waits for</span> {cause}
+      </td>
+    </tr>
+  );
+}
