@@ -9,7 +9,7 @@ import type { Cid } from "../../shared/base/ids.ts";
 import { chunkBytesDefault, MiB } from "../../shared/base/limits.ts";
 import { printable } from "../../shared/base/visible.ts";
 import { codecOf } from "../../shared/blocks/cid.ts";
-import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
+import { assumedChunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { dateOf, kindOf } from "../../shared/files/file_attributes.ts";
 import { type Content, isSameStamp } from "../../shared/sync/sides.ts";
 import { requestFor } from "../../web/client/api_call.ts";
@@ -111,7 +111,7 @@ export async function hasContent(
   const { cid, size } = content;
   if (local.size !== size || kindOf(local) !== kindOf(content)) return false;
   const hash = await hashOf(context, local, {
-    chunkBytes: content.chunkBytes || chunkBytesOf(size),
+    chunkBytes: content.chunkBytes || assumedChunkBytesOf(size),
     hashes,
   });
   if (hash === cid || hash === content.hash) return true;

@@ -13,7 +13,7 @@ export const fileCases: readonly ClientTest[] = [
       const { files } = clientOf(bench, "");
       const bytes = madeBytes(700_000);
       const stored = await files.put("one/día?.bin", bytes, { replicas: 2 });
-      same([stored.name, stored.size, stored.blocks], ["one/día?.bin", 700_000, 3]);
+      same([stored.name, stored.size, stored.blocks], ["one/día?.bin", 700_000, 1]);
       same((await files.info("one/día?.bin")).cid, stored.cid);
       await files.put("one/text", "Grüezi");
       const names: string[] = [];
@@ -234,7 +234,9 @@ export const fileCases: readonly ClientTest[] = [
     name: "client takes only bytes that match the CID, from a node that has them",
     run: async (bench) => {
       const bytes = madeBytes(700_000);
-      const { cid } = await clientOf(bench, "").files.put("checked", bytes);
+      const { cid } = await clientOf(bench, "").files.put("checked", bytes, {
+        chunkSize: "256KiB",
+      });
       for (const lie of ["/wrong", "/wrong/block"]) {
         const { files } = clientOf(bench, lie, "");
         const whole = await files.get("checked");

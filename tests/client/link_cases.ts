@@ -33,7 +33,7 @@ export const linkCases: readonly ClientTest[] = [
     name: "openLink() refuses wrong bytes, another version, other files, and seeding a plain link",
     run: async ({ lib, url, token }) => {
       const { files, links } = new lib.SkyringClient(url, { token });
-      await files.put("refused/a", madeBytes(700_000));
+      await files.put("refused/a", madeBytes(700_000), { chunkSize: "256KiB" });
       await files.put("refused/b", "secret");
       const { address } = await links.followFile("refused/a", { expires });
       const damaged = await lib.openLink(address.replace(url, `${url}/wrong`));
@@ -45,7 +45,9 @@ export const linkCases: readonly ClientTest[] = [
       same(await codeOf(lib.openLink(fixed.replace(url, `${url}/forges/info`))), "bad_block");
       const forged = await lib.openLink(fixed.replace(url, `${url}/forges/inner`));
       same([await codeOf(forged.blob()), forged.progress.done], ["bad_block", 0]);
-      const { cid: secret } = await files.put("refused/c", madeBytes(600_000));
+      const { cid: secret } = await files.put("refused/c", madeBytes(600_000), {
+        chunkSize: "256KiB",
+      });
       const stolen = await fetch(`${fixed}?view=inner-block&block=${secret}`);
       same((await stolen.json()).code, "precondition_failed");
       await links.end(fixed);

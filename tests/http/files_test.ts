@@ -322,7 +322,7 @@ Deno.test("lists are paged by limit and cursor, and filtered by prefix", async (
 
 Deno.test("view=info and view=blocks show the record and the pages of the block map", async () => {
   const fixture = createFixture();
-  const cid = await put(fixture, "v", pattern(600_000));
+  const cid = await put(fixture, "v?chunk-size=256KiB", pattern(600_000));
   assert.equal((await (await fixture.ask("/api/files/v?view=info")).json()).cid, cid);
   const first = await (await fixture.ask("/api/files/v?view=blocks&limit=2")).json();
   assert.deepEqual(first.items.map((row: { size: number }) => row.size), [262_144, 262_144]);
@@ -358,7 +358,7 @@ Deno.test("stored content can do nothing in a browser", async () => {
 
 Deno.test("GET rejects its body when a block is lost, after the headers", async () => {
   const fixture = createFixture();
-  await put(fixture, "l", pattern(600_000));
+  await put(fixture, "l?chunk-size=256KiB", pattern(600_000));
   const rows = await (await fixture.ask("/api/files/l?view=blocks")).json();
   await fixture.pool.lose([rows.items[1].cid]);
   const got = await fixture.ask("/api/files/l");

@@ -17,7 +17,8 @@ const vectors = Deno.env.get("SKYRING_VECTORS");
 Deno.test("/ipfs gives a pushed file by CID, whole and in ranges, and its blocks raw", async () => {
   const { ask } = createFixture();
   const body = new Uint8Array(600_000).map((_, index) => index % 251);
-  const { cid } = await (await ask("/api/files/f", { method: "PUT", body })).json();
+  const { cid } = await (await ask("/api/files/f?chunk-size=256KiB", { method: "PUT", body }))
+    .json();
   const whole = await ask(`/ipfs/${cid}?filename=f.html`);
   assert.match(whole.headers.get("content-disposition") ?? "", /^attachment; filename="f\.html"/);
   assert.match(whole.headers.get("content-security-policy") ?? "", /^sandbox/);

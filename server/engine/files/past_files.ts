@@ -20,7 +20,7 @@ import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import type { Cutoffs } from "../names/index/index_writer.ts";
 import type { FoundRecord } from "../names/index/trash_queries.ts";
 import type { DeletedPage } from "../names/catalog_lists.ts";
-import { chunkBytesOf } from "../../../shared/blocks/file_layout.ts";
+import { assumedChunkBytesOf } from "../../../shared/blocks/file_layout.ts";
 import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
 import type { PoolPorts } from "./pool_ports.ts";
 import type { TrashMoves } from "./trash_moves.ts";
@@ -176,7 +176,9 @@ export async function readByContent(
     throw notFound(name);
   }
   // An earlier version records neither its writer nor its inner blocks.
-  const blocks = Math.ceil(version.size / (version.chunkBytes || chunkBytesOf(version.size)));
+  const blocks = Math.ceil(
+    version.size / (version.chunkBytes || assumedChunkBytesOf(version.size)),
+  );
   const file = { ...shown(version), blocks, writer: "" };
   return { file, value: { stamp: [version.writtenAt, 0] }, stale };
 }

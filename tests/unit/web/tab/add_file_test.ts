@@ -10,7 +10,7 @@ import { createTabHash } from "../../../../web/tab/tab_hash.ts";
 import { openTabStore } from "../../../../web/tab/tab_store.ts";
 import { Taker } from "../../../../web/tab/taker.ts";
 
-const chunkBytes = chunkBytesOf(0);
+const chunkBytes = chunkBytesOf(Infinity);
 
 for (const [size, leaves] of [[0, 1], [chunkBytes, 1], [2 * chunkBytes + 1, 3]] as const) {
   Deno.test(`addFile() stores ${size} bytes as blocks that another tab can take`, async () => {

@@ -96,7 +96,7 @@ async function storeTree(node: FakeNode): Promise<Record<string, string>> {
   const files = {
     small,
     empty: new Uint8Array(),
-    large: randomBytes(300_000),
+    large: randomBytes(1_100_000),
   };
   for (const [name, bytes] of Object.entries(files)) {
     await store([node], name, bytes);
@@ -152,7 +152,7 @@ Deno.test("what a CID names is checked: empty, of no length, below a folder, a l
       const named = /^(\/ipfs|\/api\/blocks)\/(\w+)/;
       asked = path.replace(named, (_, route, name) => `${route}/${cids[name]}`);
       const right = await (await fetch(base + asked.split("?")[0])).bytes();
-      assert.equal(right.length, path.includes("large") ? 300_000 : small.length, path);
+      assert.equal(right.length, path.includes("large") ? 1_100_000 : small.length, path);
       assert.equal((await fetch(`${base}/ipfs/bafkqaaa?format=raw`)).status, 200, "a probe");
       assert.equal((await fetch(`${base}/ipfs/${cids["empty"]}`)).status, 200);
       const folder = await fetch(`${base}/ipfs/${cids["folder"]}?a=1`, { redirect: "manual" });

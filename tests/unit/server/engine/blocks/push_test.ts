@@ -339,7 +339,12 @@ Deno.test("pushBytes() renews the leases of blocks that it does not send", () =>
 Deno.test("pushBytes() cuts a file by its size, whether that was announced or not", () =>
   inVirtualTime(async (clock) => {
     const pool = createTestPool({ nodes: 3, clock });
-    const cases = [[MiB - 1, 4, 256 * KiB], [MiB, 1, MiB], [3 * MiB + 5, 4, MiB]] as const;
+    const cases = [
+      [256 * KiB, 1, 256 * KiB],
+      [MiB - 1, 1, MiB],
+      [MiB, 1, MiB],
+      [3 * MiB + 5, 4, MiB],
+    ] as const;
     for (const [size, blocks, chunkBytes] of cases) {
       const bytes = testBytes(size);
       const options = { contentLength: size, chunkBytes: undefined };

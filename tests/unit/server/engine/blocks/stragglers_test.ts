@@ -37,7 +37,10 @@ function poolWith(clock: Clock, paths: readonly Path[], zones = paths.length + 1
   };
   const ports = { ...pool.ports(0), exchange, lagging: new LaggingPeers() };
   let seed = 0;
-  const write = async (size: number, form: { need?: number; replicas?: number } = {}) => {
+  const write = async (
+    size: number,
+    form: { need?: number; replicas?: number; chunkBytes?: number } = {},
+  ) => {
     const startedAt = clock.now();
     const result = await pushBytes(ports, pieces(testBytes(size, ++seed)), form);
     return { ...result, ms: clock.now() - startedAt };
@@ -102,7 +105,7 @@ Deno.test("a peer with a slow disk delays only the first few writes, and counts 
 Deno.test("a stand-in replaces a frozen peer within seconds", () =>
   inVirtualTime(async (clock) => {
     const { write } = poolWith(clock, [{}, {}, { responseMs: 1e6, isSilent: true }]);
-    const { least, ms } = await write(MiB - 1);
+    const { least, ms } = await write(MiB - 1, { chunkBytes: MiB / 4 });
     assert.ok(least === 3 && ms <= 2_300, `${least} copies after ${ms} ms`);
   }));
 

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { CarBlockIterator } from "@ipld/car";
 import { importer } from "../../../../../packages/unixfs_importer.ts";
-import { fixedSize } from "../../../../../packages/unixfs_chunker.ts";
 import { readFolderNode } from "../../../../../../shared/blocks/folder_node.ts";
 import { withVerbs } from "../verb_bench.ts";
 
@@ -15,7 +14,7 @@ async function blocksOf(path: string) {
 async function importedRoot(folder: string, contents: ReadonlyMap<string, Uint8Array>) {
   const source = [...contents].map(([path, content]) => ({ path: `${folder}/${path}`, content }));
   const store = { put: (cid: unknown) => Promise.resolve(cid) };
-  const how = { profile: "unixfs-v1-2025", chunker: fixedSize({ chunkSize: 262_144 }) } as const;
+  const how = { profile: "unixfs-v1-2025" } as const;
   const made = importer(source, store as unknown as Parameters<typeof importer>[1], how);
   return (await Array.fromAsync(made)).at(-1)?.cid.toString();
 }
