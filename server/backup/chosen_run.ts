@@ -9,6 +9,9 @@ import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import { isStoreUrl } from "../transfer/s3/store_login.ts";
+import { decodeEntry } from "../../shared/files/file_entry.ts";
+import { withoutFrozenLabel } from "../../shared/files/file_offer.ts";
+import { frozenRootOf, labelOf } from "../../shared/files/frozen.ts";
 
 const markerHint =
   ". If its objects were deleted in a bucket with versioning, use a key with s3:ListBucketVersions";
@@ -62,7 +65,7 @@ export async function chooseRun(
       if (name && !`${record.key.name.normalize("NFC")}/`.startsWith(`${name}/`)) continue;
       if (record.value.deleted && !withVersions) isDeleted = true;
       else isFound = true;
-      yield record;
+      yield name ? asSelected(record, `${name}/`) : record;
     }
     if (isFound) return;
     const why = isDeleted
@@ -72,6 +75,13 @@ export async function chooseRun(
     throw new CliFailure(exitCodes.notFound, message);
   }
   return { ...run, at, records: () => folder === undefined ? inOrder(run) : below() };
+}
+
+/** A frozen file is an ordinary one unless its whole data set is in the selected folder. */
+function asSelected(record: SavedRecord, folder: string): SavedRecord {
+  const label = labelOf(decodeEntry(record.value).current);
+  if (label === undefined || frozenRootOf(record.key.name, label).startsWith(folder)) return record;
+  return { ...record, value: withoutFrozenLabel(record.value) };
 }
 
 /** The warning about the `runs` that are not among the `dated` ones. */

@@ -17,6 +17,7 @@ import { CliFailure, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 import { requireConsent } from "./question.ts";
 import { shellCommand } from "../../shared/base/shell.ts";
+import type { FrozenView } from "../../shared/api/folder_answers.ts";
 
 const hiddenText = "other users' access, which only admins can see";
 
@@ -40,6 +41,7 @@ export function folderRows(folder: FolderInfo): string[][] {
   );
   const lineOf = (item: FolderAttachment): string => withPauseText(attachmentLine(item), item);
   const groups = {
+    frozen: folder.frozen === undefined ? [] : frozenLines(folder.frozen),
     renaming: rename === undefined ? [] : [
       `${rename.from} to ${rename.to} is not finished`,
       rename.hasJob
@@ -152,4 +154,11 @@ export function formerAccessOf(
 export function withFormerAccessFlag(error: unknown): unknown {
   if (!hasCode(error, "conflict") || error.data["formerAccess"] === undefined) return error;
   return new CliFailure(exitCodes.failed, `${error.message} with --former-access keep or end`);
+}
+
+function frozenLines({ cid, files, isComplete }: FrozenView): string[] {
+  if (cid === null) return ["unfinished: no CID yet. If no job is freezing it, delete it"];
+  const mismatch = `incomplete: the folder does not have exactly the ${counted(files, "file")} ` +
+    "of this CID";
+  return [cid, ...isComplete ? [] : [mismatch]];
 }

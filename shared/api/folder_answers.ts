@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { attachmentKinds } from "../jobs/folders/attachment.ts";
 import { accessLevels } from "../access/people/rights.ts";
-import { answer, bytes, count, type Shaped, text } from "./fields.ts";
+import { answer, bytes, cid, count, type Shaped, text, texts, time } from "./fields.ts";
 import { pausedBy } from "./link_answers.ts";
 import { operationFields } from "./file_answers.ts";
 
@@ -29,6 +29,19 @@ const paused = v.pipe(
   v.description("Access that grants nothing, because its folder was deleted"),
 );
 
+const frozenView = v.object({
+  cid: v.pipe(v.nullable(cid), v.description("Null until the freeze has finished")),
+  files: count,
+  bytes,
+  isComplete: v.pipe(
+    v.boolean(),
+    v.description("Whether the folder has all files of the data set, and no others"),
+  ),
+});
+
+/** A data set as it is now. */
+export type FrozenView = Shaped<typeof frozenView>;
+
 /** A folder with all that is attached to it, below it and above it. */
 export const folderAnswer = answer(
   "Folder",
@@ -37,6 +50,7 @@ export const folderAnswer = answer(
     files: count,
     bytes,
     isWhole: v.pipe(v.boolean(), v.description("False if the folder has too many files to count")),
+    frozen: v.pipe(v.optional(frozenView), v.description("Present if the folder is a data set")),
     attached: attachments,
     paused,
     hasHidden: v.pipe(
@@ -82,6 +96,30 @@ export const changedAccessAnswer = answer("ChangedAccess", v.object({ changed: a
 export const deletedFolderAnswer = answer(
   "DeletedFolder",
   v.object({ ...operationFields, ended: attachments, paused }),
+);
+
+/** A new data set. */
+export const dataSetShape = v.object({
+  name: text,
+  cid,
+  files: count,
+  bytes,
+  at: v.pipe(time, v.description("The moment of the source that it shows")),
+  rewrittenBytes: v.pipe(
+    bytes,
+    v.description("The size of the files that were stored again, in the layout that the CID needs"),
+  ),
+  warnings: texts,
+});
+
+/** The result of a freeze, or its progress. */
+export const freezeAnswer = answer(
+  "Freeze",
+  v.object({
+    isDone: operationFields.isDone,
+    job: operationFields.job,
+    dataSet: v.pipe(v.optional(dataSetShape), v.description("Present once the job is done")),
+  }),
 );
 
 /** Whether a folder was moved since a time. */

@@ -45,6 +45,9 @@ export const privatePastFeature = "private-past";
 /** The feature of records with checksums. */
 export const checksumsFeature = "checksums";
 
+/** The feature of data sets, whose files the previous release would let anybody change. */
+export const frozenFeature = "frozen";
+
 /** The features that `oldestPeerVersion` has, and therefore every node that may join. */
 export const oldestPeerFeatures: readonly string[] = [
   "versions",
@@ -78,10 +81,11 @@ export const oldestPeerFeatures: readonly string[] = [
 export const knownFeatures: readonly string[] = [
   ...oldestPeerFeatures,
   zonesFirstFeature,
+  frozenFeature,
 ];
 
 /** Features that only members use. A tab or an edge node that lacks them is still admitted. */
-export const memberOnlyFeatures: readonly string[] = [zonesFirstFeature];
+export const memberOnlyFeatures: readonly string[] = [zonesFirstFeature, frozenFeature];
 
 /** Compares major and minor numbers. False if either text is not a version. */
 export function isOlderRelease(one: string, { than }: { readonly than: string }): boolean {

@@ -5,6 +5,7 @@ import {
   accountsFeature,
   deletionPausesFeature,
   erasureFeature,
+  frozenFeature,
   poolSettingsFeature,
   privatePastFeature,
 } from "../base/version.ts";
@@ -18,6 +19,7 @@ import {
 } from "../names/own_names.ts";
 import { decodeCurrent, decodeEntry, type FileEntry } from "./file_entry.ts";
 import type { FileLabels } from "./file_record.ts";
+import { labelOf } from "./frozen.ts";
 
 /** Inside a JSON string, the quotes would be escaped, so this matches only a field's name. */
 const pauseField = /[{,]"paused(Folders|Public)":/;
@@ -26,10 +28,12 @@ const pauseField = /[{,]"paused(Folders|Public)":/;
 export function featuresOfRecord(key: RecordKey, { body }: Pick<Value, "body">): readonly string[] {
   if (key.kind !== "file") return [];
   const headers = isOwnName(key.name) ? decodeCurrent(body)?.headers : undefined;
+  const entry = decodeEntry({ body });
   return [
     ...featuresOfOwnRecord(key.name, headers),
     ...namesCode(body) ? [erasureFeature] : [],
-    ...hasPrivatePast(decodeEntry({ body })) ? [privatePastFeature] : [],
+    ...hasPrivatePast(entry) ? [privatePastFeature] : [],
+    ...[entry.current, ...entry.expiring].some(labelOf) ? [frozenFeature] : [],
   ];
 }
 

@@ -12,6 +12,7 @@ import type { ExpiringVersion, FileLabels } from "./file_record.ts";
 import { type ChangeTime, expiringAfter } from "./file_versions.ts";
 import { retainedFrom } from "./linked_versions.ts";
 import { kindOf } from "./file_attributes.ts";
+import { markerLabelOf } from "./frozen.ts";
 
 /** The longest time between the steps of one save, in which a large document may be uploaded. */
 export const saveMsMax = 600_000;
@@ -27,6 +28,8 @@ export function hasFileOf(target: FileEntry, source: FileEntry, now: number): bo
 
 /** Whether an entry is a folder marker that has never had content, so that it needs no trash. */
 export function isEmptyMarker(name: string, { current: file, expiring }: FileEntry): boolean {
+  // Its content is directory blocks, which the new name has too.
+  if (markerLabelOf(file) !== undefined) return true;
   const isFolder = file?.size === 0 && (name.endsWith("/") || kindOf(file) === "folder");
   return isFolder && expiring.every(({ size }) => size === 0);
 }

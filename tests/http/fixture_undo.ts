@@ -13,6 +13,8 @@ import { createPool } from "../../server/engine/files/pool_service.ts";
 import { type OperationPorts, Operations } from "../../server/engine/jobs/folders/operations.ts";
 import { createUndo, type UndoOptions } from "../../server/engine/jobs/undo/undo.ts";
 import { type createPoolPorts, memoryDatabase } from "../unit/server/engine/files/real_pool.ts";
+import { freezeKind } from "../../server/engine/jobs/frozen/freeze.ts";
+import { pastCopyKind } from "../../server/engine/jobs/frozen/past_copy.ts";
 
 /**
  * The jobs of one node. Pass the same `database` again to restart that node. Small pages make every
@@ -55,6 +57,10 @@ export function fixtureJobs(
     unlocksWith: (tokens) => unlocksWith(tokens, ports.now),
     portsOf: parts.portsOf,
     pageSize,
+    momentKinds: {
+      freeze: freezeKind({ ...ports, pool: parts.pool }),
+      "past-copy": pastCopyKind({ ...ports, pool: parts.pool }),
+    },
   });
   const undoFor = createUndo({ ...ports, ...parts, jobs: bulkJobs, operations, findJob });
   return { jobs, database, bulkJobs, operations, undoFor, findJob };

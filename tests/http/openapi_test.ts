@@ -176,6 +176,7 @@ async function* allRequests(ask: Fixture["ask"]): AsyncGenerator<typeof requests
   yield* partRequests(ask, { at: "/s/parts/{grant}", path: `/s/parts${url.slice(2, -1)}` });
   await (await ask("/api/files/original/a", { method: "PUT", body: "x" })).text();
   yield ["POST /api/copy", "/api/copy", { from: "original/a", to: "original/b" }];
+  yield ["POST /api/freeze", "/api/freeze", { from: "original", to: "frozen" }];
 }
 
 /** An upload of one part, whose content is the `x` of every PUT. */

@@ -9,6 +9,8 @@ import { awaitJob, type Job, type JobProgress, requireDone } from "./jobs.ts";
 export interface CopyOptions extends CallOptions {
   /** Replaces existing files, and merges two folders. By default an existing target is an error. */
   readonly replace?: boolean | undefined;
+  /** Copies a folder as it was at this time, in ms since the epoch. */
+  readonly at?: number | undefined;
   /** Called while a folder is copied, with the number of copied files and of all files. */
   readonly onProgress?: ((job: JobProgress) => void) | undefined;
 }
@@ -21,13 +23,16 @@ export interface Copied {
 /** Copies on a node. @throws {SkyringError} conflict if some files of a folder were not copied */
 export async function copyAtNode(
   connection: Connection,
-  { from, to, replace, onProgress, ...call }: CopyOptions & {
+  { from, to, replace, at, onProgress, ...call }: CopyOptions & {
     readonly from: string;
     readonly to: string;
   },
 ): Promise<Copied> {
-  const json = { from, to, replace };
-  const { job: started } = await callApi(connection, folderApi.copy, { ...call, json });
+  const json = { from, to, replace, at };
+  const needs = at === undefined
+    ? undefined
+    : { release: "0.12.0", action: "copy an earlier state" };
+  const { job: started } = await callApi(connection, folderApi.copy, { ...call, json, needs });
   if (started === null) return { files: 1 };
   const onState = ({ id, blocks }: Job) => onProgress?.({ id, ...blocks });
   onState(started);

@@ -4,6 +4,7 @@
 import { folderApi } from "../../shared/api/endpoints/folder_endpoints.ts";
 import type { Shaped } from "../../shared/api/fields.ts";
 import type {
+  dataSetShape,
   deletedFolderAnswer,
   folderAnswer,
   folderMoveAnswer,
@@ -39,6 +40,12 @@ export interface DeleteFolderOptions extends CallOptions {
 /** The result of a deletion. */
 export type DeletedFolder = Omit<Shaped<typeof deletedFolderAnswer>, "isDone" | "job">;
 
+/** How a folder is frozen. */
+export type FreezeOptions = Omit<CopyOptions, "replace">;
+
+/** A new data set. Sizes in bytes, `at` in ms since the epoch. */
+export type DataSet = Shaped<typeof dataSetShape>;
+
 /** The folders of a pool. All methods throw SkyringError, or the reason of an abort. */
 export class Folders {
   readonly #connection: Connection;
@@ -68,6 +75,29 @@ export class Folders {
     }
     const folder = (name: string): string => `${name.replace(/\/+$/, "")}/`;
     return await copyAtNode(this.#connection, { ...options, from: folder(from), to: folder(to) });
+  }
+
+  /**
+   * Makes a data set: a copy of a folder at one moment, which nobody can change. `to` must be
+   * unused. It waits until the node has finished, and the job continues after an abort.
+   */
+  async freeze(
+    from: string,
+    to: string,
+    { at, onProgress, ...call }: FreezeOptions = {},
+  ): Promise<DataSet> {
+    if (this.#hideName) {
+      const text = "Cannot freeze a folder whose file names are encrypted";
+      throw new SkyringError("bad_setting", text);
+    }
+    const needs = { release: "0.12.0", action: "freeze a folder" };
+    const asked = { ...call, needs, json: { from, to, at } };
+    const { dataSet } = await runAsJob(
+      (query) => callApi(this.#connection, folderApi.freeze, { ...asked, query }),
+      onProgress,
+    );
+    if (dataSet !== undefined) return dataSet;
+    throw new SkyringError("bad_message", "Cannot read the node's response: it has no data set");
   }
 
   /**

@@ -36,11 +36,13 @@ export type { Copied, CopyOptions } from "./copy.ts";
 export type { Moved, MoveOptions } from "./folder_moves.ts";
 export type { JobProgress } from "./jobs.ts";
 export type {
+  DataSet,
   DeletedFolder,
   DeleteFolderOptions,
   FolderAttachment,
   FolderInfo,
   Folders,
+  FreezeOptions,
 } from "./folders.ts";
 export type { FileInfo } from "./file_info.ts";
 export type { KeptVersion, KeptVersions, Retention } from "./kept_versions.ts";

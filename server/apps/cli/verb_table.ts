@@ -50,6 +50,7 @@ import { settingsVerb } from "./verbs/settings_verb.ts";
 import { revokeVerb } from "./verbs/revoke_verb.ts";
 import { recordsVerb } from "./verbs/records_verb.ts";
 import { verifyVerb } from "./verbs/verify_verb.ts";
+import { freezeVerb } from "./verbs/freeze_verb.ts";
 
 /** All verbs by their names and aliases, in the order of the help text. */
 export const verbs: Readonly<Record<string, Verb>> = byName([
@@ -64,6 +65,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   holdsVerb,
   mvVerb,
   cpVerb,
+  freezeVerb,
   linkVerb,
   copiesVerb,
   setVerb,

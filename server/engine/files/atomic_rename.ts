@@ -29,6 +29,7 @@ import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../shared/b
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { owns } from "../../../shared/access/people/rights.ts";
 import { scopeAbove } from "../../../shared/files/scopes.ts";
+import { assertMayLeave } from "../../../shared/files/frozen_rules.ts";
 
 interface RenameRequest extends ChangeCaller, Pick<RenameMark, "to" | "keepsCopy"> {
   readonly from: string;
@@ -125,12 +126,12 @@ async function commitRename(
 
 async function markSource(
   { histories, catalog }: FilePorts,
-  { from: name, source: before, mark, prepare, signal }: Attempt & Pick<Commit, "prepare"> & {
-    readonly mark: RenameMark;
-  },
+  attempt: Attempt & Pick<Commit, "prepare"> & { readonly mark: RenameMark },
 ): Promise<RenameReceipt> {
+  const { from: name, source: before, mark, prepare, signal, movedFolder, wholeFolder } = attempt;
   const edit: EntryEdit = (source, open) => {
     assert(source.current !== undefined, "only a live file is renamed");
+    assertMayLeave(source.current, { name, wholeFolder: movedFolder ?? wholeFolder });
     if (hasObjectVersions(source)) {
       // After the commit, nothing may refuse to clear the source.
       const clearing = { name, mark, target: source, open, now: mark.at, since: 0 };

@@ -38,6 +38,11 @@ import type { FilePorts } from "./history_changes.ts";
 import { recountAfterPauses, suspendedDuring } from "./paused_writes.ts";
 import type { NamedContent } from "./renamed_content.ts";
 import { withAudiences } from "./audiences.ts";
+import { assertNotInFrozen } from "./frozen_folders.ts";
+import { isFolder } from "../../../shared/base/paths.ts";
+import { labelOf } from "../../../shared/files/frozen.ts";
+import { withoutLabel } from "../../../shared/files/frozen_rules.ts";
+import { isOwnName } from "../../../shared/names/own_names.ts";
 
 /** What a write has once its blocks are stored. */
 interface Stored {
@@ -142,6 +147,10 @@ export async function assertMayWrite(ports: FilePorts, options: CheckedWrite): P
   assertFreeToUse(ports, name);
   await ports.assertReadable();
   ports.assertWritable();
+  const { partOf: target = name, wholeFolder, movedFolder } = options;
+  // A data set allows implied markers, which only their labels identify.
+  const isPlain = (wholeFolder ?? movedFolder) === undefined && !isFolder(name);
+  if (isPlain && ports.frozen?.isOn() && !isOwnName(target)) await assertNotInFrozen(ports, target);
   const holdsLocally = options.skipsEarlyRead &&
     holdsFor(condition, { name, entry: entryOf(ports, name) });
   if (condition === undefined || options.checksLate || holdsLocally) {
@@ -199,14 +208,23 @@ async function decideName(
   };
   const { keyId, operation, isRoutine } = options;
   const cause = () => ({ ...origin, by, keyId, operation, isRoutine });
-  const change = { edit, cause, provenance, wasChecked: true, ...changeOf(options, what) };
+  // A rename checks at its source that the whole data set moves (atomic_rename.ts).
+  const wholeFolder = rename && options.movedFolder !== undefined ? "" : options.wholeFolder;
+  const checks = { wholeFolder, wasChecked: true };
+  const change = { edit, cause, provenance, ...checks, ...changeOf(options, what) };
   // The old name gets the flag first, so that a quota counts the content once at every moment.
   const prepare = file.isRenamed ? flagAsRenamed : undefined;
   const written =
     await (rename?.commit({ ...change, prepare }) ?? ports.histories.change(name, change));
   if (!written.ok) throw conditionFailed(name, written.value);
   const { value, before } = written;
-  const { fileId } = decodeEntry(value).current ?? {};
-  const info = infoOf(name, { file: { ...file, fileId }, value, stale: false, copies });
+  const { current } = decodeEntry(value);
+  const labels = labelOf(current) === undefined && labelOf(file) && withoutLabel(file);
+  const info = infoOf(name, {
+    file: { ...file, ...labels, fileId: current?.fileId },
+    value,
+    stale: false,
+    copies,
+  });
   return { created: before === undefined, info };
 }

@@ -21,6 +21,8 @@ export interface HistoryChange extends Omit<ChangeOptions, "lock"> {
   /** For an admin who explicitly purges versions. */
   readonly overridesHold?: boolean | undefined;
   readonly lock?: Omit<LockRights, "open"> | undefined;
+  /** As ChangeCaller.wholeFolder. */
+  readonly wholeFolder?: string | undefined;
   readonly wasChecked?: boolean;
   /** Refuses unless the record has this version; null stands for no record. */
   readonly ifVersion?: Ballot | null;

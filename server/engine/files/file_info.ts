@@ -16,6 +16,10 @@ import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { type CopyCount, type HoldersPorts, weakest } from "../blocks/holders.ts";
 import type { FileInfo, KnownFile } from "./read_results.ts";
 import type { CopySource, WriteCondition } from "./write_options.ts";
+import { markerLabelOf } from "../../../shared/files/frozen.ts";
+import { emptyCid } from "../../../shared/files/timeline.ts";
+
+const noContent = { cid: emptyCid, size: 0 };
 
 /** The form in which a file is stored. */
 export function formOfFile({ need, replicas }: Pick<CopySource, "need" | "replicas">): Formed {
@@ -108,7 +112,8 @@ export function knownOf(
   name: string,
   { file, value }: { readonly file: FileRecord; readonly value: Pick<Value, "stamp"> | undefined },
 ): KnownFile {
-  const { cid, size, chunkBytes, writer } = file;
+  // A data set's marker stores the directory blocks, which are no content of a file.
+  const { cid, size, chunkBytes, writer } = markerLabelOf(file) ? { ...file, ...noContent } : file;
   const blocks = codecOf(cid) === "raw" ? 1 : file.blocks;
   const [modifiedAt, by] = [value?.stamp[0] ?? 0, contentAuthorOf(file)];
   // If no file ID is stored, derive one, but only for the current version of a user's file. A kept

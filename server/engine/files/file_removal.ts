@@ -63,7 +63,8 @@ export function createFileRemoval(
         const { mayBeSave } = options;
         return { by, keyId, operation, other, isRoutine, mayBeSave, takesVersions: skipsTrash };
       };
-      const change = { edit, cause, ...changeOf(options, "delete") };
+      const wholeFolder = options.wholeFolder ?? options.movedFolder;
+      const change = { edit, cause, wholeFolder, ...changeOf(options, "delete") };
       const written = await ports.histories.change(name, change);
       if (!written.ok) {
         throw written.value === undefined ? notFound(name) : conditionFailed(name, written.value);

@@ -39,6 +39,9 @@ import type { FilePorts } from "./history_changes.ts";
 import { linkOrLease } from "./renamed_content.ts";
 import { seesFound } from "../../../shared/files/kept_sight.ts";
 import { assertMayWrite, type Source, write } from "./checked_write.ts";
+import { nothing } from "../../../shared/base/bytes.ts";
+import { markerLabelOf } from "../../../shared/files/frozen.ts";
+import { emptyCid } from "../../../shared/files/timeline.ts";
 
 type Writes = Pick<Pool, "push" | "copy" | "rename" | "restore" | "adopt" | "join" | "checkWrite">;
 
@@ -52,6 +55,12 @@ export function createFileWrites(ports: FilePorts, pool: Pick<Pool, "open" | "pe
   };
   const copy: Pool["copy"] = (source, options) => {
     const fields = { ...labelsOfContent(source), mtime: dateOf(source), mode: source.mode };
+    // No record may have kept the empty block of a past file, or of a data set's marker.
+    if (source.cid === emptyCid && (source.isUnkept || markerLabelOf(source))) {
+      const { mtime, mode, ...labels } = fields;
+      const empty = { mtime, mode, labels: () => labels, ...options, contentLength: 0 };
+      return push(ports, nothing(), empty);
+    }
     const isOther = source.name !== "" && source.name !== options.name;
     const origin = isOther ? { other: source.name, isCopy: true } : undefined;
     const provenance = source.name === options.name ? { kind: "restored" } as const : undefined;

@@ -48,6 +48,12 @@ import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
 import { upgradeForChange } from "../../../shared/formats/v0_7/timed_traces.ts";
 import type { PoolPorts } from "./pool_ports.ts";
 import { withDisplacedFiles } from "../../../shared/files/displaced_files.ts";
+import {
+  type FrozenFolder,
+  guardFrozen,
+  isFrozenError,
+} from "../../../shared/files/frozen_rules.ts";
+import { frozenAbove, isStillFrozen } from "./frozen_folders.ts";
 
 /** What the parts of a pool share: its node's ports, and one cache of histories. */
 export interface FilePorts extends PoolPorts {
@@ -106,9 +112,31 @@ export class Histories {
   /**
    * Edits a file's record, and keeps its file ID and version history up to date. Earlier versions
    * that a hold protects after a mass change are kept, unless `overridesHold` is set. A rename from
-   * or to this name is settled first.
+   * or to this name is settled first. A data set refuses the change (frozen_rules.ts).
    */
   async change(
+    name: string,
+    { wholeFolder, ...change }: HistoryChange,
+  ): Promise<RecordWrite> {
+    // A rename was checked when it marked its source. After its commit, nothing may refuse it.
+    if (change.endsMark !== undefined || isOwnName(name)) return await this.#change(name, change);
+    const guarded = (above: FrozenFolder | undefined): Promise<RecordWrite> => {
+      const edit: EntryEdit = (entry, open) => {
+        const next = change.edit(entry, open);
+        return next && guardFrozen(entry, next, { name, wholeFolder, above });
+      };
+      return this.#change(name, { ...change, edit });
+    };
+    const above = this.#ports.frozen?.isOn() ? await frozenAbove(this.#ports, name) : undefined;
+    try {
+      return await guarded(above);
+    } catch (error) {
+      if (!above || !isFrozenError(error) || await isStillFrozen(this.#ports, above)) throw error;
+      return await guarded(undefined);
+    }
+  }
+
+  async #change(
     name: string,
     {
       edit,

@@ -51,17 +51,22 @@ export interface PoolPorts extends PullPorts, ChangePorts {
   /** Compares who would see the versions of one name under another. Absent without users. */
   readonly compareReaders?: ((move: ReaderMove) => Promise<ReaderChange>) | undefined;
   /** The feature that versions need for an audience or a displaced ID. If absent, it is on. */
-  readonly privatePast?: {
-    isOn(): boolean;
-    /** @throws {SkyringError} as Features.use() */
-    enable(): Promise<void>;
-  };
+  readonly privatePast?: FeatureSwitch;
+  /** The feature of data sets. Until it is on, no write looks for one. */
+  readonly frozen?: FeatureSwitch;
   /** Looks up when the last share link to a file version expires. Absent if links are unused. */
   readonly linkedUntil?: LinkedUntil;
   /** Records a renamed file's new name in the share links that serve its current version. */
   readonly relocateLinks?: (catalog: Catalog, relocation: Relocation) => Promise<void>;
   /** Records a purge for the health report. It never rejects. */
   readonly reportPurge?: (purge: EarlyPurge) => Promise<void>;
+}
+
+/** A feature of the pool, which is enabled when it is first needed. */
+export interface FeatureSwitch {
+  isOn(): boolean;
+  /** @throws {SkyringError} as Features.use() */
+  enable(): Promise<void>;
 }
 
 /** The move of a file. `now` is a hybrid time in ms. */

@@ -49,6 +49,11 @@ export interface ChangeCaller {
   readonly isRoutine?: boolean | undefined;
   /** The old name of the folder, if a file moves as a part of a folder rename. */
   readonly movedFolder?: string | undefined;
+  /**
+   * The folder or prefix that a job freezes, deletes or restores as a whole. The data sets in it
+   * can leave and arrive with their labels. A folder rename has that effect too.
+   */
+  readonly wholeFolder?: string | undefined;
   /** Stays the same when a client repeats a change, through any node, so that it counts once. */
   readonly request?: string | undefined;
   /** Aborts when the client has disconnected. After that, nothing changes. */
@@ -128,6 +133,8 @@ export type RenameSource = Pick<PushOptions, "name" | "condition">;
 export interface CopySource
   extends FileLabels, FileAttributes, Pick<FileInfo, "name" | "cid" | "modifiedAt"> {
   readonly writtenAt?: number | undefined;
+  /** True for an empty file of the past that no record keeps. */
+  readonly isUnkept?: boolean | undefined;
   readonly need?: number | undefined;
   readonly replicas: { readonly wanted: number };
 }

@@ -17,7 +17,13 @@ import {
   type OfferedValue,
   offerOf,
 } from "../../../shared/cluster/consensus/offer.ts";
-import { areStrangers, offerOfFile, secondName } from "../../../shared/files/file_offer.ts";
+import {
+  areStrangers,
+  nameOutsideFrozen,
+  offerOfFile,
+  secondName,
+  withoutFrozenLabel,
+} from "../../../shared/files/file_offer.ts";
 import { featuresOfRecord } from "../../../shared/files/record_features.ts";
 import { compareStamps } from "../../../shared/cluster/consensus/clock.ts";
 import { recordKeyOf, registerKey } from "../../../shared/cluster/consensus/register_key.ts";
@@ -36,6 +42,8 @@ import type { Catalog } from "./catalog.ts";
 import type { Operate } from "./records.ts";
 import type { StepReport, WorkerOptions } from "../../platform/work/workers.ts";
 import { isRefusal } from "../../../shared/base/errors.ts";
+import { decodeEntry } from "../../../shared/files/file_entry.ts";
+import { fileKey } from "../../../shared/files/file_record.ts";
 
 export interface OffersOptions {
   readonly database: Database;
@@ -229,14 +237,16 @@ export class Offers {
 
   /** Offers a file under its name, and under a second one if the pool has another file there. */
   async #bringFile(name: string, latest: OfferedValue): Promise<boolean> {
-    const { operate, onSecondName } = this.#options;
+    const { catalog, operate, onSecondName } = this.#options;
+    const fileAt = (other: string) => decodeEntry(catalog.getAny(fileKey(other))?.value).current;
+    const first = nameOutsideFrozen(name, { offered: latest, fileAt });
     for (let number = 0; number < secondNamesMax; number++) {
-      const offer = offerOfFile(latest);
-      const as = number === 0 ? name : secondName(name, latest, number);
+      const offer = offerOfFile(number === 0 ? latest : withoutFrozenLabel(latest));
+      const as = number === 0 ? first : secondName(first, latest, number);
       const outcome = await operate({ kind: "file", name: as }, offer.change);
       if (!isDecided(outcome)) return false;
       if (offer.isOther() && !latest.deleted) continue;
-      if (outcome.kind === "ok" && number > 0) onSecondName(name, as);
+      if (outcome.kind === "ok" && as !== name) onSecondName(name, as);
       return true;
     }
     return false; // it stays an offer

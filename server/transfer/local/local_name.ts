@@ -3,18 +3,12 @@
 
 import { posix, win32 } from "node:path";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
-import { printable, turningCharacter } from "../../../shared/base/visible.ts";
+import { printable } from "../../../shared/base/visible.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
+import { reservedPrefix, segmentFault, windowsFault } from "../../../shared/base/local_names.ts";
 
-/** Files with this prefix belong to this program; `push -r` skips them. */
-const ownPrefix = ".skyring-";
-const partPrefix = `${ownPrefix}part-`;
+const partPrefix = `${reservedPrefix}part-`;
 const partHashCharacters = 32;
-
-/** Windows reads these characters as separators, drives, streams or patterns. */
-const windowsCharacters = /[\\:*?"<>|]/;
-/** Names of devices, with any extension, and endings that Windows removes. */
-const windowsNames = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9¹²³])\s*(\.|$)|[. ]$/i;
 
 /**
  * The local path of the file `name` under the folder `root`.
@@ -33,16 +27,8 @@ export function localPath(
     throw new CliFailure(exitCodes.failed, message);
   };
   for (const segment of segments) {
-    if (["", ".", ".."].includes(segment)) refuse("it is not a safe relative path");
-    const turning = turningCharacter(segment);
-    if (turning !== undefined) {
-      refuse(`it contains ${turning}, which changes the direction of text`);
-    }
-    if (isOwnName(segment)) refuse(`names with ${ownPrefix} are reserved for Skyring`);
-    if (system !== "windows") continue;
-    if (windowsCharacters.test(segment) || windowsNames.test(segment)) {
-      refuse(`Windows does not allow the file name "${printable(segment)}"`);
-    }
+    const why = segmentFault(segment) ?? (system === "windows" ? windowsFault(segment) : undefined);
+    if (why !== undefined) refuse(why);
   }
   return (system === "windows" ? win32 : posix).join(root, ...segments);
 }
@@ -59,5 +45,5 @@ export function partName(fileName: string): string {
 
 /** Whether a local name belongs to an unfinished pull or to `sync`. @throws never */
 export function isOwnName(fileName: string): boolean {
-  return fileName.toLowerCase().startsWith(ownPrefix);
+  return fileName.toLowerCase().startsWith(reservedPrefix);
 }

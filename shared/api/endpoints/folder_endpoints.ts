@@ -12,6 +12,7 @@ import {
   detachedAnswer,
   folderAnswer,
   folderMoveAnswer,
+  freezeAnswer,
 } from "../folder_answers.ts";
 import { timeInput } from "../inputs.ts";
 import {
@@ -37,6 +38,10 @@ const moveBody = v.strictObject({
     ),
   ),
 });
+const at = v.pipe(
+  v.optional(timeInput),
+  v.description("Takes the folder as it was at this time, in ms since the epoch"),
+);
 const copyBody = v.strictObject({
   from: v.pipe(v.string(), v.description("A file name, or a folder name with a trailing slash")),
   to: v.string(),
@@ -44,6 +49,12 @@ const copyBody = v.strictObject({
     v.optional(v.boolean(), false),
     v.description("Overwrites existing files, and merges into an existing folder"),
   ),
+  at,
+});
+const freezeBody = v.strictObject({
+  from: v.pipe(v.string(), v.description("The folder to freeze")),
+  to: v.pipe(v.string(), v.description("The name of the data set, which must be unused")),
+  at,
 });
 
 const folder = required(text, "The folder's name");
@@ -125,5 +136,14 @@ export const folderApi = declareApi("Folders", {
     bodyBytesMax: httpJsonBytesMax,
     gives: copyAnswer,
     statuses: [200, 202],
+  },
+  freeze: {
+    at: "POST /api/freeze",
+    summary: "Makes a data set: a copy of a folder that nobody can change, with one CID",
+    access: "member",
+    query: waitParameters,
+    body: freezeBody,
+    bodyBytesMax: httpJsonBytesMax,
+    gives: freezeAnswer,
   },
 });

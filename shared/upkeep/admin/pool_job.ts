@@ -25,6 +25,8 @@ export interface UnfinishedRename {
 const fileJobKinds: readonly string[] = [
   "move",
   "copy",
+  "past-copy",
+  "freeze",
   "delete",
   "restore",
   "purge",

@@ -16,6 +16,7 @@ import type { Report } from "../report.ts";
 import { areInstalled } from "../rival_process.ts";
 import type { Bench } from "../scenarios.ts";
 import { backup, copy, crypt, importing } from "./command_rows.ts";
+import { freeze } from "./freeze_rows.ts";
 import { Inputs, type Sizes } from "./inputs.ts";
 import { dav, keys, links, photos } from "./request_rows.ts";
 import { costOf, cpuSecondsOf, type IdleRow, residentMibOf, settle, type WorkRow } from "./row.ts";
@@ -44,6 +45,7 @@ interface Run extends FeatureOptions {
 const groups: Readonly<Record<string, Group>> = {
   node,
   copy,
+  freeze,
   sync,
   crypt,
   backup,

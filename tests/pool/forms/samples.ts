@@ -72,7 +72,7 @@ export const movingOn: Readonly<Record<string, RegExp>> = {
   "its page's subject has gone":
     /\/(computers|users|backup)\/remove$|\/(entries|sets|groups)\/delete$/,
   "it opens the file or folder that it has changed":
-    /\/file\/(rename|copy|delete|save)$|\/files\/(move|copy|rename|detach)$|\/undo\/accept$/,
+    /\/file\/(rename|copy|delete|save)$|\/files\/(move|copy|rename|detach|freeze)$|\/undo\/accept$/,
   "it opens the picker or the editor": /\/files\/(pick-target|text)$/,
   "it ends a dialogue":
     /\/(policies|voters)\/set$|\/backup\/(create|edit|restore)$|\/revocation\/revoke$/,

@@ -43,6 +43,7 @@ const filePages = [
   "/ui/files?prefix=anna/",
   "/ui/file?name=anna/a.txt",
   "/ui/files/menu?name=anna/a.txt&folder=anna/",
+  "/ui/freeze?folder=anna/docs/",
   ...["copy", "move"].map((kind) =>
     `/ui/files/target?kind=${kind}&folder=anna/&pick=anna/a.txt&open=anna/spare/`
   ),

@@ -11,6 +11,7 @@ import { InputField } from "../base/fields.tsx";
 import { bindForm, buttonForm, Form } from "../base/form.tsx";
 import { type Subject } from "../base/form_spec.ts";
 import { archiveForm, deleteForm, pickTargetForm, renameForm } from "./list_forms.ts";
+import { freezeHref } from "./freeze.tsx";
 
 interface RowMenuView {
   /** A file, or a folder with its slash. */
@@ -41,6 +42,7 @@ export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
         {mayChange && <a href="#row-rename">Rename</a>}
         {mayChange && <button {...pickTarget} value="move">Move…</button>}
         <button {...pickTarget} value="copy">Copy…</button>
+        {isFolder && <a href={freezeHref(name)}>Freeze…</a>}
         <a href={isFolder ? sharingHref(name) : `${fileHref(name)}#share`}>Share…</a>
         <a href={isFolder ? filesHref({ prefix: name }, "/ui/past") : `${fileHref(name)}#versions`}>
           Versions

@@ -288,7 +288,12 @@ export const cpVerb: Verb = defineVerb({
   name: "cp",
   group: "Files",
   help: "copies a file or a folder without using extra space",
-  examples: ["cp photo.jpg Pictures/copy.jpg", "cp -r Pictures Pictures-2026"],
+  details: "With -r, FOLDER/@TIME copies a folder as it was at that time.",
+  examples: [
+    "cp photo.jpg Pictures/copy.jpg",
+    "cp -r Pictures Pictures-2026",
+    "cp -r Pictures/@2d Pictures-earlier",
+  ],
   flags: cpFlags,
   modes: (mode) => [
     mode({ operands: "OLD NEW", flags: ["--force", "--hide-names"], run: cp }),

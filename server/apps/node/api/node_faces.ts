@@ -51,6 +51,8 @@ import { makePoolSettings } from "../admin/node_settings.ts";
 import type { NodeAddress } from "../admin/node_address.ts";
 import { makeRevocations } from "../admin/node_revocation.ts";
 import type { CredentialUpkeep } from "../../../engine/access/revocation/credential_upkeep.ts";
+import { freezeKind } from "../../../engine/jobs/frozen/freeze.ts";
+import { pastCopyKind } from "../../../engine/jobs/frozen/past_copy.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly workers: Services["workers"];
@@ -86,6 +88,10 @@ export function makeApp(
     wholePool,
     unlocksWith: (tokens) => unlocksWith(tokens, Date.now),
     pageSize: config.bulkPageSize,
+    momentKinds: {
+      freeze: freezeKind({ ...files, pool, spread: (name) => own.spread(name) }),
+      "past-copy": pastCopyKind({ ...files, pool }),
+    },
   });
   const undoFor = createUndo({
     ...files,

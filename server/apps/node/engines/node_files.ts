@@ -21,7 +21,8 @@ import {
   type EarlyPurge,
   earlyPurgeRecords,
 } from "../../../../shared/upkeep/health/early_purge.ts";
-import { privatePastFeature } from "../../../../shared/base/version.ts";
+import { frozenFeature, privatePastFeature } from "../../../../shared/base/version.ts";
+import type { FeatureSwitch } from "../../../engine/files/pool_ports.ts";
 
 /** What the pool is made of. */
 export type NodeFiles = ReturnType<typeof makeFiles>;
@@ -51,6 +52,10 @@ export function makeFiles(options: EngineParts, parts: FileParts) {
     useFeature: (name, signal) => features.use(name, signal),
   });
   const { linkedUntil, relocateLinks } = linkHooksOf(own);
+  const switchOf = (feature: string): FeatureSwitch => ({
+    isOn: () => features.isOn(feature),
+    enable: () => features.use(feature, new AbortController().signal),
+  });
   return {
     ...blocks,
     catalog,
@@ -64,10 +69,8 @@ export function makeFiles(options: EngineParts, parts: FileParts) {
     linkedUntil,
     relocateLinks,
     reportPurge: purgeReporter(options, own),
-    privatePast: {
-      isOn: () => features.isOn(privatePastFeature),
-      enable: () => features.use(privatePastFeature, new AbortController().signal),
-    },
+    privatePast: switchOf(privatePastFeature),
+    frozen: switchOf(frozenFeature),
     leaseContent: repair.leaseContent,
     measureUnused: repair.measureUnused,
     replicas: () => live.get("replicas"),

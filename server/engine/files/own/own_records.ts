@@ -398,11 +398,16 @@ export class OwnRecords {
     return removed;
   }
 
+  /** Waits until every member that responds has the record of any name. */
+  async spread(name: string): Promise<void> {
+    await this.#ports.spread?.(name);
+  }
+
   async #changed(
     { folder, isUrgent }: AnyKind,
     id: string,
   ): Promise<void> {
-    if (isUrgent) await this.#ports.spread?.(folder + id);
+    if (isUrgent) await this.spread(folder + id);
   }
 }
 

@@ -19,16 +19,19 @@ import {
   listPage,
   type Work,
 } from "./work.ts";
+import type { ChangeCaller } from "../../files/write_options.ts";
 
 /** What to delete. */
 export interface Deletion {
   readonly names: readonly string[];
   /** The latest `modifiedAt` of the files that the user has seen. Newer ones are kept. */
   readonly seenUntil?: number | undefined;
+  /** Whether the data sets in the folders stay. By default, they go as a whole. */
+  readonly keepsFrozen?: boolean;
 }
 
 /** The passes that delete the files, and then each folder with its marker. */
-export function deletePasses(work: Work, { names, seenUntil }: Deletion): Pass[] {
+export function deletePasses(work: Work, { names, seenUntil, keepsFrozen }: Deletion): Pass[] {
   const files = names.filter((name) => !isFolder(name)).map((name) => ({ name }));
   // After a crash, a selected file may be gone because this job has deleted it.
   const removeSelected = ({ name }: { readonly name: string }): Promise<void> =>
@@ -38,15 +41,16 @@ export function deletePasses(work: Work, { names, seenUntil }: Deletion): Pass[]
   const folderPass = (folder: string): Pass => ({
     async page(after) {
       if (after === undefined) beginFolder(work.tally);
+      const wholeFolder = keepsFrozen ? undefined : folder;
       const { files, next } = await listPage(work, { folder, after });
       const below = files.filter(({ name }) => name !== folder);
-      await changeEach(work, below, (file) => remove(work, { ...file, seenUntil }));
+      await changeEach(work, below, (file) => remove(work, { ...file, seenUntil, wholeFolder }));
       if (next !== null || work.tally.isStopped) return next;
       await reportLateFiles(work, { name: folder, verb: "delete" });
       if (hasFolderFailed(work.tally)) return null;
       // Only now, because a bucket gets its marker when a file is deleted.
       const mark = await work.pool.peek(folder);
-      await changeEach(work, mark ? [mark] : [], () => remove(work, { name: folder }));
+      await changeEach(work, mark ? [mark] : [], () => remove(work, { name: folder, wholeFolder }));
       return null;
     },
   });
@@ -76,9 +80,10 @@ export async function reportLateFiles(
 
 async function remove(
   work: Work,
-  { seenUntil = Infinity, mustExist = false, ...file }:
+  { seenUntil = Infinity, mustExist = false, wholeFolder, ...file }:
     & Pick<KnownFile, "name" | "mode">
     & Pick<Deletion, "seenUntil">
+    & Pick<ChangeCaller, "wholeFolder">
     & { readonly mustExist?: boolean },
 ): Promise<void> {
   const { name } = file;
@@ -91,7 +96,7 @@ async function remove(
   };
   const condition = guarded(work, { kind: "judged", allows });
   try {
-    await work.pool.remove(name, { signal: work.signal, condition });
+    await work.pool.remove(name, { signal: work.signal, condition, wholeFolder });
     if (isCounted(file)) work.tally.files++;
   } catch (error) {
     if (hasCode(error, "not_found") && !mustExist) return;

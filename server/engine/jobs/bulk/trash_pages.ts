@@ -17,7 +17,9 @@ import { assertMay, forAdmins } from "../../access/people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";
 import { isFolder, movedName } from "../../../../shared/base/paths.ts";
 import { changeEach, isCounted, type Work } from "./work.ts";
-import { requireWhole } from "../../files/pool_reads.ts";
+import { filePages, requireWhole } from "../../files/pool_reads.ts";
+import { labelOf, markerLabelOf } from "../../../../shared/files/frozen.ts";
+import { isImplied } from "../../../../shared/files/file_labels.ts";
 
 /** What to do with which page. */
 export interface TrashPageChange extends TrashSelection {
@@ -68,7 +70,8 @@ export async function changeTrashPage(
   const restore = async (file: DeletedFile, allowsClash = false): Promise<boolean> => {
     const { cid } = file;
     const name = movedName(file.name, { from: prefix, to: change.to ?? prefix });
-    const options = { name, condition: { kind: "absent" }, signal } as const;
+    const wholeFolder = wholeFolderOf(change, file.name);
+    const options = { name, condition: { kind: "absent" }, signal, wholeFolder } as const;
     try {
       if (name === file.name) await pool.restore(name, { cid, allowsClash }, options);
       else await pool.copy(asSource(file), options);
@@ -80,7 +83,10 @@ export async function changeTrashPage(
         return await restore(file, true);
       }
       // A repeated attempt may find the file that the first one has restored.
-      if ((await pool.peek(name))?.cid === cid) return true;
+      const there = await pool.peek(name);
+      if (there?.cid === cid || markerLabelOf(there) && labelOf(there)?.id === labelOf(file)?.id) {
+        return true;
+      }
       if (onTaken === undefined) throw nameTaken(name);
       onTaken(name);
       return false;
@@ -103,6 +109,7 @@ export async function changeTrashPage(
     return next;
   }
   requireWhole({ stale });
+  if (change.to === undefined) await assertNamesFree(pool, due.filter(markerLabelOf));
   const restoreAndCount = async (file: DeletedFile): Promise<void> => {
     if (await isWithheld?.(file) || !await restore(file)) return;
     if (isCounted(file)) tally.files++;
@@ -111,6 +118,28 @@ export async function changeTrashPage(
   const restorePage = (): Promise<void> => changeEach(work, due, restoreAndCount);
   await (change.withResumedAccess?.(restorePage) ?? restorePage());
   return next;
+}
+
+/** The folder that a restore brings back as a whole, under its new name, if `name` is in one. */
+function wholeFolderOf(
+  { prefix, picks, to = prefix }: Pick<TrashPageChange, "prefix" | "picks" | "to">,
+  name: string,
+): string | undefined {
+  const whole = picks ? picks.find((pick) => isFolder(pick) && name.startsWith(pick)) : prefix;
+  return whole && movedName(whole, { from: prefix, to });
+}
+
+/** Refuses to restore data sets among other files. Each marker comes before its files. */
+async function assertNamesFree(pool: Pool, markers: readonly DeletedFile[]): Promise<void> {
+  for (const marker of markers) {
+    const [{ name }, id] = [marker, labelOf(marker)?.id];
+    for await (const page of filePages(pool, { prefix: name })) {
+      if (page.every((file) => isImplied(file) || labelOf(file)?.id === id)) continue;
+      const text = `Cannot restore the data set ${name}: another folder has that name now. ` +
+        "Rename that folder first, or restore the data set under another name";
+      throw new SkyringError("conflict", text, { data: { name } });
+    }
+  }
 }
 
 function asSource({ replicas: wanted, ...file }: DeletedFile): CopySource {

@@ -17,7 +17,7 @@ import type { WriteCondition } from "../../files/write_options.ts";
 import type { Pool } from "../../files/pool.ts";
 import { openIfThere, requireWhole } from "../../files/pool_reads.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
-import type { RenameRules } from "../../files/pool_ports.ts";
+import type { FeatureSwitch, RenameRules } from "../../files/pool_ports.ts";
 import { entryOf } from "../../files/file_records.ts";
 
 /** An old and a new name. Both are files, or both are folders, which end with a slash. */
@@ -28,7 +28,8 @@ export interface Pair {
 
 /** The names of this node, regardless of permissions. They must not reach the caller. */
 export interface NamePorts extends ChangedScanPorts {
-  readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "clock">;
+  readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "clock" | "getAny" | "preload">;
+  readonly frozen?: FeatureSwitch;
   readonly renames: Pick<RenameRules, "lineage" | "pending">;
   /** In ms since the epoch. */
   readonly now: () => number;

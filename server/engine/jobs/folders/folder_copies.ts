@@ -38,6 +38,7 @@ import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import type { KnownFile } from "../../files/read_results.ts";
 import { nameTaken, targetOptions } from "../bulk/file_transfer.ts";
+import { assertNoFrozenMerge } from "./frozen_checks.ts";
 
 /** What to copy. */
 export interface CopyRequest extends TransferRequest {
@@ -54,6 +55,7 @@ export const copyKind: OperationKind<CopyRequest, TransferPlan> = {
     for (const pair of plan.folders) {
       await checkFolderPair(check.ports.pool, { ...plan, ...pair });
       await assertNotSplit(check.ports, pair.from);
+      await assertNoFrozenMerge(check, { ...plan, ...pair, kind: "copy" });
     }
     return plan;
   },
@@ -99,7 +101,11 @@ function folderPass(
   };
 }
 
-function reportMissing({ tally }: FolderWork, { total, files, folders }: TransferPlan): void {
+/** Reports the files that the plan has counted, but the job did not find. */
+export function reportMissing(
+  { tally }: FolderWork,
+  { total, files, folders }: Pick<TransferPlan, "total" | "files" | "folders">,
+): void {
   const missing = total - tally.files - tally.failed;
   if (missing <= 0) return;
   const detail = `${counted(missing, "file", "was")} moved or deleted during the copy`;
@@ -107,7 +113,7 @@ function reportMissing({ tally }: FolderWork, { total, files, folders }: Transfe
 }
 
 /** Gives files second names. With `replaces`, files that have them become earlier versions. */
-async function copyPage(
+export async function copyPage(
   work: Work,
   { items, replaces }: { readonly items: readonly Transferred[]; readonly replaces: boolean },
 ): Promise<void> {

@@ -77,6 +77,7 @@ import { scanCatalog } from "../../names/catalog_scan.ts";
 import { markIn } from "../../../../shared/files/file_entry.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { entryOf } from "../../files/file_records.ts";
+import { assertNoFrozenMerge } from "./frozen_checks.ts";
 
 /** What to move. */
 export interface MoveRequest extends TransferRequest {
@@ -194,7 +195,10 @@ async function checkFolder(
 ): Promise<FolderMove> {
   const { ids, markedAt } = await readMarks(ports.pool, pair);
   const hasBegun = markedAt !== undefined;
-  if (!hasBegun) await checkFolderPair(ports.pool, { ...plan, ...pair });
+  if (!hasBegun) {
+    await checkFolderPair(ports.pool, { ...plan, ...pair });
+    await assertNoFrozenMerge({ ports, names }, { ...plan, ...pair, kind: "move" });
+  }
   const rename = await checkRename(ports, {
     ...pair,
     hasBegun,
@@ -411,7 +415,8 @@ async function end({ work, folder, rename }: Moving): Promise<void> {
     await rename?.releaseSettings();
     await rename?.recordEnd();
     // The old marker goes last, because it tells that the move is unfinished.
-    await removeOldName(pool, { file: source, movedTo: undefined, signal, unlocks });
+    const change = { signal, unlocks, movedFolder: folder.from };
+    await removeOldName(pool, { ...change, file: source, movedTo: undefined });
   }
   await dropImplied(pool, folder.to);
 }

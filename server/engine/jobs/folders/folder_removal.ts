@@ -29,6 +29,7 @@ import { type FolderWork, type OperationKind, type Plan, shownNames } from "./op
 import { otherNamesOf } from "./rename_records.ts";
 import { findPausable, pauseAccess } from "./paused_access.ts";
 import { isActive } from "../../../../shared/jobs/folders/access_pause.ts";
+import { assertNoFrozenChange } from "./frozen_checks.ts";
 
 /** What to put into the trash. */
 export interface DeleteRequest extends Deletion {
@@ -93,6 +94,7 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     }
     await ports.pool.find([]); // This brings the catalog up to date.
     const names = request.keepsNames ? [] : given;
+    await assertNoFrozenChange({ ports, names: known }, { removed: names });
     const begunAt = known.catalog.clock.cutoff();
     const total = await countFilesAt(known, names, (name) => may(ports.caller, "list", name));
     const what = `${request.keepsNames ? "detach" : "delete"} ${shownNames(given)}`;

@@ -27,6 +27,7 @@ import { otherNamesOf, presentName } from "./rename_records.ts";
 import type { FolderLinks } from "./folder_links.ts";
 import { isInEffect, isPausedByDeletion } from "../../../../shared/access/people/pause_reasons.ts";
 import { mayShareAgain } from "../../../../shared/jobs/folders/access_pause.ts";
+import { describeFrozen } from "../../files/frozen_folders.ts";
 
 /** Here, `attached` has the whole list. The API moves what a deletion has paused to `paused`. */
 interface KnownAccess extends Pick<FolderView, "attached" | "hasHidden" | "hiddenAccess"> {
@@ -178,10 +179,13 @@ export async function viewFolder(ports: AccessPorts, folder: string): Promise<Fo
   }
   const { files, bytes, isPartial } = await pool.totals(folder);
   const unfinishedRename = await findUnfinishedRename(ports, folder);
-  const size = { files, bytes, isWhole: !isPartial };
+  const frozen = await describeFrozen(pool, folder);
+  // The totals count a data set's directory blocks, as its quota does.
+  const size = { files, bytes: frozen?.isComplete ? frozen.bytes : bytes, isWhole: !isPartial };
   return {
     name: folder,
     ...size,
+    ...frozen && { frozen },
     ...known,
     attached: entries.filter((item) => !isPausedByDeletion(item)),
     ...paused.length > 0 && { paused },

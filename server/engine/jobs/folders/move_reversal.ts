@@ -28,7 +28,7 @@ import {
   type Pair,
 } from "../bulk/work.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
-import type { FileInfo } from "../../files/read_results.ts";
+import type { FileInfo, KnownFile } from "../../files/read_results.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { releaseAccess, releaseSettings } from "./attachment_changes.ts";
 import { attachmentsOf } from "./attachments.ts";
@@ -48,6 +48,7 @@ import { mergedVersions } from "../../../../shared/files/past/moved_trash.ts";
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { entryOf } from "../../files/file_records.ts";
 import { hasKeptOldName } from "../../../../shared/formats/v0_7/unfinished_moves.ts";
+import { labelOf } from "../../../../shared/files/frozen.ts";
 
 /** The move to undo. */
 export interface MoveReversal extends Required<Omit<UndoOffer, "deleted" | "isExact">> {
@@ -239,8 +240,12 @@ async function abandon({ ports, pool }: FolderWork, { from, to, isMerge }: Item)
   await releaseAccess(ports, { from: to, items });
   await releaseSettings(ports, { folder: to, items });
   if (isMerge) await unmark(pool, to);
-  else await undefinedIf("not_found", pool.remove(to, { isMarker: true }));
+  else await undefinedIf("not_found", pool.remove(to, { isMarker: true, wholeFolder: to }));
   await unmark(pool, from);
+}
+
+function isMarkerOrAbsent(current: KnownFile | undefined): boolean {
+  return current === undefined || isFolder(current.name);
 }
 
 /** Renames a file back to its old name, if the move that is being undone had renamed it. */
@@ -266,9 +271,14 @@ async function returnFile(
   const origin = timelineOf(entryOf(names, to));
   const isDuplicate = arrival === states[0] &&
     hasKeptOldName(origin, { to: file.name, at: arrival?.from ?? 0 });
-  if (isFolder(to)) await keepFolder(to.slice(0, -1), pool);
-  if (isDuplicate || isFolder(to)) await removeOldName(pool, { file, movedTo: to, signal });
-  else {
+  if (labelOf(file) !== undefined && isFolder(item.to)) {
+    // Only a folder rename keeps the label. It replaces the marker that the move has left.
+    const condition = { kind: "judged", allows: isMarkerOrAbsent } as const;
+    await pool.rename({ name: file.name }, { name: to, condition, movedFolder: item.to, signal });
+  } else if (isDuplicate || isFolder(to)) {
+    if (isFolder(to)) await keepFolder(to.slice(0, -1), pool);
+    await removeOldName(pool, { file, movedTo: to, signal });
+  } else {
     const replaces = [arrival?.content, shortCid(file.cid)].includes(origin[0]?.content ?? noFile);
     await transferFile(pool, { kind: "move", from: file.name, to, replaces, signal });
   }

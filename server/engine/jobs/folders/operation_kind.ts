@@ -8,6 +8,7 @@ import type { NamePorts, Work } from "../bulk/work.ts";
 import type { Pool } from "../../files/pool.ts";
 import type { OlderTrash } from "./last_deletion.ts";
 import type { FolderPorts } from "./attachments.ts";
+import type { FrozenContent } from "../../../../shared/files/frozen.ts";
 
 /** What the checks of an operation have found. It is stored as JSON in the job's record. */
 export interface Plan {
@@ -59,6 +60,8 @@ export interface Remarks {
   readonly skipped?: SkippedFiles;
   /** What a restore left out because it had been deleted before its folder. */
   readonly olderTrash?: OlderTrash;
+  /** The data set that a freeze has completed. */
+  readonly frozen?: FrozenContent & { readonly at: number; readonly warnings: readonly string[] };
 }
 
 /** One kind of operation. */

@@ -31,10 +31,11 @@ import { trashKind, type TrashRequest } from "./trash_changes.ts";
 import { offerUndo, type UndoOffer } from "./undo_offer.ts";
 import { type RestoreScope, withResumedAccess } from "./resumed_access.ts";
 import { upgradePlan } from "../../../../shared/formats/v0_7/job_plan.ts";
+import type { MomentRequest } from "./transfers.ts";
 
 /** An operation as an API requests it. */
 export type Operation =
-  & (MoveRequest | CopyRequest | DeleteRequest | TrashRequest | MoveReversal)
+  & (MoveRequest | CopyRequest | DeleteRequest | TrashRequest | MoveReversal | MomentRequest)
   & {
     /** The operation ID to record with each change, if a client or a parent job has chosen one. */
     readonly recordedAs?: string | undefined;
@@ -62,6 +63,8 @@ export interface OperationPorts {
   readonly wholePool: Pool;
   readonly unlocksWith: (lockTokens: readonly string[]) => Unlocks;
   readonly pageSize?: number | undefined;
+  /** The kinds that read a folder's past, which builds on these operations. */
+  readonly momentKinds: Readonly<Record<MomentRequest["kind"], OperationKind<MomentRequest, Plan>>>;
 }
 
 /** How long to wait for the end. By default there is no limit. The job continues either way. */
@@ -74,15 +77,16 @@ interface Progress extends Checkpoint {
 }
 
 type AnyKind = OperationKind<Operation, Plan>;
+type Kinds = Record<Operation["kind"], AnyKind>;
 
-const kinds = {
+const folderKinds = {
   move: moveKind,
   copy: copyKind,
   delete: deleteKind,
   restore: trashKind("restored"),
   purge: trashKind("purged"),
   revert: reversalKind,
-} as Record<Operation["kind"], AnyKind>;
+};
 
 /** A page takes about a second, which is how long a job may outlive its user's permission. */
 const pageSizeDefault = 512;
@@ -99,12 +103,14 @@ const notStarted = "The operation has not started; try again in a moment";
 /** The operations of one node. All methods throw SkyringError. */
 export class Operations {
   readonly #ports: OperationPorts;
+  readonly #kinds: Kinds;
 
   /** Call it before Jobs.resume(). */
   constructor(ports: OperationPorts) {
     this.#ports = ports;
-    for (const [name, kind] of Object.entries(kinds)) {
-      ports.jobs.register(name, (run) => runKind(run, { ...ports, kind }));
+    this.#kinds = { ...folderKinds, ...ports.momentKinds } as Kinds;
+    for (const [name, kind] of Object.entries(this.#kinds)) {
+      ports.jobs.register(name, (run) => runKind(run, { ...ports, kind, kinds: this.#kinds }));
     }
   }
 
@@ -195,7 +201,7 @@ export class Operations {
     const { kind, lockTokens, recordedAs: id = newOperationId() } = operation;
     const [plan, offer] = await retryBriefly(async () => {
       const ports = withRefresh(portsOf(caller), refresh);
-      const planned = await kinds[kind].plan({ ports, names }, operation);
+      const planned = await this.#kinds[kind].plan({ ports, names }, operation);
       return [planned, await offerUndo(ports, { kind, plan: planned, operation: id })] as const;
     }, notStarted);
     const json = offer && JSON.stringify(offer);
@@ -227,7 +233,7 @@ export class Operations {
     const plan = JSON.parse(params["plan"] ?? '{"total":0}') as Plan;
     const job = { id, ...progress?.shown ?? { done: 0, total: plan.total } };
     const outcome = { files, bytes, failed, held, foreign, stayed: failures, isDone: isEnded, job };
-    const kind = kinds[params["kind"] as Operation["kind"]];
+    const kind = this.#kinds[params["kind"] as Operation["kind"]];
     if (!isEnded) return outcome;
     const ports = withRefresh(
       this.#ports.portsOf(caller),
@@ -277,7 +283,7 @@ interface Summary {
 
 async function runKind(
   run: BulkRun,
-  { kind, ...node }: OperationPorts & { readonly kind: AnyKind },
+  { kind, kinds, ...node }: OperationPorts & { readonly kind: AnyKind; readonly kinds: Kinds },
 ): Promise<void> {
   const plan = planIn(run.params);
   const saved = run.mark === "" ? undefined : JSON.parse(run.mark) as Progress;
@@ -316,7 +322,7 @@ async function runKind(
     page: (after) => run.retry(() => pass.page(after)),
   }));
   report();
-  if (saved === undefined) await run.retry(() => admit(run, { kind, plan, access }));
+  if (saved === undefined) await run.retry(() => admit(run, { kind, kinds, plan, access }));
   await runPasses(passes, {
     from: saved ?? { pass: 0 },
     isStopped: () => tally.isStopped,
@@ -350,8 +356,9 @@ function planIn(params: BulkParams): Plan & Pick<Operation, "lockTokens"> {
 /** Fails a job that has lost a race for its folders, before its first change. */
 async function admit(
   run: BulkRun,
-  { kind, plan, access: { ports, expire } }: {
+  { kind, kinds, plan, access: { ports, expire } }: {
     readonly kind: AnyKind;
+    readonly kinds: Kinds;
     readonly plan: Plan;
     readonly access: JobAccess;
   },

@@ -35,6 +35,7 @@ import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachment
 import { editPauses } from "./pause_edits.ts";
 import { findSplit } from "./split_folders.ts";
 import { recordUsedKeys } from "./unrecorded_keys.ts";
+import { hasFrozenFiles } from "../../files/frozen_folders.ts";
 
 /** The deletion of one folder. */
 export interface FolderDeletion {
@@ -121,7 +122,9 @@ export async function pauseForClient(
   assertMay(ports.caller, "write", folder);
   requireWhole(await ports.pool.find([]));
   if (!await isAbsent(ports, folder)) {
-    return isEarly ? await pauseAccess(ports, { folder, isEarly }) : [];
+    // A data set refuses such a deletion, so its links must stay open.
+    const willGo = isEarly && !await hasFrozenFiles(ports.pool, folder);
+    return willGo ? await pauseAccess(ports, { folder, isEarly }) : [];
   }
   const wasMissing = await ports.own.facts.lastDeletedAt(folder) === undefined;
   return await pauseAccess(ports, { folder, wasMissing });

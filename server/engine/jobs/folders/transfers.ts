@@ -13,6 +13,7 @@ import { changeEach, countFilesAt, hasFolder, type Pair, type Work } from "../bu
 import type { Pool } from "../../files/pool.ts";
 import { type CheckPorts, type Plan, shownNames } from "./operation_kind.ts";
 import { hasOtherNames, overlapError, selfOverlapOf } from "./upward_moves.ts";
+import { assertNoFrozenChange } from "./frozen_checks.ts";
 
 /** A move or a copy of files and folders. */
 export interface TransferRequest {
@@ -20,6 +21,15 @@ export interface TransferRequest {
   readonly onTaken: OnTaken;
   /** With `onTaken: "remove"`: the file or folder that goes to the trash first. */
   readonly clears?: string | undefined;
+}
+
+/** A copy of one folder as it was at one moment, which engine/jobs/frozen/ makes. */
+export interface MomentRequest extends Pair {
+  readonly kind: "freeze" | "past-copy";
+  /** In ms since the epoch. By default, and at the latest, the start of the job. */
+  readonly at?: number | undefined;
+  /** Of a copy: whether to merge it into an existing folder, and replace files there. */
+  readonly replaces?: boolean | undefined;
 }
 
 /** A checked move or copy. Its names are in their stored forms. */
@@ -31,14 +41,20 @@ export interface TransferPlan<Folder extends Pair = Pair>
 
 /** Checks names, permissions and quotas. @throws {SkyringError} bad_name, forbidden, full */
 export async function planTransfer(
-  { ports: { pool, caller }, names }: CheckPorts,
+  check: CheckPorts,
   { kind, pairs: given, onTaken, clears }: TransferRequest & { readonly kind: "move" | "copy" },
 ): Promise<TransferPlan> {
+  const { ports: { pool, caller }, names } = check;
   const stored = await Promise.all(given.map((pair) => inStoredForm(pair, pool)));
   const pairs = stored.map((pair) => checkedPair(pair, kind === "move" && onTaken !== "remove"))
     .filter(({ from, to }) => from !== to);
   await checkTransfer(pool, { pairs, isMove: kind === "move", onTaken });
   await pool.find([]); // This brings the catalog up to date.
+  await assertNoFrozenChange(check, {
+    removed: kind === "move" ? pairs.map(({ from }) => from) : [],
+    added: pairs.map(({ to }) => to),
+    replaced: clears,
+  });
   const sources = pairs.map(({ from }) => from);
   const begunAt = names.catalog.clock.cutoff();
   const total = await countFilesAt(names, sources, (name) => may(caller, "list", name));
@@ -91,7 +107,10 @@ export function clearPasses(work: Work, { clears }: TransferPlan): Pass[] {
     // The job's own deletions must not count as later changes.
     tally.begunAt = names.catalog.clock.cutoff();
   };
-  return [...deletePasses(work, { names: [clears] }), step(finish, { commits: true })];
+  return [
+    ...deletePasses(work, { names: [clears], keepsFrozen: true }),
+    step(finish, { commits: true }),
+  ];
 }
 
 /** The pass over the files that were selected one by one. */

@@ -34,6 +34,7 @@ import { readSubfolders } from "../../files/recorded_subfolders.ts";
 import type { PoolPorts } from "../../files/pool_ports.ts";
 import { type Permission, showsVersion } from "../../../../shared/access/people/past_rights.ts";
 import { seesHistory } from "../../../../shared/files/kept_sight.ts";
+import { labelOf } from "../../../../shared/files/frozen.ts";
 
 export interface PastPorts extends PoolPorts {
   /** The pool without the rights of any caller. */
@@ -178,6 +179,8 @@ export class PastFolder {
 
   /** What a restore of the folder does with a name in it. */
   async stepOf(named: Named): Promise<UndoStep> {
+    // A restore may bring a data set back, but never changes or removes one.
+    if (labelOf(named.entry.current) !== undefined) return { kind: "same" };
     const step = await this.#decide((look) => undoStep(named, look));
     const concealed = "past" in step && await this.#concealed(named, step.past);
     if (concealed) return { kind: concealed.kind === "absent" ? "same" : "unknown" };

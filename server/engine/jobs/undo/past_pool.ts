@@ -111,7 +111,8 @@ export async function listPast(
   return { ...page, next: null };
 }
 
-function pastInfo(ports: PastPorts, name: string, { file, from }: PastFile): FileInfo {
+/** A past file as callers see it. */
+export function pastInfo(ports: PastPorts, name: string, { file, from }: PastFile): FileInfo {
   const copies = ownersUsable(ports, file);
   return infoOf(name, { file, value: { stamp: [from, 0] }, stale: false, copies });
 }

@@ -325,10 +325,11 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
   if ("past" in step) {
     const { file } = step.past;
     const { etag, headers, mtime, mode } = file;
+    const restoring = { ...options, wholeFolder: order.folder };
     // No record may have kept the block of an empty file.
     if (file.size === 0) {
       const labels = () => ({ etag, headers });
-      await pool.push(nothing(), { ...options, name, contentLength: 0, mtime, mode, labels });
+      await pool.push(nothing(), { ...restoring, name, contentLength: 0, mtime, mode, labels });
       return;
     }
     const brought = past.versionsOf(name, step.past);
@@ -338,7 +339,7 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
     const { fileId, cid } = last?.entry.current ?? {};
     const isSameFile = endsNewName || fileId === file.fileId || cid === file.cid;
     const movedFrom = isSameFile ? last?.name : undefined;
-    await pool.restore(name, { file, brought, movedFrom, endsNewName }, options);
+    await pool.restore(name, { file, brought, movedFrom, endsNewName }, restoring);
   } else if (step.kind === "new name") {
     await pool.remove(name, { ...options, otherName: step.origin.name });
   } else if (!isLater) {

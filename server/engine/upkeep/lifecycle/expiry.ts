@@ -32,6 +32,7 @@ import { currentSettings } from "../../files/buckets/settings.ts";
 import { dropUpload, uploadsTo } from "../../files/buckets/uploads.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
+import { labelOf } from "../../../../shared/files/frozen.ts";
 
 export interface ExpiryPorts extends Omit<BucketPorts, "now">, Omit<SharePorts, "now"> {
   readonly catalog: ScanPorts["catalog"];
@@ -115,7 +116,7 @@ async function expire(
     tags: tagsOf(file ?? {}),
   });
   const isOver = (file: KnownFile | undefined) =>
-    file !== undefined &&
+    file !== undefined && labelOf(file) === undefined &&
     (expiryOf(rules, { ...filtered(file), writtenAt: writtenAtOf(file) })?.at ?? Infinity) <= now();
   const isOld = (file: KnownFile | undefined) =>
     rulesFor(rules, filtered(file)).some(({ noncurrentDays: days, newerVersions: kept }) =>

@@ -6,6 +6,7 @@
 // kept versions come back also below a later change. A record names only the form in which its
 // blocks were confirmed: a pool that is too small for a code gets copies. With `replaces`, a saved
 // file is then written again like any other, so the later change stays as an earlier version.
+// A saved data set comes back with its labels, and one that the pool has stays as it is.
 
 import { equals } from "uint8arrays/equals";
 import { isRefusal, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
@@ -62,6 +63,10 @@ import {
 } from "./saved_record.ts";
 import { withRenameTargets } from "./renamed_records.ts";
 import type { VersionRetention } from "../../../../shared/files/version_retention.ts";
+import { labelOf } from "../../../../shared/files/frozen.ts";
+import { guardFrozen } from "../../../../shared/files/frozen_rules.ts";
+import { frozenAbove } from "../../files/frozen_folders.ts";
+import type { FeatureSwitch } from "../../files/pool_ports.ts";
 
 export interface PoolRecordsPorts extends PullPorts {
   readonly catalog: Pick<Catalog, "page" | "rebuilding" | "getAny" | "preload" | "clock">;
@@ -71,6 +76,7 @@ export interface PoolRecordsPorts extends PullPorts {
   readonly activity: Pick<Activity, "countPush" | "imports">;
   readonly pool: Pick<Pool, "copy">;
   readonly retention: VersionRetention;
+  readonly frozen?: FeatureSwitch;
   readonly assertReadable: () => Promise<void>;
   readonly assertWritable: () => void;
   readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
@@ -255,7 +261,9 @@ async function writeAgain(ports: PoolRecordsPorts, { record, signal }: Order): P
   const file = key.kind === "file" ? decodeEntry(value).current : undefined;
   if (file !== undefined) {
     const info = infoOf(key.name, { file, value, stale: false, copies: { least: 0, zones: 0 } });
-    return void await ports.pool.copy(info, { name: key.name, signal });
+    // The saved CID differs for the marker of a data set, which keeps its label like its files.
+    const source = { ...info, cid: file.cid };
+    return void await ports.pool.copy(source, { name: key.name, wholeFolder: "", signal });
   }
   const now = Math.floor(ports.clock.now());
   const edit = (before: Value | undefined): Written => (
@@ -280,11 +288,19 @@ async function offer(
   const { key } = record;
   const value = offeredAt(record.value, ports.clock.now());
   const now = ports.catalog.clock.trusted();
+  const hasDataSets = key.kind === "file" && ports.frozen?.isOn();
+  const above = hasDataSets ? await frozenAbove(ports, key.name) : undefined;
   const outcome = await withPagesOf((page) => readPage(ports, page), async (open) => {
     const edit = (before: Value | undefined) => {
       const offered = offeredOver(value, before);
-      if (before === undefined || key.kind !== "file") return offered;
+      if (key.kind !== "file") return offered;
       const isLater = offered !== undefined;
+      if (isLater) {
+        const present = decodeEntry(before);
+        if (offered.deleted && labelOf(present.current) !== undefined) return undefined;
+        guardFrozen(present, decodeEntry(offered), { name: key.name, wholeFolder: "", above });
+      }
+      if (before === undefined) return offered;
       const after = restoredOver(offered ?? value, before, { isLater, open });
       assertLocksKept({ name: key.name, before, after, now, open });
       return after === before ? undefined : after;

@@ -14,9 +14,10 @@ import {
 } from "../../../../shared/files/file_entry.ts";
 import type { HistoryItem } from "../../../../shared/files/kept_list.ts";
 import { assertLocksKept } from "../../../../shared/files/object_lock.ts";
-import { offerOfFile, secondName } from "../../../../shared/files/file_offer.ts";
+import { nameOutsideFrozen, offerOfFile, secondName } from "../../../../shared/files/file_offer.ts";
 import type { ExpiringVersion } from "../../../../shared/files/file_record.ts";
 import { recordBody, recordOfHistory } from "../../../record_bytes.ts";
+import { headersOfLabel } from "../../../../shared/files/frozen.ts";
 
 const cidOf = (text: string) => cidOfDigest(sha256(new TextEncoder().encode(text)), "raw");
 const version = [1, 1, asNodeId("a"), 1] as const;
@@ -150,4 +151,28 @@ Deno.test("a change cannot drop an unread page that has locked versions", () => 
   assert.throws(() => drop({ lockedUntil: 6, holds: 0 }), /has locked versions/);
   assert.throws(() => drop({ lockedUntil: 0, holds: 1 }), /has locked versions/);
   drop({ lockedUntil: 5, holds: 0 });
+});
+
+Deno.test("a joining pool's files neither change nor enter a data set", () => {
+  const labelled = (value: Value, id: string, depth: number): Value => {
+    const entry = decodeEntry(value);
+    const current = { ...entry.current ?? assert.fail(), headers: headersOfLabel({ id, depth }) };
+    return { ...value, ...encodeEntry({ ...entry, current }) };
+  };
+  const frozen = labelled(valueOf("a", { at: 1 }), "here", 1);
+  const stays = (offered: Value) => {
+    const { change, isOther } = offerOfFile(offered);
+    assert.ok(change.kind === "edit" && change.edit(frozen) === undefined);
+    return isOther();
+  };
+  assert.equal(stays(valueOf("b", { at: 2, earlier: ["a"] })), true);
+  assert.equal(stays(valueOf("a", { at: 2, deleted: true })), false);
+  assert.equal(stays(valueOf("a", { at: 2 })), false);
+
+  const marker = decodeEntry(labelled(valueOf("", { at: 1 }), "here", 0)).current;
+  const fileAt = (name: string) => name === "lab/paper/" ? marker : undefined;
+  const nameOf = (offered: Value) => nameOutsideFrozen("lab/paper/x", { offered, fileAt });
+  assert.equal(nameOf(frozen), "lab/paper/x");
+  assert.equal(nameOf(valueOf("b", { at: 2 })), "lab/paper (from another pool)/x");
+  assert.equal(nameOf(labelled(frozen, "there", 1)), "lab/paper (from another pool)/x");
 });

@@ -76,8 +76,10 @@ export function createPoolPorts(
     own,
     lockMsMax: 3_653 * 86_400_000,
   });
+  let hasDataSets = false;
   const ports: Ports = {
     buckets,
+    frozen: { isOn: () => hasDataSets, enable: () => Promise.resolve(void (hasDataSets = true)) },
     changeLog: new ChangeLog(database, { run: "a 1", previous: "a 0" }),
     holds: new Holds({
       catalog,

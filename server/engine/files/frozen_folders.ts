@@ -1,0 +1,75 @@
+// Finds the data set around a name, and describes a data set as it is now.
+
+import { foldersAbove, isFolder } from "../../../shared/base/paths.ts";
+import { decodeEntry } from "../../../shared/files/file_entry.ts";
+import { isImplied } from "../../../shared/files/file_labels.ts";
+import { fileKey } from "../../../shared/files/file_record.ts";
+import { labelOf, markerLabelOf } from "../../../shared/files/frozen.ts";
+import { frozenError, type FrozenFolder } from "../../../shared/files/frozen_rules.ts";
+import type { FrozenView } from "../../../shared/api/folder_answers.ts";
+import { entryOf } from "./file_records.ts";
+import type { Pool } from "./pool.ts";
+import type { PoolPorts } from "./pool_ports.ts";
+import { filePages } from "./pool_reads.ts";
+
+type Known = { readonly catalog: Pick<PoolPorts["catalog"], "getAny" | "preload"> };
+type Deciding = { readonly records: Pick<PoolPorts["records"], "read"> };
+
+/** The data set that contains a name, by this node's catalog. */
+export async function frozenAbove(ports: Known, name: string): Promise<FrozenFolder | undefined> {
+  const folders = foldersAbove(name);
+  await ports.catalog.preload(folders.map(fileKey));
+  for (const root of folders) {
+    const label = markerLabelOf(entryOf(ports, root).current);
+    if (label !== undefined) return { id: label.id, root };
+  }
+  return undefined;
+}
+
+/** Asks a quorum whether a data set still has its name, since a catalog may lack its deletion. */
+export async function isStillFrozen(
+  { records }: Deciding,
+  { root }: FrozenFolder,
+): Promise<boolean> {
+  const { value } = await records.read(fileKey(root));
+  return markerLabelOf(decodeEntry(value).current) !== undefined;
+}
+
+/** Refuses a new name in a data set before any work is done. @throws {SkyringError} forbidden */
+export async function assertNotInFrozen(ports: Known & Deciding, name: string): Promise<void> {
+  const above = await frozenAbove(ports, name);
+  if (above !== undefined && await isStillFrozen(ports, above)) throw frozenError(name, above.root);
+}
+
+/**
+ * Describes the data set with this name; undefined for any other folder. It reads the records of
+ * all its files, because totals would accept a file that was restored alone and then edited.
+ */
+export async function describeFrozen(
+  pool: Pick<Pool, "peek" | "entries">,
+  folder: string,
+): Promise<FrozenView | undefined> {
+  const label = markerLabelOf(await pool.peek(folder));
+  if (label === undefined) return undefined;
+  let [files, bytes, hasOthers] = [0, 0, false];
+  for await (const page of filePages(pool, { prefix: folder })) {
+    for (const file of page) {
+      if (labelOf(file)?.id !== label.id) hasOthers ||= !isImplied(file);
+      else if (!isFolder(file.name)) [files, bytes] = [files + 1, bytes + file.size];
+    }
+  }
+  const { content } = label;
+  if (content === undefined) return { cid: null, files, bytes, isComplete: false };
+  return { ...content, isComplete: !hasOthers && files === content.files };
+}
+
+/** Whether a folder is a data set, contains one, or is a part of one. */
+export async function hasFrozenFiles(
+  pool: Pick<Pool, "entries">,
+  folder: string,
+): Promise<boolean> {
+  for await (const page of filePages(pool, { prefix: folder })) {
+    if (page.some(labelOf)) return true;
+  }
+  return false;
+}

@@ -1,0 +1,79 @@
+// A data set on real nodes: through a crash of its job, and through backups.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { until } from "../e2e/until.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { operate, type Operator } from "./backup_fixture.ts";
+import { LocalPool } from "./local_pool.ts";
+import { Crash } from "./stories/crash.ts";
+
+const names = Array.from({ length: 12 }, (_, at) => `${at % 3}/${at}.txt`);
+
+async function fill({ send }: Operator): Promise<void> {
+  for (const name of names) await send(`PUT /api/files/lab/data/${name}`, name);
+}
+
+async function frozenOf({ send }: Operator, name: string) {
+  return (await send(`GET /api/folders?name=${name}`)).frozen;
+}
+
+simulatedTest("a freeze resumes after a crash, and shows the moment of its start", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const [node, admin] = [pool.node(0), operate(pool)];
+  await fill(admin);
+  const [cid] = (await admin.run("freeze lab/data lab/first")).match(/bafy\w+/) ?? [];
+  {
+    using crash = Crash.after(node, 8);
+    await assert.rejects(node.json("/api/freeze", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ from: "lab/data", to: "lab/paper" }),
+      signal: crash.signal,
+    }));
+    assert.ok(crash.written.includes("lab/paper/"));
+  }
+  await node.start();
+  await pool.settled();
+  await admin.send(`PUT /api/files/lab/data/${names.at(-1)}`, "changed");
+  const frozen = await until("the end of the job", async () => {
+    const state = await frozenOf(admin, "lab/paper/");
+    return state.cid !== null && state;
+  }, { detail: () => pool.logs() });
+  assert.deepEqual([frozen.cid, frozen.files, frozen.isComplete], [cid, names.length, true]);
+});
+
+simulatedTest("every node guards a data set, and a backup restores it with its CID", async () => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  const admin = operate(pool);
+  await fill(admin);
+  const { dataSet } = await admin.send("POST /api/freeze", { from: "lab/data", to: "lab/paper" });
+  const whole = { cid: dataSet.cid, files: names.length, bytes: dataSet.bytes, isComplete: true };
+  const statusAt = async (index: number, name: string) => {
+    const response = await pool.node(index).fetch(`/api/files/${name}`, {
+      method: "PUT",
+      body: "",
+    });
+    await response.body?.cancel();
+    return response.status;
+  };
+  assert.deepEqual(
+    [await statusAt(1, "lab/paper/new"), await statusAt(2, "lab/paper/0/0.txt")],
+    [403, 403],
+  );
+  const saved = join(pool.node(0).folder, "saved");
+  await admin.run(`backup --files-only ${saved}`);
+
+  await admin.run("rm -r --force lab/paper");
+  await admin.run(`backup --restore --replace ${saved} lab/paper/0/0.txt`);
+  assert.equal(await statusAt(1, "lab/paper/0/0.txt"), 200, "a file alone is an ordinary one");
+  await admin.run(`backup --restore --replace ${saved} lab`);
+  assert.deepEqual(await frozenOf(admin, "lab/paper/"), whole);
+
+  await using other = await LocalPool.start({ nodes: 1 });
+  const heir = operate(other);
+  await heir.run(`backup --restore ${saved}`);
+  assert.deepEqual(await frozenOf(heir, "lab/paper/"), whole);
+  assert.match(await heir.run("rm lab/paper/0/0.txt", [1, 4, 5]), /is a frozen data set/);
+  await assert.rejects(heir.send("PUT /api/files/lab/paper/new", "new"), /is a frozen data set/);
+});
