@@ -1,8 +1,9 @@
-// The encodings in which the dashboard reads a text that does not declare itself as Unicode.
+// The encodings in which the dashboard reads a text that is not flawless Unicode.
 
 /** Maps each encoding's name in jschardet and iconv-lite to the languages that use it. */
-export const legacyEncodings: Readonly<Record<string, string>> = {
+export const textEncodings: Readonly<Record<string, string>> = {
   "Windows-1252": "Western European",
+  "UTF-8": "Unicode",
   "Windows-1250": "Central European",
   "ISO-8859-2": "Central European, Unix",
   "Windows-1251": "Cyrillic",
@@ -25,6 +26,6 @@ export const legacyEncodings: Readonly<Record<string, string>> = {
 
 /** An encoding's name for people, such as "Windows-1251 (Cyrillic)". */
 export function encodingLabel(encoding: string): string {
-  const languages = legacyEncodings[encoding];
+  const languages = textEncodings[encoding];
   return languages === undefined ? encoding : `${encoding} (${languages})`;
 }

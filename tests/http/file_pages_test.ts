@@ -210,6 +210,57 @@ Deno.test("an open file page says that its content is outdated", () =>
     assert.equal(await isWarned(), true);
   }));
 
+Deno.test("a flaw spoils neither the rest of a text, nor the bytes of unedited lines", () =>
+  withRealFixture(async ({ send, ask }) => {
+    const editor = { page: "/ui/edit?name=a.log", action: "/ui/forms/file/save" };
+    const put = (...parts) => ask("/api/files/a.log", { method: "PUT", body: bytesOf(...parts) });
+    const bytesOf = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)));
+    const stored = async () => Buffer.from(await (await ask("/api/files/a.log")).bytes());
+    const log = "Die Kühltruhe läuft wieder, Tür geschlossen\n".repeat(24);
+    for (const mark of ["", "\ufeff"]) {
+      for (const flaw of [[0], [0xc3]]) {
+        await put(mark, log, flaw);
+        assert.equal((await send("GET /ui/preview/a.log")).text, `${log}\ufffd`);
+        await sendForm(send, { ...editor, edits: { text: `Früher\n${log}\ufffd` } });
+        assert.deepEqual(await stored(), bytesOf(mark, "Früher\n", log, flaw));
+      }
+    }
+    // The two lines look the same, and the first one is edited.
+    await put(log, "T", [0xfc], "r\nT", [0xf6], "r\r\n");
+    const asUtf8 = { ...editor, page: `${editor.page}&encoding=UTF-8` };
+    const lossy = await sendForm(send, { ...asUtf8, edits: { text: `${log}T\ufffdren\n` } });
+    assert.match(lossy.text, /line 25 has bytes that are not valid in UTF-8/);
+    await sendForm(send, { ...asUtf8, edits: { text: `${log}Tür\nT\ufffdr\n` } });
+    assert.deepEqual(await stored(), bytesOf(log, "Tür\nT", [0xf6], "r\r\n"));
+    // iconv-lite writes this wave dash with other bytes.
+    const japanese = [...iconv.encode("こんにちは。今日は東京です。10", "EUC-JP"), 0xa1, 0xc1, 10];
+    await put(japanese);
+    const text = `${iconv.decode(Buffer.from(japanese), "EUC-JP")}end`;
+    await sendForm(send, { ...editor, page: `${editor.page}&encoding=EUC-JP`, edits: { text } });
+    assert.deepEqual(await stored(), bytesOf(japanese, "end"));
+  }));
+
+Deno.test("every page that shows a guessed encoding offers the others", () =>
+  withRealFixture(async ({ send, ask }) => {
+    for (const name of ["a.csv", "a.md"]) {
+      await ask(`/api/files/${name}`, { method: "PUT", body: Buffer.from("£21.50\n", "latin1") });
+    }
+    for (const [encoding, sign] of [["Windows-1252", "£"], ["Windows-1250", "Ł"]]) {
+      const pageAt = async (path: string) => {
+        const { text } = await send(`GET ${path}&encoding=${encoding}`);
+        assert.match(text, new RegExp(`shown as ${encoding} .*<option value="UTF-8"`, "s"), path);
+        return text;
+      };
+      for (const path of ["/ui/file?name=a.csv", "/ui/past?name=a.csv"]) {
+        const frame = /<iframe src="(.*?)"/.exec(await pageAt(path))[1].replaceAll("&amp;", "&");
+        assert.equal((await send(`GET ${frame}`)).text, `${sign}21.50\n`, path);
+      }
+      const rendered = await pageAt("/ui/file?name=a.md");
+      assert.match(rendered, new RegExp(`/ui/edit[^"]*encoding=${encoding}.*<p>${sign}21`, "s"));
+      assert.match(await pageAt("/ui/edit?name=a.csv"), new RegExp(`appear here: <b>${sign}<`));
+    }
+  }));
+
 Deno.test("a new text file exists once it is saved, also if the login ends in between", () =>
   withRealFixture(async ({ send, askAsStranger }) => {
     const create = () => send("POST /ui/forms/files/text", form({ folder: "a/", name: "b.md" }));

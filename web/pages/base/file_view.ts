@@ -36,7 +36,7 @@ export interface ContentView {
   /** Whether it has a text to show, whatever its name says. */
   readonly isText?: boolean;
   readonly isEditable?: boolean;
-  /** The guessed encoding of a text that is not Unicode. */
+  /** The guessed or chosen encoding of a text that is not flawless Unicode. */
   readonly assumedEncoding?: string | undefined;
   /** Whether it is in the age format, in which the client library encrypts. */
   readonly isEncrypted?: boolean;

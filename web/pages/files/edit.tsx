@@ -2,22 +2,22 @@
 
 import { baseOf, folderOf } from "../../../shared/base/paths.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
-import { encodingLabel, legacyEncodings } from "../../../shared/files/text_encodings.ts";
 import { filesHref, Folders } from "./file_list.tsx";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
-import { SelectField } from "../base/fields.tsx";
-import { TextNotice } from "../base/picture.tsx";
+import { EncodingChoice } from "./encoding_choice.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { fileHref } from "../base/words.ts";
 import { bindForm, Form } from "../base/form.tsx";
 import { saveTextForm } from "./file_forms.ts";
+
+const charactersShownMax = 40;
 
 export interface EditView {
   readonly name: string;
   /** The version that saving replaces; "" if the file must not exist. */
   readonly cid: string;
   readonly text: string;
-  /** The guessed or chosen encoding of a text that is not Unicode. */
+  /** The guessed or chosen encoding of a text that is not flawless Unicode. */
   readonly encoding?: string | undefined;
   /** What somebody else has saved meanwhile. */
   readonly theirs?: string | undefined;
@@ -27,8 +27,8 @@ export interface EditView {
 export const newTextName = "Notes.md";
 
 /** The address of the page. */
-export function editHref(name: string): string {
-  return `/ui/edit?name=${urlComponent(name)}`;
+export function editHref(name: string, encoding?: string): string {
+  return `/ui/edit?name=${urlComponent(name)}${encoding ? `&encoding=${encoding}` : ""}`;
 }
 
 /** The whole page. */
@@ -39,13 +39,14 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
     shown: { text },
     given: { cid, ...encoding !== undefined && { encoding } },
   });
+  const isConvertible = encoding !== undefined && encoding !== "UTF-8";
   return (
     <Page view={frame} title={`Edit ${name}`} page={pageOfName(name, frame)} look="order">
       <Head
         above={<Folders prefix={name} home={frame.user?.home} />}
         title={`${cid === "" ? "Write" : "Edit"} ${baseOf(name)}`}
       />
-      {encoding !== undefined && <EncodingChoice name={name} encoding={encoding} />}
+      {encoding !== undefined && <EncodingChoice href={editHref(name)} encoding={encoding} />}
       <Form {...form.props} look="stack">
         {/* Browsers drop the first line end of a text area. */}
         <textarea class="input editor" name="text" aria-label="Text" spellcheck={false}>
@@ -61,33 +62,27 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
           <button type="submit" class="btn btn-main">
             {theirs === undefined ? "Save" : "Replace it with my text"}
           </button>
-          {encoding !== undefined && (
-            <button type="submit" class="btn" name="utf8">Save as UTF-8</button>
-          )}
+          {isConvertible && <button type="submit" class="btn" name="utf8">Save as UTF-8</button>}
           <a class="btn" href={cid === "" ? filesHref({ prefix: folderOf(name) }) : fileHref(name)}>
             Cancel
           </a>
         </div>
+        {isConvertible && <Conversion text={form.text("text").value} />}
       </Form>
     </Page>
   );
 }
 
-function EncodingChoice({ name, encoding }: Readonly<Record<"name" | "encoding", string>>) {
-  const options = Object.keys(legacyEncodings).map((one) => [one, encodingLabel(one)] as const);
+/** A wrong guess is permanent once the file is converted, so its result must be easy to check. */
+function Conversion({ text }: { readonly text: string }) {
+  const characters = [...new Set(text.match(/\P{ASCII}/gu))];
+  if (characters.length === 0) return null;
   return (
-    <form method="get" action="/ui/edit" class="stack encoding-choice">
-      <TextNotice sign="looking" tone="wanted">
-        This file does not state its encoding. It is shown as{" "}
-        {encodingLabel(encoding)}. If the text looks garbled, choose another encoding before you
-        edit it.
-      </TextNotice>
-      <input type="hidden" name="name" value={name} />
-      <div class="tools">
-        <SelectField label="Encoding" name="encoding" value={encoding} options={options} />
-        <button type="submit" class="btn">Reopen</button>
-      </div>
-    </form>
+    <p class="caption">
+      “Save as UTF-8” stores these characters as they appear here:{" "}
+      <b>{characters.slice(0, charactersShownMax).join(" ")}</b>
+      {characters.length > charactersShownMax && " …"}
+    </p>
   );
 }
 

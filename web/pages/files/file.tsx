@@ -6,7 +6,6 @@ import { baseOf, folderOf, lastSegment } from "../../../shared/base/paths.ts";
 import { formatBinarySize, formatSize } from "../../../shared/base/units.ts";
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
-import { encodingLabel } from "../../../shared/files/text_encodings.ts";
 import { dag, dagLevels } from "../../charts/dag.ts";
 import { type FrameView, Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { editHref } from "./edit.tsx";
@@ -40,13 +39,17 @@ import {
   listed,
   whole,
 } from "../base/words.ts";
+import { EncodingChoice } from "./encoding_choice.tsx";
 import { pickerPath } from "./transfer.tsx";
 
 const fewBlocks = 200;
 
 interface PreviewProps extends Pick<FileView, "preview" | "markdown" | "assumedEncoding"> {
   readonly name: string;
-  readonly query?: string;
+  /** The address of the page that shows it. */
+  readonly href: string;
+  /** The parameters that choose one of its versions. */
+  readonly version: Readonly<Record<string, string>>;
 }
 
 /** The whole page. */
@@ -79,7 +82,8 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
               preview={view.preview}
               markdown={view.markdown}
               assumedEncoding={view.assumedEncoding}
-              query={view.file.stale ? "?stale=1" : ""}
+              href={fileHref(file.name)}
+              version={file.stale ? { stale: "1" } : {}}
             />
           </div>
         )}
@@ -181,6 +185,7 @@ function DecryptBox(
           placeholder="Passphrase or AGE-SECRET-KEY-…"
         />
         <button type="submit" class="btn" disabled>Decrypt and save</button>
+        <button type="button" class="btn" hidden>Cancel</button>
       </form>
       <p role="status"></p>
     </details>
@@ -328,33 +333,34 @@ function ContentLinks({ view }: { readonly view: FileView }) {
   if (!isEditable && previous === undefined && next === undefined) return null;
   return (
     <div class="acts">
-      {isEditable && view.mayWrite && <a class="btn" href={editHref(file.name)}>Edit</a>}
+      {isEditable && view.mayWrite && (
+        <a class="btn" href={editHref(file.name, view.assumedEncoding)}>Edit</a>
+      )}
       {previous !== undefined && <a class="btn" rel="prev" href={fileHref(previous)}>Previous</a>}
       {next !== undefined && <a class="btn" rel="next" href={fileHref(next)}>Next</a>}
     </div>
   );
 }
 
-/** The preview of a file. `query` chooses one of its versions. */
-export function Preview({ assumedEncoding, ...content }: PreviewProps) {
+/** The preview of a file. */
+export function Preview(props: PreviewProps) {
+  const { assumedEncoding: encoding, href } = props;
   return (
     <>
-      {assumedEncoding !== undefined && (
-        <p class="caption">
-          This file does not state its encoding. It is shown as{" "}
-          {encodingLabel(assumedEncoding)}, which is a guess. A download has the original bytes.
-        </p>
-      )}
-      <Content {...content} />
+      {encoding !== undefined && <EncodingChoice href={href} encoding={encoding} />}
+      <Content {...props} />
     </>
   );
 }
 
-function Content({ name, preview, markdown, query = "" }: PreviewProps) {
+function Content({ name, preview, markdown, assumedEncoding, version }: PreviewProps) {
   if (markdown) return <article class="preview prose">{raw(markdown)}</article>;
   const isText = preview === "text";
   const isFramed = isText || preview === "pdf";
-  const source = bytesHref(name).replace("/api/files/", isFramed ? "/ui/preview/" : "$&") + query;
+  const query = new URLSearchParams(version);
+  if (assumedEncoding !== undefined) query.set("encoding", assumedEncoding);
+  const path = bytesHref(name).replace("/api/files/", isFramed ? "/ui/preview/" : "$&");
+  const source = query.size === 0 ? path : `${path}?${query}`;
   const inTab = <a href={source} target="_blank">Open in a new tab</a>;
   if (!isFramed) {
     // An SVG file can hold scripts, so it opens only inside a page.

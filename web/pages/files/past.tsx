@@ -72,7 +72,13 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
           <h2 class="clip">{file.name.slice(prefix.length)}</h2>
           {file.preview === "none"
             ? <p class="caption">This kind of file has no preview.</p>
-            : <Preview {...file} query={`?at=${at}${staleQuery(view.stale)}`} />}
+            : (
+              <Preview
+                {...file}
+                href={previewHref(view, file.name)}
+                version={{ at: String(at), ...view.stale && { stale: "1" } }}
+              />
+            )}
         </section>
       )}
       {rows > 0 && <PastTable view={view} />}
@@ -105,12 +111,16 @@ function PastFolders({ prefix, at }: { readonly prefix: string; readonly at: num
   );
 }
 
-function PastTable({ view: { prefix, at, level, row, stale } }: { readonly view: PastView }) {
+function previewHref({ prefix, at, row }: PastView, name: string): string {
+  return `${pastHref(prefix, at, { name, row: String(row) })}#preview`;
+}
+
+function PastTable({ view }: { readonly view: PastView }) {
+  const { prefix, at, level, stale } = view;
   const rows = [
     ...level.folders.map((one) => ({ ...one, name: one.prefix, size: one.bytes })),
     ...level.files.map((one) => ({ ...one, files: undefined })),
   ];
-  const preview = (name: string) => `${pastHref(prefix, at, { name, row: String(row) })}#preview`;
   return (
     <Table
       label="Files"
@@ -121,7 +131,10 @@ function PastTable({ view: { prefix, at, level, row, stale } }: { readonly view:
         <tr>
           <td class="name clip">
             <Icon name={name} />
-            <a href={files === undefined ? preview(name) : pastHref(name, at)} title={name}>
+            <a
+              href={files === undefined ? previewHref(view, name) : pastHref(name, at)}
+              title={name}
+            >
               {name.slice(prefix.length)}
             </a>
           </td>

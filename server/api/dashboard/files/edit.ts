@@ -5,7 +5,7 @@
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { formatBinarySize } from "../../../../shared/base/units.ts";
-import { legacyEncodings } from "../../../../shared/files/text_encodings.ts";
+import { textEncodings } from "../../../../shared/files/text_encodings.ts";
 import { EditPage, type EditView } from "../../../../web/pages/files/edit.tsx";
 import { baseOf, folderOf } from "../../../../shared/base/paths.ts";
 import { fileHref } from "../../../../web/pages/base/words.ts";
@@ -13,7 +13,7 @@ import { openIfThere } from "../../../engine/files/pool_reads.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { assertMay } from "../../../engine/access/people/guarded_pool.ts";
 import { editFormBytesMax, readText, textBytesMax } from "../../http/previews.ts";
-import { encodeStored } from "../../http/stored_text.ts";
+import { chosenEncoding, encodeStored, type StoredText, typedOf } from "../../http/stored_text.ts";
 import { parseCid } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { sumHeadersOf } from "../../s3/object_sums.ts";
@@ -26,7 +26,12 @@ import { saveTextForm } from "../../../../web/pages/files/file_forms.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
 import { formsOf } from "../views/page_forms.ts";
 
-const byteOrderMark = "\ufeff";
+const newText: StoredText = {
+  text: "",
+  encoding: "UTF-8",
+  isAssumed: false,
+  bytes: Uint8Array.of(),
+};
 
 /** Adds the page and its form. */
 export function routeEdit(app: App, ui: Ui): void {
@@ -49,7 +54,7 @@ async function editView(
   const query = new URL(request.url).searchParams;
   const file = query.has("new") ? await openIfThere(name, pool) : await pool.open(name);
   if (file === undefined) return { name, cid: "", text: "" };
-  const chosen = checkedEncoding(query.get("encoding") ?? undefined);
+  const chosen = chosenEncoding(query.get("encoding"));
   const stored = await readText(file, { signal: request.signal, encoding: chosen });
   if (stored !== undefined) {
     const encoding = stored.isAssumed ? stored.encoding : undefined;
@@ -74,7 +79,7 @@ async function saveText(
   assertMay(caller, cid === "" ? "create" : "write", name);
   const edit = { name, cid: cid === "" ? cid : parseCid(cid), text: typedOf(text) } as const;
   try {
-    await save(edit, { pool, signal, isUtf8: utf8, shownAs: checkedEncoding(encoding) });
+    await save(edit, { pool, signal, isUtf8: utf8, shownAs: chosenEncoding(encoding) });
   } catch (error) {
     if (!hasCode(error, "precondition_failed", "exists", "not_found")) throw error;
     const why = await openIfThere(name, pool) === undefined
@@ -84,11 +89,6 @@ async function saveText(
     throw new SkyringError(error.code, `Not saved: ${why}`, { data: { changed: name } });
   }
   return { told: `${baseOf(name)} was saved.`, next: fileHref(name) };
-}
-
-function checkedEncoding(name: string | undefined): string | undefined {
-  if (name === undefined || Object.hasOwn(legacyEncodings, name)) return name;
-  throw new SkyringError("bad_request", `Cannot use the encoding ${name}: it is not supported`);
 }
 
 /** A save follows a rename of the file's folder, instead of recreating the old one. */
@@ -103,25 +103,6 @@ interface Edit {
   readonly text: string;
 }
 
-/** A text as an editor shows it. */
-function typedOf(text: string): string {
-  return text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
-}
-
-/** Browsers make all line ends alike. Old lines get their own back, new ones the usual. */
-function withLineEnds(typed: string, before: string): string {
-  const ends = new Map<string, string[]>();
-  const parts = before.replace(/^\ufeff/, "").split(/(\r\n?|\n)/);
-  for (let at = parts.length - 2; at > 0; at -= 2) {
-    const [line = "", end = ""] = parts.slice(at - 1, at + 1);
-    if (ends.get(line)?.push(end) === undefined) ends.set(line, [end]);
-  }
-  const usual = /\r?\n/.exec(before)?.[0] ?? parts[1] ?? "\n";
-  const lines = typed.split("\n");
-  const last = lines.pop() ?? "";
-  return lines.map((line) => line + (ends.get(line)?.pop() ?? usual)).join("") + last;
-}
-
 async function save(
   { name, cid, text }: Edit,
   { pool, signal, isUtf8, shownAs }: {
@@ -133,26 +114,12 @@ async function save(
   },
 ): Promise<void> {
   const file = await openIfThere(name, pool);
-  const stored = file && await readText(file, { signal, encoding: shownAs });
-  const { text: before = "", encoding = "UTF-8" } = stored ?? {};
-  const isSame = before !== "" && typedOf(before) === text && !(isUtf8 && encoding !== "UTF-8");
+  const stored = (file && await readText(file, { signal, encoding: shownAs })) ?? newText;
+  const isConverted = isUtf8 && stored.encoding !== "UTF-8";
+  const isSame = stored.text !== "" && typedOf(stored.text) === text && !isConverted;
   // Also after a try whose answer was lost.
   if (file !== undefined && !file.info.stale && isSame) return;
-  const lines = withLineEnds(text, before);
-  // Without the mark, Excel and Notepad would keep reading the file in its old encoding.
-  const mark = isUtf8 || before.startsWith(byteOrderMark) ? byteOrderMark : "";
-  // The editor shows bytes that are invalid in the encoding as U+FFFD, so saving would lose them.
-  if (stored?.isAssumed && before.includes("\ufffd") && text.includes("\ufffd")) {
-    const why = `Cannot save: the characters shown as \ufffd are not valid in ${encoding}. ` +
-      "Choose another encoding, or replace them";
-    throw new SkyringError("bad_request", why);
-  }
-  const bytes = await encodeStored({ text: mark + lines, encoding: isUtf8 ? "UTF-8" : encoding });
-  if (typeof bytes === "string") {
-    const why = `Cannot save: ${encoding} cannot encode “${bytes}”. If the rest of the text is ` +
-      "readable, save it as UTF-8";
-    throw new SkyringError("bad_request", why);
-  }
+  const bytes = await encodeStored({ ...stored, text }, { isUtf8: isConverted });
   if (bytes.length > textBytesMax) {
     const limit = formatBinarySize(textBytesMax);
     throw new SkyringError("too_large", `Cannot save: the text is longer than ${limit}`);
@@ -173,7 +140,7 @@ async function afterRefusal(
   { services: { pool } }: Ui,
   { name, refused: { typed, data } }: { readonly name: string; readonly refused: RefusedForm },
 ): Promise<EditView> {
-  const encoding = Object.keys(legacyEncodings).find((one) => one === typed["encoding"]);
+  const encoding = Object.keys(textEncodings).find((one) => one === typed["encoding"]);
   const kept = { name, cid: String(typed["cid"] ?? ""), text: "", encoding };
   const changed = data["changed"];
   if (typeof changed !== "string") return kept;

@@ -10,6 +10,7 @@ import { may } from "../../../../shared/access/people/rights.ts";
 import { ShareGone, ShareState } from "../../../../web/pages/files/share_box.tsx";
 import { seeOther } from "../../app/page_answer.ts";
 import { queryInteger, queryTime } from "../../http/requests.ts";
+import { chosenEncoding } from "../../http/stored_text.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
 import { findSplit } from "../../../engine/jobs/folders/split_folders.ts";
@@ -152,7 +153,10 @@ function nameOf(request: Request): string {
   return new URL(request.url).searchParams.get("name") ?? "";
 }
 
-function windowOf(request: Request): { readonly from: number } {
-  const text = new URL(request.url).searchParams.get("from") ?? "0";
-  return { from: queryInteger(text, { name: "from", min: 0, max: 1e9 }) };
+function windowOf(
+  request: Request,
+): { readonly from: number; readonly encoding: string | undefined } {
+  const query = new URL(request.url).searchParams;
+  const from = queryInteger(query.get("from") ?? "0", { name: "from", min: 0, max: 1e9 });
+  return { from, encoding: chosenEncoding(query.get("encoding")) };
 }

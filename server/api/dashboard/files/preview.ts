@@ -15,7 +15,7 @@ import { poolAsked } from "../../rest/files/asked_pool.ts";
 import { sendFile } from "../../rest/files/file_pull.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { mayBeText, previewKind, readStart } from "../../http/previews.ts";
-import { decodeStored } from "../../http/stored_text.ts";
+import { chosenEncoding, decodeStored } from "../../http/stored_text.ts";
 import { nameFromPath, refuseServiceWorker } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
@@ -27,7 +27,9 @@ export function routePreview(app: App, services: Services): void {
     refuseServiceWorker(request.headers);
     const name = nameFromPath(request.url, 2);
     const declared = { at: atParameter, stale: staleParameter };
-    const query = parseParameters(declared, urlOf(request).searchParams);
+    const { searchParams } = urlOf(request);
+    const query = parseParameters(declared, searchParams);
+    const encoding = chosenEncoding(searchParams.get("encoding"));
     const file = await poolAsked(services, { request, query }).open(name);
     const common = {
       "content-disposition": dispositionOf("inline", name),
@@ -50,7 +52,7 @@ export function routePreview(app: App, services: Services): void {
     }
     const bytes = mayBeText(name) ? await readStart(file, request.signal) : undefined;
     const text = bytes &&
-      (await decodeStored(bytes, { isStart: file.info.size > bytes.length }))?.text;
+      (await decodeStored(bytes, { isStart: file.info.size > bytes.length, encoding }))?.text;
     if (bytes === undefined || text === undefined && kind !== "text") {
       throw new SkyringError("not_found", "Cannot preview that kind of file");
     }

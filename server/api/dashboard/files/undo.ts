@@ -19,6 +19,7 @@ import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { previewKind, readTextStart } from "../../http/previews.ts";
+import { chosenEncoding } from "../../http/stored_text.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { readAt } from "../../rest/files/asked_pool.ts";
 import { page, part, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
@@ -136,7 +137,10 @@ async function pastView(services: Services, { url, signal }: Request): Promise<P
   const row = queryInteger(query.get("row") ?? "0", { name: "row", min: 0, max: 1e9 });
   const level = await past.level(prefix, { from: row, limit: pageRows });
   const stale = mayBeOutdated(services);
-  const file = name === null ? null : await pastFile(name, await past.open(name, { stale }));
+  const encoding = chosenEncoding(query.get("encoding"));
+  const file = name === null
+    ? null
+    : await pastFile(await past.open(name, { stale }), { name, encoding });
   return {
     stale,
     ...await undo.marks(prefix, signal, query.get("marks") === "all" ? 0 : at),
@@ -150,9 +154,14 @@ async function pastView(services: Services, { url, signal }: Request): Promise<P
   };
 }
 
-async function pastFile(name: string, file: OpenFile): Promise<PastView["file"]> {
+async function pastFile(
+  file: OpenFile,
+  { name, encoding }: { readonly name: string; readonly encoding: string | undefined },
+): Promise<PastView["file"]> {
   const preview = previewKind(name, file.info.size);
-  const text = preview === "text" ? await unlessRefused(readTextStart(file)) : undefined;
+  const text = preview === "text"
+    ? await unlessRefused(readTextStart(file, { encoding }))
+    : undefined;
   return { name, preview, assumedEncoding: text?.isAssumed ? text.encoding : undefined };
 }
 

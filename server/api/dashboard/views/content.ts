@@ -17,10 +17,19 @@ const waitMs = 3_000;
 /** Rendering holds up the node. A longer file is shown as plain text. */
 const markdownBytesMax = 128 * 1_024;
 
+interface Source {
+  readonly pool: Pool;
+  /** The visitor's choice for a text. */
+  readonly encoding: string | undefined;
+}
+
 /** The view; without the parts that the pool cannot give soon. */
-export async function contentView(file: FileInfo, pool: Pool): Promise<ContentView> {
+export async function contentView(
+  file: FileInfo,
+  { pool, encoding }: Source,
+): Promise<ContentView> {
   const [parts, encryption] = await Promise.all(
-    [partsOf(file, pool), encryptionOf(file, pool)].map(ifSoon),
+    [partsOf(file, { pool, encoding }), encryptionOf(file, pool)].map(ifSoon),
   );
   return encryption?.isEncrypted ? encryption : { ...parts, ...encryption };
 }
@@ -37,10 +46,13 @@ async function ifSoon(part: Promise<ContentView>): Promise<ContentView> {
   return await undefinedIf(isSkyringError, within(part, waitMs)) ?? {};
 }
 
-async function partsOf({ name, size, stale }: FileInfo, pool: Pool): Promise<ContentView> {
+async function partsOf(
+  { name, size, stale }: FileInfo,
+  { pool, encoding }: Source,
+): Promise<ContentView> {
   if (isShownPicture({ name, size })) return await pool.adjacentPictures(name);
   if (!mayBeText(name)) return {};
-  const stored = await readTextStart(await pool.open(name));
+  const stored = await readTextStart(await pool.open(name), { encoding });
   if (stored === undefined) return {};
   const text = stored.text.replace(/^\ufeff/, "");
   const isRendered = /\.(md|markdown)$/i.test(name) && size <= markdownBytesMax;

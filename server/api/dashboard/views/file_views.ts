@@ -62,6 +62,7 @@ export interface FileViews {
   one(name: string, options: {
     readonly from: number;
     /** A poll needs neither the content nor the neighbours. */
+    readonly encoding?: string | undefined;
     readonly isPart?: boolean;
   }): Promise<FileView>;
 }
@@ -147,10 +148,12 @@ export function createFileViews(services: Services, views: Views): FileViews {
         attached: await attachedView(services, { request, prefix, level }),
       };
     },
-    async one(name, { from, isPart = false }) {
+    async one(name, { from, encoding, isPart = false }) {
       const readDetails = async (info: FileInfo) => {
         const start = Math.min(from, Math.max(0, info.blocks - 1));
-        const preview = isPart ? Promise.resolve<ContentView>({}) : contentView(info, pool);
+        const preview = isPart
+          ? Promise.resolve<ContentView>({})
+          : contentView(info, { pool, encoding });
         const [rows, content] = await allInOrder([windowOf(info, start), preview]);
         return { cid: info.cid, start, rows, content };
       };
