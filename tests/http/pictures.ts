@@ -53,6 +53,7 @@ export function looksOfPixels(
  * The same picture in a format that Deno cannot encode:
  * - `with_thumbnail.heic`: 640x480, from `heif-enc -t 320`.
  * - `tiled.heic`: 2000x1500 in 8x6 tiles of 256 pixels, rotated like an iPhone's portrait photo.
+ * - `p3.heic`: 96x64 with a Display P3 profile, from `vips icc_transform`.
  * - `cmyk.jpg`: 96x64 in CMYK, from `vips copy`.
  * - `progressive.jpg`: 96x64, from `jpegtran -progressive`.
  * - `clip.webm`: one second of 96x64 in VP8, from ffmpeg.

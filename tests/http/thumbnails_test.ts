@@ -1,13 +1,15 @@
 // Thumbnails through the API, made by the real thread from files of the real pool.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { crc32, deflateSync, inflateSync } from "node:zlib";
 import { fc } from "../property.ts";
 import { Thumbnails } from "../../server/engine/files/thumbnails/thumbnails.ts";
 import { ThumbnailCache } from "../../server/engine/files/thumbnails/thumbnail_cache.ts";
 import { asCid } from "../../shared/base/ids.ts";
 import { readPictureHeader } from "../../shared/files/thumbnails/picture_header.ts";
 import { thumbnailWidth, versionMarkOf } from "../../shared/files/thumbnails/thumbnail_rules.ts";
-import { looksOf, oriented, pictureOf } from "./pictures.ts";
+import { looksOf, mediaSample, oriented, pictureOf } from "./pictures.ts";
 import { withRealFixture } from "./real_fixture.ts";
 import { sampleOf } from "../repetitions.ts";
 
@@ -34,6 +36,8 @@ Deno.test("a thumbnail is small and upright, and a file that has none gets 404",
         const size = index < 4 ? "96x64" : "64x96";
         assert.equal(await thumbnailOf(oriented(jpeg, index + 1)), `${size} ${quarters}`);
       }
+      const stray = Uint8Array.of(...jpeg.subarray(0, 20), 7, 0xff, 0, ...jpeg.subarray(20));
+      assert.equal(await thumbnailOf(stray), "96x64 rgbw");
       const png = await pictureOf({ width: 600, height: 400, type: "image/png" });
       const huge = jpeg.slice();
       huge.fill(0x7f, ...[5, 9].map((by) => huge.indexOf(0xc0) - 1 + by));
@@ -82,6 +86,46 @@ Deno.test("a small machine makes the thumbnails of large photos, but of no large
     }
   }));
 
+Deno.test("a thumbnail keeps an RGB colour profile of a limited size", () =>
+  withFolder(async (folder) => {
+    const thumbnails = new Thumbnails(folder);
+    let count = 0;
+    const profileIn = async (...parts: Uint8Array[]) => {
+      const bytes = Buffer.concat(parts);
+      const made = Uint8Array.from(
+        await thumbnails.of({
+          info: { cid: asCid(`p${count++}`), size: bytes.length },
+          read: () => ReadableStream.from([bytes])[Symbol.asyncIterator](),
+        }) ?? [],
+      );
+      const header = readPictureHeader(made);
+      assert.match(await looksOf(header.bytes), / rgbw$/);
+      const { bytes: stored = [], isDeflated } = header.profile ?? {};
+      return Buffer.from(isDeflated ? inflateSync(stored) : stored).toString("latin1");
+    };
+    const word = (value: number) => Buffer.from(value.toString(16).padStart(8, "0"), "hex");
+    const [jpeg, png] = [await pictureOf(), await pictureOf({ type: "image/png" })];
+    const ofJpeg = (profile: string) => {
+      const head = Buffer.from(`ICC_PROFILE\0\x01\x01${profile}`);
+      const length = word(head.length + 2).subarray(2);
+      return profileIn(jpeg.subarray(0, 2), Buffer.of(0xff, 0xe2), length, head, jpeg.subarray(2));
+    };
+    const ofPng = (profile: string) => {
+      const chunk = Buffer.concat([Buffer.from("iCCPa\0\0"), deflateSync(profile)]);
+      const added = [word(chunk.length - 4), chunk, word(crc32(chunk))];
+      return profileIn(png.subarray(0, 33), ...added, png.subarray(33));
+    };
+    const rgb = `${" ".repeat(16)}RGB and the rest`;
+    try {
+      assert.deepEqual([await ofJpeg(rgb), await ofPng(rgb)], [rgb, rgb]);
+      assert.equal(await ofJpeg(rgb.replace("RGB ", "CMYK")), "");
+      assert.equal(await ofPng(rgb + " ".repeat(1e6)), "");
+      assert.match(await profileIn(mediaSample("p3.heic")), /^.{16}RGB XYZ .{12}acsp/s);
+    } finally {
+      await thumbnails.stop();
+    }
+  }));
+
 Deno.test("the cache of thumbnails keeps to its size, also after a restart", () =>
   withFolder(async (folder) => {
     const bytes = new Uint8Array(10_000);
@@ -99,7 +143,7 @@ Deno.test("the cache of thumbnails keeps to its size, also after a restart", () 
 Deno.test("thumbnailWidth() takes the photos of phones, and nothing that needs more memory", () => {
   assert.equal(thumbnailWidth({ width: 8_160, height: 6_120, pixelBytes: 3 }), 427);
   assert.equal(thumbnailWidth({ width: 8_160, height: 6_120, pixelBytes: 9 }), undefined);
-  assert.equal(thumbnailWidth({ width: 16_000, height: 2_000, pixelBytes: 3 }), 640);
+  assert.equal(thumbnailWidth({ width: 16_000, height: 2_000, pixelBytes: 3 }), 2_560);
   assert.equal(thumbnailWidth({ width: 1, height: 20_000, pixelBytes: 3 }), undefined);
 });
 

@@ -15,6 +15,13 @@ export interface PictureHeader {
   /** What to give to the decoder. */
   readonly bytes: Uint8Array;
   readonly jpeg?: JpegHeader;
+  readonly profile?: EmbeddedProfile | undefined;
+}
+
+/** An ICC colour profile, as its picture stores it. */
+export interface EmbeddedProfile {
+  readonly bytes: Uint8Array;
+  readonly isDeflated?: boolean;
 }
 
 /** What only a JPEG file's header has. */
@@ -24,6 +31,11 @@ export interface JpegHeader {
   /** The EXIF tag, from 1 to 8 if it is valid. */
   readonly orientation: number;
 }
+
+/** Begins the JPEG segment that has a whole profile: part 1 of 1. */
+export const jpegProfileTag = "ICC_PROFILE\0\x01\x01";
+/** What fits into that segment. The profiles of phones and cameras have less than 4 KiB. */
+export const profileBytesMax: number = 0xffff - 2 - jpegProfileTag.length;
 
 /** Other chunks, such as texts and colour profiles, may be compressed and of any size. */
 const pngChunks: ReadonlySet<string> = new Set(["IHDR", "PLTE", "tRNS", "eXIf", "IDAT", "IEND"]);
@@ -53,23 +65,27 @@ function readerOf(start: string): ((view: DataView) => Found) | undefined {
 
 function readJpeg(view: DataView): Found {
   let orientation: number | undefined;
-  for (let at = 2; view.getUint8(at) === 0xff;) {
+  let profile: EmbeddedProfile | undefined;
+  for (let at = 2;;) {
     const marker = view.getUint8(at + 1);
-    if (marker === 0xff) at += 1;
+    // Like libjpeg, skip padding and stray bytes between segments.
+    if (view.getUint8(at) !== 0xff || marker === 0xff || marker === 0) at += 1;
     else if (marker >= 0xc0 && marker <= 0xc2) {
       const [height, width] = [view.getUint16(at + 5), view.getUint16(at + 7)];
       const [isProgressive, isCmyk] = [marker === 0xc2, view.getUint8(at + 9) === 4];
       const jpeg = { isProgressive, isCmyk, orientation: orientation ?? 1 };
-      return { width, height, pixelBytes: 0, mayBeTransparent: false, jpeg };
+      return { width, height, pixelBytes: 0, mayBeTransparent: false, jpeg, profile };
     } else if (marker === 0xc4 || marker >= 0xdb) {
       const end = at + 2 + view.getUint16(at + 2);
       if (marker === 0xe1 && textAt(view, at + 4, 4) === "Exif") {
         orientation ??= readOrientation(view, { start: at + 10, end });
       }
+      if (marker === 0xe2 && textAt(view, at + 4, jpegProfileTag.length) === jpegProfileTag) {
+        profile = { bytes: bytesOf(view).subarray(at + 4 + jpegProfileTag.length, end) };
+      }
       at = end;
     } else return undefined;
   }
-  return undefined;
 }
 
 /** Damaged EXIF data has no orientation, but its picture may be intact. */
@@ -89,7 +105,8 @@ function readOrientation(
 
 function readPng(view: DataView): Found {
   if (textAt(view, 12, 4) !== "IHDR") return undefined;
-  const all = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
+  const all = bytesOf(view);
+  let profile: EmbeddedProfile | undefined;
   const kept: Uint8Array[] = [];
   let mayBeTransparent = (view.getUint8(25) & 4) !== 0;
   let keptFrom = 0;
@@ -97,6 +114,11 @@ function readPng(view: DataView): Found {
     const type = textAt(view, at + 4, 4);
     const end = at + 12 + view.getUint32(at);
     if (type === "tRNS") mayBeTransparent = true;
+    if (type === "iCCP") {
+      const chunk = all.subarray(at + 8, end - 4);
+      // A name and the method of compression come first.
+      profile = { bytes: chunk.subarray(chunk.indexOf(0) + 2), isDeflated: true };
+    }
     if (!pngChunks.has(type)) {
       if (at > keptFrom) kept.push(all.subarray(keptFrom, at));
       keptFrom = end;
@@ -108,6 +130,7 @@ function readPng(view: DataView): Found {
     height: view.getUint32(20),
     pixelBytes: view.getUint8(24) === 16 ? 8 : 4,
     mayBeTransparent,
+    profile,
     bytes: keptFrom === 0 ? all : joined([...kept, all.subarray(keptFrom)]),
   };
 }
@@ -140,7 +163,11 @@ function readWebp(view: DataView): Found {
     }
     case "VP8X": {
       const [width, height] = [threeBytes(24) + 1, threeBytes(27) + 1];
-      return { width, height, pixelBytes: 12, mayBeTransparent: (view.getUint8(20) & 0x10) !== 0 };
+      const mayBeTransparent = (view.getUint8(20) & 0x10) !== 0;
+      const profile = textAt(view, 30, 4) === "ICCP"
+        ? { bytes: bytesOf(view).subarray(38, 38 + view.getUint32(34, true)) }
+        : undefined;
+      return { width, height, pixelBytes: 12, mayBeTransparent, profile };
     }
     default:
       return undefined;
@@ -151,6 +178,10 @@ function readBmp(view: DataView): Found {
   if (view.getUint32(14, true) < 40) return undefined; // the header of OS/2 has other fields
   const [width, height] = [view.getInt32(18, true), Math.abs(view.getInt32(22, true))];
   return { width, height, pixelBytes: 4, mayBeTransparent: view.getUint16(28, true) === 32 };
+}
+
+function bytesOf(view: DataView): Uint8Array {
+  return new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
 }
 
 function textAt(view: DataView, at: number, length: number): string {

@@ -15,6 +15,8 @@ const otherBytes = 320 * MiB;
 export const tileSide = 320;
 /** The short sides of previews: for phones and Full HD, and for larger screens. */
 export const previewSides = [1_280, 1_920] as const;
+/** A tile shows only the middle of a panorama, which must stay sharp. */
+const panoramaSide = 8 * tileSide;
 /** Deno resizes through a buffer of the old width and new height, with four floats per pixel. */
 const resizePixelBytes = 16;
 /** Encoding makes several copies of the result, at four bytes per pixel each. */
@@ -49,9 +51,10 @@ export function thumbnailWidth(
     return undefined;
   }
   const [short, long] = [Math.min(width, height), Math.max(width, height)];
-  const scale = Math.min(1, shortSide / short, 2 * shortSide / long);
-  // The budget allows twice the decoded size, which covers resizing to a tile but not to a preview.
-  const resizeBytes = shortSide > tileSide ? pixels * scale * resizePixelBytes : 0;
+  const scale = Math.min(1, shortSide / short, Math.max(2 * shortSide, panoramaSide) / long);
+  // The budget allows twice the decoded size, which covers resizing only to an ordinary tile.
+  const isOrdinary = shortSide <= tileSide && long <= 4 * short;
+  const resizeBytes = isOrdinary ? 0 : pixels * scale * resizePixelBytes;
   if (pixels * pixelBytes + resizeBytes / 2 > decodedBytes) return undefined;
   return short * scale < 1 ? undefined : Math.round(width * scale);
 }

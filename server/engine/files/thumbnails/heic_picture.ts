@@ -6,6 +6,7 @@ import {
   resultPixelBytes,
   thumbnailWidth,
 } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
+import type { EmbeddedProfile } from "../../../../shared/files/thumbnails/picture_header.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { scaleTiles } from "../../../../shared/files/thumbnails/tile_scaling.ts";
 import { type HeifFile, type HeifImage, openHeif } from "./libheif.ts";
@@ -17,6 +18,7 @@ const decodedBytesMin = 24 * MiB;
 interface Decoded {
   readonly pixels: ImageData;
   readonly hasAlpha: boolean;
+  readonly profile: EmbeddedProfile | undefined;
 }
 
 /** Whether the bytes begin as a HEIF container does. libheif checks the rest. */
@@ -59,5 +61,6 @@ function reduce(
   const width = Math.min(wanted, Math.ceil(Math.sqrt(pixelsMax * image.width / image.height)));
   const height = Math.max(1, Math.round(image.height * width / image.width));
   const data = scaleTiles(file.tiles(image), { from: image, to: { width, height } });
-  return { pixels: new ImageData(data, width, height), hasAlpha: image.hasAlpha };
+  const profile = file.profileOf(image) ?? file.profileOf(file.primary);
+  return { pixels: new ImageData(data, width, height), hasAlpha: image.hasAlpha, profile };
 }

@@ -4,6 +4,10 @@
 // The library is under the LGPL, so packages ship it as a separate file (package_main.ts).
 // Source: libheif's heif_image_handle.h, heif_decoding.h and heif_tiling.h
 
+import {
+  type EmbeddedProfile,
+  profileBytesMax,
+} from "../../../../shared/files/thumbnails/picture_header.ts";
 import type { Size, Tile } from "../../../../shared/files/thumbnails/tile_scaling.ts";
 import { createSandbox, type Sandbox } from "./libheif_sandbox.ts";
 
@@ -91,6 +95,15 @@ export class HeifFile {
       this.#check("heif_image_handle_get_thumbnail", handle, id, this.#output);
       return this.#outputImage();
     });
+  }
+
+  /** The ICC profile of an image, unless it is too large for a thumbnail. */
+  profileOf({ handle }: HeifImage): EmbeddedProfile | undefined {
+    const length = this.#call("heif_image_handle_get_raw_color_profile_size", handle);
+    if (length <= 0 || length > profileBytesMax) return undefined;
+    const start = this.#allocate(length);
+    this.#check("heif_image_handle_get_raw_color_profile", handle, start);
+    return { bytes: new Uint8Array(this.#memory.buffer, start, length).slice() };
   }
 
   /** Decodes an image. Each tile's pixels are valid only until the next tile is requested. */

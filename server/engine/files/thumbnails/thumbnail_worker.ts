@@ -8,6 +8,7 @@ import {
 } from "../../../../shared/files/thumbnails/picture_header.ts";
 import { thumbnailWidth } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
 import { growthCollector } from "../../../platform/work/idle_memory.ts";
+import { withProfile } from "./colour_profile.ts";
 import { decodeHeic, mayBeHeif } from "./heic_picture.ts";
 import { decodeJpeg } from "./jpeg_picture.ts";
 
@@ -39,25 +40,29 @@ port.onmessage = async ({ data }) => {
 
 async function thumbnailOf({ file, ...limits }: ThumbnailOrder): Promise<Uint8Array> {
   if (mayBeHeif(file)) {
-    const { pixels, hasAlpha } = await decodeHeic(file, limits);
-    return await encode(await createImageBitmap(pixels), hasAlpha);
+    const { pixels, hasAlpha, profile } = await decodeHeic(file, limits);
+    return await encode(await createImageBitmap(pixels), { mayBeTransparent: hasAlpha, profile });
   }
   const header = readPictureHeader(file);
   if (header?.jpeg !== undefined) {
     const { data, width, height } = decodeJpeg({ ...header, ...header.jpeg }, limits);
-    return await encode(await createImageBitmap(new ImageData(data, width, height)), false);
+    return await encode(await createImageBitmap(new ImageData(data, width, height)), header);
   }
   const bitmap = header && await whole(header, limits);
   if (header === undefined || bitmap === undefined) return new Uint8Array(0);
-  return await encode(bitmap, header.mayBeTransparent);
+  return await encode(bitmap, header);
 }
 
-async function encode(bitmap: ImageBitmap, mayBeTransparent: boolean): Promise<Uint8Array> {
+async function encode(
+  bitmap: ImageBitmap,
+  { mayBeTransparent, profile }: Pick<PictureHeader, "mayBeTransparent" | "profile">,
+): Promise<Uint8Array> {
   const canvas = new OffscreenCanvas(bitmap.width, bitmap.height);
   const context = canvas.getContext("bitmaprenderer") as ImageBitmapRenderingContext;
   context.transferFromImageBitmap(bitmap);
   const type = mayBeTransparent ? "image/png" : "image/jpeg";
-  return await (await canvas.convertToBlob({ type, quality: jpegQuality })).bytes();
+  const encoded = await canvas.convertToBlob({ type, quality: jpegQuality });
+  return withProfile(await encoded.bytes(), profile);
 }
 
 function whole(header: PictureHeader, limits: Limits): Promise<ImageBitmap> | undefined {
