@@ -1,6 +1,7 @@
 // What a page of another origin can do at a node, a gateway and both kinds of edge node.
 
 import assert from "node:assert/strict";
+import { get } from "node:http";
 import { trustedRoutes } from "../../server/apps/edge/edge.ts";
 import { createEdgeServer } from "../../server/apps/edge/edge_server.ts";
 import { FrequentBlocks } from "../../server/apps/edge/frequent_blocks.ts";
@@ -113,6 +114,28 @@ Deno.test("a page of any origin uses the API with a token, and reads its errors"
     assert.equal((await send("DELETE /api/files/a.txt")).status < 300, true);
   }));
 
+Deno.test("a page of any origin uses WebDAV with a key, but cannot embed a file", () =>
+  atEachEntrance(async (base) => {
+    const login = { authorization: `Basic ${btoa(`:${token}`)}` };
+    const send = (request, headers, body) =>
+      fromPage(base, request, { headers: { ...login, ...headers }, body });
+    assert.equal((await send("PUT /dav/a.txt", {}, "hello")).status, 201, base);
+    assert.match((await send("PROPFIND /dav/", { depth: "1" })).text, /a\.txt/);
+    const read = await send("GET /dav/a.txt");
+    assert.equal(read.text, "hello");
+    assert.match(read.headers.get("cache-control"), /^no-store/);
+    assert.equal((await send("GET /dav/a.txt", password)).status, 401);
+    // fetch() would claim that a script asks.
+    const embedding = { ...login, "sec-fetch-site": "same-site", "sec-fetch-mode": "no-cors" };
+    const embedded = await new Promise((got) =>
+      get(`${base}/dav/a.txt`, { headers: embedding, agent: false }, got)
+    );
+    assert.equal(embedded.resume().statusCode, 401, base);
+    assert.equal((await send("DELETE /dav/a.txt")).status, 204);
+    const closed = await preflight(base, "GET /metrics", "authorization");
+    assert.deepEqual([closed.status, /bucket/.test(closed.text)], [403, false], base);
+  }));
+
 Deno.test("a page of any origin uses links, and embeds only those without a password", () =>
   atEachEntrance(async (base, team) => {
     await team.admin("PUT /api/files/a.html", { body: "<script>1</script>" });
@@ -191,7 +214,7 @@ Deno.test("no operation gives another origin what a cookie, a cached login or an
     assert.deepEqual([listed.status, isReadable(listed)], [200, false]);
     const cached = { authorization: `Basic ${btoa(`:${token}`)}`, ...pages[1] };
     assert.ok(app.operations.length > 150);
-    const others = ["PUT /dav/a", "PROPFIND /dav/", "GET /ui/file", "POST /ui/forms/links/new"];
+    const others = ["POST /dav/a", "GET /ui/file", "POST /ui/forms/links/new"];
     for (const { at, access } of [...app.operations, ...others.map((at) => ({ at }))]) {
       // These are meant for every page. The client library is the same in every pool.
       if (/ \/s\//.test(at) || ["GET /health", "GET /api/client/:name"].includes(at)) continue;

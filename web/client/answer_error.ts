@@ -88,6 +88,17 @@ const cures: readonly (readonly [RegExp, string])[] = [
   [/(encountered|unexpected) redirect/i, "it redirects; use the final URL, usually with https://"],
 ];
 
+/** The end of an error's message in a page of another origin, which cannot see why it failed. */
+export function blockingHint(url: string): string {
+  const { isSecureContext, location } = globalThis as {
+    readonly isSecureContext?: boolean;
+    readonly location?: { readonly origin: string };
+  };
+  if (location === undefined || `${url}/`.startsWith(`${location.origin}/`)) return "";
+  return "; if this is a private address, the browser may block it unless the page " +
+    `${isSecureContext ? "" : "uses HTTPS and "}is allowed to access the local network`;
+}
+
 /** The error of a request that got no answer from `base`. @throws never */
 export function unreachable(base: string, cause: unknown): SkyringError {
   const texts: string[] = [];
@@ -99,7 +110,7 @@ export function unreachable(base: string, cause: unknown): SkyringError {
   );
   const cure = cures.find(([pattern]) => texts.some((text) => pattern.test(text)))?.[1];
   const why = isRefused ? "no node is listening there" : cure ?? texts.at(-1) ?? String(cause);
-  return new SkyringError("unreachable", `Cannot reach ${base}: ${why}`, {
+  return new SkyringError("unreachable", `Cannot reach ${base}: ${why}${blockingHint(base)}`, {
     cause,
     data: { base, refused: isRefused || isUnsent },
     retriable: true,

@@ -63,11 +63,13 @@ export async function encryptedBody(
     // The library refuses a mix of post-quantum and classic keys only when it encrypts.
     if (recipients.length > 1) await encrypter.encrypt(new Uint8Array());
   } catch (cause) {
-    throw new SkyringError("bad_setting", `Cannot encrypt: ${messageOf(cause)}`, { cause });
+    throw cannotEncrypt(cause);
   }
   // The header has the same length each time, so the size is known before the body is read.
   const seal = () => encrypter.encrypt(body.open());
-  const sealed = await seal();
+  const sealed = await seal().catch((cause) => {
+    throw lacksWebCrypto(cause) ? cannotEncrypt(cause) : cause;
+  });
   let first: ReadableStream<Uint8Array> | undefined = sealed;
   return {
     size: body.size === undefined ? undefined : sealed.size(body.size),
@@ -81,6 +83,21 @@ export async function encryptedBody(
       return ready ?? laterStream(seal);
     },
   };
+}
+
+function cannotEncrypt(cause: unknown): SkyringError {
+  return new SkyringError("bad_setting", `Cannot encrypt: ${reasonOf(cause)}`, { cause });
+}
+
+function reasonOf(cause: unknown): string {
+  return lacksWebCrypto(cause)
+    ? "this needs HTTPS, because browsers allow no key pairs on a plain HTTP page"
+    : messageOf(cause);
+}
+
+/** The age library uses `crypto.subtle` for X25519 without checking that it exists. */
+function lacksWebCrypto(cause: unknown): boolean {
+  return cause instanceof TypeError && crypto.subtle === undefined;
 }
 
 function laterStream(make: () => Promise<ReadableStream<Uint8Array>>): ReadableStream<Uint8Array> {
@@ -206,7 +223,7 @@ async function fileKeyOf(
     return await keyring.decrypterOf([...derived, ...identities]).decryptHeader(header);
   } catch (cause) {
     const isWrongKey = isUnmatched(cause);
-    const text = `Cannot decrypt: ${isWrongKey ? "wrong passphrase or key" : messageOf(cause)}`;
+    const text = `Cannot decrypt: ${isWrongKey ? "wrong passphrase or key" : reasonOf(cause)}`;
     throw new SkyringError("cannot_decrypt", text, { cause, data: { isWrongKey } });
   }
 }

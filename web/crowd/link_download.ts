@@ -12,6 +12,7 @@ import { asCid, type Cid } from "../../shared/base/ids.ts";
 import { checkedBytes } from "../../shared/blocks/checked_content.ts";
 import { digestOf } from "../../shared/blocks/cid.ts";
 import { orAborted } from "../../shared/peer/wait.ts";
+import { blockingHint } from "../client/answer_error.ts";
 import { checkAnswer } from "../client/answer_shape.ts";
 import { hashPieces } from "../client/checked_download.ts";
 import { askLink, LinkApi, type LinkTarget, wrongBlock } from "./link_api.ts";
@@ -106,7 +107,7 @@ export class LinkDownload {
       await download.#start();
       return download;
     } catch (error) {
-      throw signal?.aborted ? signal.reason : publicError(error);
+      throw signal?.aborted ? signal.reason : publicError(error, blockingHint(url));
     }
   }
 
@@ -206,8 +207,8 @@ export class LinkDownload {
 }
 
 /** The node's own error if there is one. Anything else is a failure of the network. */
-function publicError(error: unknown): SkyringError {
+function publicError(error: unknown, hint = ""): SkyringError {
   const known = [error, error instanceof Error && error.cause].find(isSkyringError);
-  const text = `Cannot reach the link's node: ${messageOf(error)}`;
+  const text = `Cannot reach the link's node: ${messageOf(error)}${hint}`;
   return known ?? new SkyringError("unreachable", text, { cause: error, retriable: true });
 }

@@ -21,7 +21,7 @@ import {
 import { isSame } from "../../engine/access/auth/signing.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
-import { isOpenToPages } from "../../../shared/peer/cross_origin.ts";
+import { isFromScript, isOpenToPages } from "../../../shared/peer/cross_origin.ts";
 import type { Credential, Sessions } from "../../engine/access/people/accounts.ts";
 import { tokenSessionsIn, userSessionsIn } from "./session.ts";
 import { isHost, type RequestUrl } from "./target.ts";
@@ -79,7 +79,8 @@ export type Claim = { readonly caller: Caller } | Pick<Sessions, "tokenSessions"
  */
 export function checkAccess(question: AccessQuestion, config: HttpConfig): Claim {
   checkHost(question, config);
-  if (changes(question.method)) checkOrigin(question);
+  const isPreflight = question.headers.has("access-control-request-method");
+  if (isPreflight || changes(question.method)) checkOrigin(question);
   if (isOpen(question, config)) return { caller: stranger };
   const { headers, now } = question;
   const [sent, tokens] = [sentToken(question), adminTokens(config)];
@@ -165,9 +166,10 @@ export function sentToken(question: AccessQuestion): string | undefined {
   const [, scheme, value = ""] = /^(bearer|basic) +(\S+)$/i
     .exec(headers.get("authorization") ?? "") ?? [];
   if (scheme?.toLowerCase() !== "basic") return scheme && value;
-  // Browsers send a password that they know with the requests of strange pages, too.
+  // Browsers send a password that they know with the requests of strange pages, too. Only a
+  // script then learns nothing from the response.
   const isForeign = /^(cross|same)-site$/.test(headers.get("sec-fetch-site") ?? "");
-  if (!isDrive(question) || isForeign) return undefined;
+  if (!isDrive(question) || isForeign && !isFromScript(headers)) return undefined;
   return /^[^:]*:(.*)$/s.exec(Buffer.from(value, "base64").toString())?.[1]?.trim();
 }
 
@@ -244,10 +246,8 @@ function isLoopbackName(name: string): boolean {
 function checkOrigin(question: AccessQuestion): void {
   const { method, url, headers } = question;
   if (!isForeignPage(question) || isOpenToPages({ method, path: url.pathname, headers })) return;
-  throw new SkyringError(
-    "forbidden",
-    "Cannot make changes: the request comes from a different origin",
-  );
+  const what = changes(method) ? "make changes" : "use this path";
+  throw new SkyringError("forbidden", `Cannot ${what}: the request comes from a different origin`);
 }
 
 /** Whether a request says that a page of another origin made it. */

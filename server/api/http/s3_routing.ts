@@ -7,7 +7,7 @@
 import type { IncomingMessage } from "node:http";
 import { ownSegments } from "../../../shared/files/buckets/public_access.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import { isOpenToPages, type PageRequest } from "../../../shared/peer/cross_origin.ts";
+import type { PageRequest } from "../../../shared/peer/cross_origin.ts";
 import { acceptsHost, hostName, type HttpConfig } from "./auth.ts";
 import { plainHeaders } from "./plain_headers.ts";
 import type { RawRequest } from "./raw_request.ts";
@@ -71,9 +71,9 @@ function asksToSign({ method, url, headers }: Head): boolean {
   if (method !== "OPTIONS" || headers.origin === undefined) return false;
   const asked = String(headers["access-control-request-headers"] ?? "");
   if (/\bx-amz-/i.test(asked)) return true;
-  // On the API's own paths, Authorization alone announces a bearer token.
-  return /\bauthorization\b/i.test(asked) &&
-    !isOpenToPages(pageRequestIn({ method, url, headers }));
+  // On Skyring's own paths, Authorization alone announces a token or a key.
+  const [, first = ""] = pageRequestIn({ method, url, headers }).path.split("/");
+  return /\bauthorization\b/i.test(asked) && !ownSegments.has(first);
 }
 
 /** The parts of a request that decide whether other origins may send it. */

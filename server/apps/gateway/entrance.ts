@@ -5,6 +5,7 @@ import { type Caller, isMember } from "../../../shared/access/people/rights.ts";
 import { addressesHeader } from "../../../shared/api/pool_addresses.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { answerLogin, type LoginDesk } from "../../api/app/login.ts";
+import { isFromScript } from "../../../shared/peer/cross_origin.ts";
 import { isForeignPage, isOwnPage } from "../../api/http/auth.ts";
 import { readIfMatch } from "../../api/http/conditions.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
@@ -69,6 +70,7 @@ export async function answerAtEntrance(
     headers.set("sec-fetch-site", "same-origin");
   } else if (isForeignPage({ url, headers })) headers.set("sec-fetch-site", "cross-site");
   else headers.delete("sec-fetch-site");
+  if (isFromScript(headers)) headers.set("sec-fetch-mode", "cors");
   // The node cannot tell whether a proxy in front of this gateway has weakened the tag.
   const ifMatch = readIfMatch(headers);
   if (ifMatch !== null) headers.set("if-match", ifMatch);
