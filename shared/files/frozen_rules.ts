@@ -83,13 +83,15 @@ export function withoutLabel(file: FileLabels): FileLabels {
   return { etag: file.etag, headers: Object.keys(headers).length > 0 ? headers : undefined };
 }
 
-/** Whether two records agree in everything that a data set freezes, including the label. */
-export function isSameFile(one: FileRecord, other: FileRecord): boolean {
+/** Whether a change keeps everything that a data set freezes, including the label. */
+function isSameFile(old: FileRecord, next: FileRecord): boolean {
   const factsOf = (file: FileRecord): string => {
     const { etag, headers = {} } = labelsOfContent(file);
-    return JSON.stringify([file.cid, file.mode, file.mtime, etag, Object.entries(headers).sort()]);
+    return JSON.stringify([file.cid, file.mode, etag, Object.entries(headers).sort()]);
   };
-  return one === other || factsOf(one) === factsOf(other);
+  // Upkeep writes a missing date into a record. A frozen file always has one.
+  const hasSameDate = (old.mtime ?? next.mtime) === next.mtime;
+  return old === next || hasSameDate && factsOf(old) === factsOf(next);
 }
 
 function isWhole(label: FrozenLabel, { name, wholeFolder }: FrozenChange): boolean {

@@ -85,6 +85,11 @@ export const poolCases: readonly ClientTest[] = [
       same(await codeOf(folders.detach("seen")), "conflict");
       same(await folders.copy("seen", "seen-too"), { files: 1 });
       same(await codeOf(folders.copy("seen", "seen-too")), "exists");
+      const { cid } = await folders.freeze("seen", "seen-too/cited");
+      const frozen = { cid, files: 1, bytes: 3, isComplete: true };
+      same((await folders.info("seen-too/cited")).frozen, frozen);
+      same(await codeOf(files.delete("seen-too/cited/a")), "forbidden");
+      same((await folders.delete("seen-too/cited"))?.files, 1);
       same(await folders.delete("seen-too"), { files: 1, stayed: [], ended: [] });
       same(await codeOf(folders.delete("seen-too")), "not_found");
       await files.trash.empty("seen-too/");

@@ -66,7 +66,6 @@ import { routeFolderPicker } from "./files/folder_picker.ts";
 import { routeNewItems } from "./files/new_items.ts";
 import { routeReverts } from "./files/reverts.ts";
 import { routeTransfers } from "./files/transfers.ts";
-import { routeFreeze } from "./files/freeze.ts";
 
 /**
  * Adds all routes of the dashboard.
@@ -124,7 +123,6 @@ export function routeUi(
   routeNewItems(pages, ui);
   routeFolderPicker(pages, ui);
   routeTransfers(pages, ui);
-  routeFreeze(pages, ui);
   routeReverts(pages, ui);
   routePicked(pages, ui);
   routeFileJobs(pages, ui);

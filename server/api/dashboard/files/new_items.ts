@@ -1,4 +1,4 @@
-// The forms that add to a folder: a new folder, a new text, and the upload without scripts.
+// The forms that add to a folder: a new folder, text or data set, and the upload without scripts.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { lastSegment } from "../../../../shared/base/paths.ts";
@@ -18,6 +18,7 @@ import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
 import { currentFolder } from "./file_pages.ts";
 import { folderExists } from "../base/typed_folders.ts";
+import { routeFreeze } from "./freeze.ts";
 
 /** Adds the forms. */
 export function routeNewItems(app: App, ui: Ui): void {
@@ -55,6 +56,7 @@ export function routeNewItems(app: App, ui: Ui): void {
     throw new SkyringError("exists", `Cannot create ${name}: a file with that name already exists`);
   }
   serveForm(app, { ui, spec: uploadForm, access: "member", run: (input) => upload(ui, input) });
+  routeFreeze(app, ui);
 }
 
 /** It cannot ask, so it replaces no file. */

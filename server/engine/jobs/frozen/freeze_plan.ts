@@ -5,7 +5,7 @@ import { checkMark, checkName } from "../../../../shared/base/name.ts";
 import { bare } from "../../../../shared/base/paths.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
-import { FrozenNames } from "../../../../shared/files/frozen_names.ts";
+import { FrozenNames } from "../../../../shared/jobs/folders/frozen_names.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";

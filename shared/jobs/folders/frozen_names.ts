@@ -1,10 +1,10 @@
 // Checks that a folder's names can be a data set: anyone must be able to store them on a disk, and
 // compute the same CID from what they have stored. Only the open directories are in memory.
 
-import { utf8Of } from "../base/bytes.ts";
-import { segmentFault, windowsFault } from "../base/local_names.ts";
-import { whole } from "../base/words.ts";
-import { foldCase } from "../sync/name_clashes.ts";
+import { utf8Of } from "../../base/bytes.ts";
+import { segmentFault, windowsFault } from "../../base/local_names.ts";
+import { whole } from "../../base/words.ts";
+import { foldCase } from "../../sync/name_clashes.ts";
 
 /** The longest file name on common disks. */
 const segmentBytesMax = 255;
