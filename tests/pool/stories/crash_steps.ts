@@ -144,6 +144,7 @@ export const crashSteps: Step[] = [
           Object.assign(entry, { isEmptied: false, hasArrival: true });
           for (const one of contents.filter((one) => one !== undefined)) {
             place(entry, one);
+            entry.trashed.add(one.id);
             witness(model, name, one.id, { isSure: false });
           }
           entry.wasReused = true;

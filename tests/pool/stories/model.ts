@@ -98,6 +98,8 @@ export interface Entry {
   hasMarker?: boolean;
   /** All contents that were ever stored, copied or moved here, by their ids. */
   readonly placed: Map<string, Content>;
+  /** The IDs of the contents that may be the last version of a deleted file here. */
+  readonly trashed: Set<string>;
   /**
    * The contents that belong to a folder which has been renamed since, each with the folder whose
    * readers may still see it under this name.

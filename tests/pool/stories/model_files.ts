@@ -22,7 +22,7 @@ export const expiringMax = 18;
 
 export function entryOf({ files }: Model, name: string): Entry {
   const entry = files.get(name) ??
-    { kept: [], expiring: [], placed: new Map(), departed: new Map() };
+    { kept: [], expiring: [], placed: new Map(), trashed: new Set(), departed: new Map() };
   files.set(name, entry);
   return entry;
 }
@@ -56,6 +56,7 @@ export function putFileAsAdmin(model: Model, name: string, content: Content): vo
 /** Brings a deleted file back with its ID, and so with its links. */
 export function restoreFile(model: Model, name: string, content: Content): void {
   followWrite(model, { name, content, isRestore: true });
+  entryOf(model, name).trashed.delete(content.id);
   store(model, name, content);
 }
 
@@ -105,6 +106,7 @@ export function deleteFile(model: Model, name: string): void {
   const content = entry.present?.content;
   retire(model, name);
   entry.deleted = content;
+  if (content) entry.trashed.add(content.id);
   entry.deletion = { step: model.step, audience: audienceOf(model, name) };
 }
 
@@ -161,6 +163,7 @@ export function moveTrash(model: Model, { from, to, mayStay }: Pair & { mayStay?
 export function bringPast(model: Model, { from, to }: Pair): void {
   const target = entryOf(model, to);
   target.hasArrival = true;
+  for (const id of entryOf(model, from).trashed) target.trashed.add(id);
   // The same content may arrive as a version of another file.
   target.expiring = target.expiring.map((version) =>
     version.displaced && entryOf(model, from).placed.has(version.content.id)
@@ -228,16 +231,16 @@ export function giveUpVersions(model: Model, { only }: { only: string | undefine
   }
 }
 
-/** An upper bound: a name's earlier contents may all belong to deleted files. */
+/** The size of the deleted files that the trash may still have. Content in use takes no space. */
 function trashAtMost(model: Model, top: string): number {
-  return sum(
-    [...model.files].filter(([name]) => name.startsWith(top)).flatMap(([, entry]) =>
-      [...entry.placed.values()].filter(({ id }) =>
-        id !== entry.present?.content.id &&
-        !entry.expiring.some(({ content, step }) => content.id === id && step === model.step)
-      )
-    ),
-  );
+  const trash = new Map<string, Content>();
+  for (const [name, { placed, trashed }] of model.files) {
+    for (const [id, content] of name.startsWith(top) ? placed : []) {
+      if (trashed.has(id)) trash.set(id, content);
+    }
+  }
+  for (const { id } of filesBelow(model, top).values()) trash.delete(id);
+  return sum(trash.values());
 }
 
 /** Takes the present file from its name, and keeps it as the bucket's settings say. */

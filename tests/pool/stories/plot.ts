@@ -26,6 +26,7 @@ import { peopleSteps } from "./people_steps.ts";
 import { photoSteps } from "./photo_steps.ts";
 import { poolSteps } from "./pool_steps.ts";
 import { renameCrashSteps } from "./rename_crash_steps.ts";
+import { reportSteps } from "./report_steps.ts";
 import { revertSteps } from "./revert_steps.ts";
 import { shareSteps } from "./share_steps.ts";
 import type { Act, Step } from "./step.ts";
@@ -49,6 +50,7 @@ export const allSteps: readonly Step[] = [
   ...stepsOnFiles,
   ...undoSteps,
   ...folderSteps,
+  ...reportSteps,
   ...revertSteps,
   ...pauseSteps,
   ...peopleSteps,

@@ -7,6 +7,7 @@ import { parentOf } from "./model.ts";
 import { isOnlyInTrash } from "./model_links.ts";
 import { readInCrowd } from "./crowd_visits.ts";
 import { cidOf, filePath, queryOf, Violation, waysOf } from "./step.ts";
+import { readBySync } from "./sync_way.ts";
 import { contentIn, earlierOf } from "./survey.ts";
 import { type Answer, textOf, type Visitor } from "./visitor.ts";
 import { readableContents } from "./model_sight.ts";
@@ -16,11 +17,13 @@ interface Route {
   /** It gives the present file to all who may read it, and nothing to the others. */
   readonly isDirect?: true;
   /** undefined: this credential cannot ask that way. */
-  read(visitor: Visitor, name: string): Promise<Answer> | undefined;
+  read(visitor: Visitor, name: string, model: Model): Promise<Answer> | undefined;
 }
 
 /** The codes with which health says that a file may be unreadable, or that it cannot tell yet. */
 const copyProblems = ["blocks_unavailable", "copies_missing", "counting"];
+/** A pass of `sync` takes as long as dozens of requests. */
+const syncWeight = 0.2;
 const headers = { range: "bytes=0-39" };
 
 const has = ({ who }: Visitor, way: "api" | "dav" | "cli") => waysOf[who.kind].includes(way);
@@ -77,6 +80,14 @@ const routes: readonly Route[] = [
     read: (visitor, name) => has(visitor, "cli") ? visitor.cli("download", name, "-") : undefined,
   },
   {
+    name: "sync",
+    // A writer's pass could change the pool.
+    read: (visitor, name, model) =>
+      has(visitor, "cli") && parentOf(name) !== "" && !may(model, visitor.who, "write", name)
+        ? readBySync(visitor, parentOf(name))
+        : undefined,
+  },
+  {
     name: "editor",
     read: (visitor, name) =>
       visitor.who.kind === "login" ? visitor.api("GET", `/ui/edit${queryOf({ name })}`) : undefined,
@@ -114,17 +125,25 @@ const routes: readonly Route[] = [
  */
 export async function readAs(
   visitor: Visitor,
-  { model, name, dice }: { readonly model: Model; readonly name: string; readonly dice?: Dice },
+  { model, name, dice, isDirect }: {
+    readonly model: Model;
+    readonly name: string;
+    readonly dice?: Dice;
+    /** Takes only the routes that ask for the current file. */
+    readonly isDirect?: true;
+  },
 ): Promise<void> {
   const { who } = visitor;
-  const untried = new Set(routes);
-  const weight = ({ isDirect }: Route) => isDirect ? 3 : 1;
+  const untried = new Set(
+    routes.filter((route) => !isDirect || route.isDirect || route.name === "sync"),
+  );
+  const weight = (route: Route) => route.name === "sync" ? syncWeight : route.isDirect ? 3 : 1;
   while (untried.size > 0) {
     const key = ({ name }: Route) => name;
     const route = dice?.pick(`${who.title} ${name}`, untried, { key, weight }) ?? [...untried][0];
     if (route === undefined) return;
     untried.delete(route);
-    const answer = await route.read(visitor, name);
+    const answer = await route.read(visitor, name, model);
     if (answer !== undefined) return await judge(visitor, { model, name, route, answer });
   }
 }

@@ -1,12 +1,18 @@
-// The checks "Access" and "Reports", which hold whatever the manual says.
+// The checks "Access", "Retention" and "Reports", which hold after every step, whatever the manual
+// says.
 //
-// Access: a person, key, link or the public reads only the current files of what was shared with
-// them, and a writer also what ended since. reads.ts applies that to every read. A folder that is
-// created again is another folder, so model_pauses.ts ends access on every kind of deletion. A
-// restore shows a file only to those who have known it, or whom its question names.
+// Access (access_checks.ts): a person, key, link or the public reads only the current files of what
+// was shared with them, and a writer also what ended since. A folder that is created again is
+// another folder, so model_pauses.ts ends access on every kind of deletion. A restore shows a file
+// only to those who have known it, or whom its question names.
+//
+// Retention (retention_checks.ts): the last version of a deleted file exists until its retention
+// ends, unless someone purged it, 20 later files have used its name, or the trash alone exceeds its
+// limit.
 //
 // Reports: a step that reports success did all that was asked, or says what it left out. Most steps
-// have one exact result, which checks.ts compares. This file has the others.
+// have one exact result, to which checks.ts compares the files, keys and settings. This file and
+// report_steps.ts judge the others.
 //
 // These limits are accepted, and the model allows them:
 // - Replaced file: a link serves a file that is renamed over its own, or takes its name in `sync`.
@@ -14,56 +20,48 @@
 // - Writers' past: they see what ended since their permission, and a group's new member its past.
 // - Kept versions: a reader sees the versions that a bucket keeps.
 // - Emptied folder: it stays shared, whether S3 or a recipient has emptied it.
+// - Saved file: a drive or `sync` that deletes a file and soon writes its name has edited it.
 // - Named file: restoring one named file ignores newer permissions.
 // - Backup: restoring one ignores newer permissions.
 // - Guessed deletion: for S3, drives and `sync`, the start of a folder's deletion is a guess.
 
-import type { Scene } from "./checks.ts";
-import type { Dice } from "./dice.ts";
-import { type Content, isLive, may, type Model, token } from "./model.ts";
+import { type Content, may, type Model, token } from "./model.ts";
 import { filesBelow } from "./model_files.ts";
-import { hasKnown, maySee } from "./model_sight.ts";
-import { readPastAs } from "./reads.ts";
+import { hasKnown } from "./model_sight.ts";
 import { type Act, queryOf, Violation } from "./step.ts";
 import { Visitor } from "./visitor.ts";
 
 /** How the API, the dashboard and the command line say that files stay in the trash. */
 const leftInTrash = /"older":[1-9]|"unconfirmed"|earlier deletions|would be exposed/;
 
-/** One user who can only read looks for a content that this step has deleted, moved or replaced. */
-export async function checkWithdrawn(
-  { model, admin: { stage, url } }: Scene,
-  { before, dice }: { readonly before: Model; readonly dice: Dice },
-): Promise<void> {
-  const ended = [...filesBelow(before)]
-    .filter(([name, { id }]) => model.files.get(name)?.present?.content.id !== id);
-  const tries = model.credentials
-    .filter((who) => who.user !== undefined && who.kind !== "link" && isLive(model, who))
-    .flatMap((who) =>
-      ended.filter(([name, { id }]) => may(model, who, "read", name) && !maySee(model, who, id))
-        .map(([name]) => ({ who, name }))
-    );
-  const picked = dice.pick("former reader", tries, { key: ({ who, name }) => who.title + name });
-  if (picked === undefined) return;
-  const { who, name } = picked;
-  stage.judgments.count("access: a reader loses what a step withdraws");
-  const at = stage.timeOf(before.step - 1);
-  await readPastAs(new Visitor(stage, { who, url }), { model, name, at });
+/** How a restore to an earlier time says that it could not tell the state of some files. */
+const unknownFiles = /"unknown":\{"files":[1-9]|Cannot restore all of/;
+
+/** A step that has reported success must have named each of the files that it left out. */
+export function assertMentioned({ heard, stage }: Visitor, leftOut: readonly string[]): void {
+  stage.judgments.count("reports: a step that succeeds says what it leaves out");
+  const said = heard.join("\n");
+  const name = leftOut.find((one) => !said.includes(one));
+  if (name !== undefined) throw new Violation("reports", `${name} was left out silently: ${said}`);
 }
 
 /** A restore to an earlier time must mention each file that it does not bring back. */
 export function checkReported(
-  { heard, stage }: Visitor,
+  visitor: Visitor,
   { act, found }: { readonly act: Act; readonly found: ReadonlyMap<string, Content | undefined> },
 ): void {
-  const said = heard.join("\n");
-  for (const [name, [wanted]] of act.restores ? act.allows?.() ?? [] : []) {
-    if (wanted === undefined) continue;
-    stage.judgments.count("reports: a restore says what it leaves out");
-    if (found.get(name)?.id === wanted.id || said.includes(name)) continue;
-    if (/"unknown":\{"files":[1-9]|Cannot restore all of/.test(said)) continue;
-    throw new Violation("reports", `${name} was not restored, and nothing says so`);
-  }
+  if (!act.restores || unknownFiles.test(visitor.heard.join("\n"))) return;
+  const differing = [...act.allows?.() ?? []]
+    .filter(([name, [wanted]]) => wanted !== undefined && found.get(name)?.id !== wanted.id);
+  assertMentioned(visitor, differing.map(([name]) => name));
+}
+
+/** A purge that reports success leaves nothing in the trash that its user can see, or says so. */
+export async function checkPurged(visitor: Visitor, prefix: string): Promise<void> {
+  if (/"(held|foreign)":[1-9]|\bstays?\b|\bkept\b/.test(visitor.heard.join("\n"))) return;
+  const { stage, who, url } = visitor;
+  const { items } = await new Visitor(stage, { who, url }).get(`/api/trash${queryOf({ prefix })}`);
+  assertMentioned(visitor, items.map(({ name }) => name).filter((name) => !name.endsWith("/")));
 }
 
 /**

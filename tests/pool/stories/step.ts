@@ -44,6 +44,8 @@ export interface Act extends Actor {
     readonly subject?: string | undefined;
     detail?(): string;
   } | undefined;
+  /** Whether it asks to delete the trash of this name permanently. */
+  readonly purges?: (name: string) => boolean;
   /** Does it in the real pool. `isMissed` says that it did not reach its situations after all. */
   perform(visitor: Visitor): Promise<{ readonly ok: boolean; readonly isMissed?: boolean }>;
   /** Does it in the model, whichever way it took. It is not called after a refusal. */
@@ -74,6 +76,7 @@ export const invariants = {
   identity: "10. A file has exactly one name, and a rename keeps its ID",
   access: "11. Nobody gains or keeps access without being given it",
   reports: "12. A step that reports success did all that was asked, or says what it left out",
+  retention: "13. A deleted file exists until its retention ends, unless a stated limit applies",
 } as const;
 
 export class Violation extends Error {

@@ -20,7 +20,9 @@ import { copyOf, emptyModel, isLive, type Model, token, topOf } from "./model.ts
 import { hasExactTime } from "./model_past.ts";
 import { prologue } from "./office.ts";
 import { advance, type Command, commandsOf, situationsOf, stepsOnFiles } from "./plot.ts";
-import { checkReported, checkWithdrawn } from "./safety_checks.ts";
+import { checkExposure } from "./access_checks.ts";
+import { checkRetention, type Deletions, deletionsIn } from "./retention_checks.ts";
+import { checkReported } from "./safety_checks.ts";
 import { Stage } from "./stage.ts";
 import { type Act, invariants, Violation } from "./step.ts";
 import { type Survey, surveyAudit, surveyFiles } from "./survey.ts";
@@ -42,6 +44,7 @@ interface Telling {
   readonly seen: SeenNames;
   /** The ID of the file that each link was made for, by the link's ID. */
   readonly linkedIds: Map<string, string>;
+  readonly deletions: Deletions;
   survey: Survey;
 }
 
@@ -127,13 +130,15 @@ export class Storyteller {
     await stage.reset(seed);
     const turn = { stage, model: structuredClone(this.#model), dice: new Dice(seed, "end") };
     const { model } = turn;
+    const survey = await look(turn);
     const telling: Telling = {
       commands: [],
       told: [],
       seen: new Map(),
       mirrors: new Map(),
       linkedIds: new Map(),
-      survey: await look(turn),
+      deletions: deletionsIn(survey, model),
+      survey,
     };
     noteNames(telling.seen, { model, survey: telling.survey });
     try {
@@ -175,17 +180,19 @@ export class Storyteller {
     const survey = telling.survey = await surveyFiles(adminOf(turn), credentials);
     checkOutcome(turn, { act, ok, answer, before, known, survey });
     const scene = sceneOf(turn, { survey, names: namesToCheck(act, turn) });
+    await checkExposure(scene, { before, dice });
+    await checkRetention(scene, { deletions: telling.deletions, act, before, known });
     await checkLinkIds(scene, { served, fileIds: telling.linkedIds });
     // A focused story saves time on the checks that every other story makes after each step.
     const isThorough = !dice.focus || dice.chance("thorough", 0.08);
     if (isThorough) {
       await check(scene, { dice, tries: 1, share: isOnFiles ? 0.4 : 1 });
-      if (!isOnFiles) await checkSettings(scene);
       await checkFeeds(scene, { mirrors: telling.mirrors, dice, share: 0.25 });
     } else await checkFiles(scene);
+    if (!isOnFiles) await checkSettings(scene);
+    checkKeys(scene);
     if (dice.chance("link mark", 0.2)) await checkLinkMark(scene);
     if (ok && spares) await checkEvictions(scene, { top, written: act.names, before: spares });
-    await checkWithdrawn(scene, { before, dice });
     const done = ok ? act : undefined;
     noteNames(telling.seen, { ...scene, renames: done?.renames });
     await checkExpectations({
@@ -267,7 +274,6 @@ async function check(scene: Scene, reads: Reads): Promise<void> {
   await checkIndex(scene);
   await checkContents(scene);
   await checkDates(scene);
-  checkKeys(scene);
   await checkAccess(names.length > 0 ? scene : { ...scene, names: [...model.files.keys()] }, reads);
   await checkPast(scene, reads.dice);
 }

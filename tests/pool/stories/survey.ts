@@ -6,6 +6,7 @@ import type { Visitor } from "./visitor.ts";
 interface Row {
   readonly name: string;
   readonly cid: string | null;
+  readonly size: number;
 }
 
 /** The lists of all names, without the marks of folders. */
@@ -42,7 +43,7 @@ export async function surveyFiles(admin: Visitor, known?: Survey["credentials"])
 export async function listFiles(admin: Visitor, path = "/api/files"): Promise<Survey["files"]> {
   const items: Survey["files"] = (await admin.get(`${path}?prefix=&limit=1000`)).items;
   return items.filter(({ name }) => !name.endsWith("/"))
-    .map(({ name, cid, id, modifiedAt }) => ({ name, cid, id, modifiedAt }));
+    .map(({ name, cid, id, size, modifiedAt }) => ({ name, cid, id, size, modifiedAt }));
 }
 
 async function surveyCredentials(admin: Visitor): Promise<Survey["credentials"]> {
@@ -63,7 +64,7 @@ export async function contentsIn(admin: Visitor, rows: readonly Row[]): Promise<
 export async function earlierOf(
   admin: Visitor,
   name: string,
-): Promise<(Row & { readonly size: number; readonly replacedAt: number })[]> {
+): Promise<(Row & { readonly replacedAt: number })[]> {
   const { items = [], deleted = [] } = await admin.get(filePath(name, { view: "versions" })) ?? {};
   return [...items, ...deleted];
 }

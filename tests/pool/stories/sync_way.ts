@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import type { Dice } from "./dice.ts";
 import { type Content, may, type Model, type Pair, parentOf, topOf } from "./model.ts";
 import { type Actor, Violation } from "./step.ts";
-import type { Answer, Visitor } from "./visitor.ts";
+import { type Answer, textsIn, type Visitor } from "./visitor.ts";
 
 type Change =
   | { readonly write: string; readonly content: Content }
@@ -50,6 +50,13 @@ export async function bySync(visitor: Visitor, change: Change): Promise<Answer> 
     Deno.renameSync(onDisk(from), onDisk(to));
   }
   return await visitor.cli("sync", "--once", local, root);
+}
+
+/** Syncs a folder to a new computer. The answer's text is all that has arrived there. */
+export async function readBySync(visitor: Visitor, folder: string): Promise<Answer> {
+  const local = `read-${crypto.randomUUID()}`;
+  const answer = await visitor.cli("sync", "--once", local, folder);
+  return { ...answer, ok: true, text: textsIn(join(visitor.stage.folder, local)).join("\n") };
 }
 
 /** The deepest folder that contains all names; "" if they are in different top folders. */

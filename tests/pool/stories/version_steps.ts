@@ -16,7 +16,7 @@ import { contentsOf, entryOf, expire, putFile, restoreFile } from "./model_files
 import { linkSituations } from "./model_links.ts";
 import { heldSince, isHeld, mayBeHeld, notePurge } from "./model_past.ts";
 import { isAllOrNothing } from "./folder_steps.ts";
-import { restoreInStages } from "./safety_checks.ts";
+import { checkPurged, restoreInStages } from "./safety_checks.ts";
 import { contentIn, earlierOf } from "./survey.ts";
 import {
   allOf,
@@ -134,6 +134,7 @@ const emptyTrash: Step = {
         "an heir purges what another user deleted": inherits(model, who.user, prefix) &&
           purged.some(({ name }) => entryOf(model, name).deletedBy !== who.user),
       },
+      purges: (name) => isAllowed(who) && name.startsWith(prefix),
       logs: purged.length > 0 ? { action: "trash.purge", subject: prefix } : undefined,
       async perform(visitor) {
         const asked = { prefix, ...held && { held: "1" } };
@@ -142,6 +143,7 @@ const emptyTrash: Step = {
           : way === "api"
           ? withFiles(await visitor.api("DELETE", `/api/trash${queryOf(asked)}`))
           : await visitor.form("/ui/forms/trash/empty", asked, /Deleted [1-9]/);
+        if (ok) await checkPurged(visitor, prefix);
         // A purge that keeps some files reports a failure, but has still deleted the others.
         return { ok: ok || isPartial };
       },
@@ -191,6 +193,7 @@ const purgePast: Step = {
       says: `purges the earlier versions and the trash of ${folder}`,
       names: [folder],
       outcome: "done",
+      purges: (name) => name.startsWith(folder),
       logs: isSure ? { action: "trash.purge", subject: folder } : undefined,
       async perform(visitor) {
         const answer = await visitor.form("/ui/forms/space/purge", { folder });
@@ -317,6 +320,7 @@ const deleteVersion: Step = {
         );
         entry.kept = entry.kept.filter((one) => one.content.id !== content.id);
         expire(model, name, { content, isDisplaced });
+        entry.trashed.add(content.id);
         Object.assign(entry, { deleted: undefined, isEmptied: false });
       },
     };

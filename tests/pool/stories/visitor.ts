@@ -3,6 +3,7 @@
 
 import { Buffer } from "node:buffer";
 import { createHash, createHmac } from "node:crypto";
+import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { consentIn, stamped } from "../../http/html_forms.ts";
 import { type Folders, SkyringClient, SkyringError } from "../../../web/client/skyring_client.ts";
@@ -30,6 +31,14 @@ export type Fields = Readonly<Record<string, string | number | Content | undefin
 
 export function textOf({ id, size }: Content): string {
   return id.padEnd(size);
+}
+
+/** The contents of all files in a local folder; none if it does not exist. */
+export function textsIn(folder: string): string[] {
+  if (!existsSync(folder)) return [];
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !join(entry.parentPath, entry.name).includes("/.skyring"))
+    .map(({ parentPath, name }) => Deno.readTextFileSync(join(parentPath, name)));
 }
 
 /** The status and the first words of an answer, without markup. */
