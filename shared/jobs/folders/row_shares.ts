@@ -1,11 +1,12 @@
 // Which rows of a file list are shared, linked or public.
 
+import type { PauseState } from "../../access/people/pause_reasons.ts";
 import { type Attachment, opensFolder } from "./attachment.ts";
 
 /** What opens one row to others. Access to the folders above it is not included. */
 export interface RowShares {
   /** Empty if only something inside the folder is shared. */
-  readonly own: readonly (Pick<Attachment, "kind" | "id"> & {
+  readonly own: readonly (Pick<Attachment, "kind" | "id"> & PauseState & {
     /** Of a group's permission: the only member who still has it. */
     readonly user?: string | undefined;
   })[];
@@ -14,7 +15,7 @@ export interface RowShares {
 /** The shares of those rows that have any. The name of a folder ends with a slash. */
 export function sharesOfRows(
   rows: readonly string[],
-  attached: readonly Attachment[],
+  attached: readonly (Attachment & PauseState)[],
 ): Map<string, RowShares> {
   const shares = attached.filter(isShare);
   const found = new Map<string, RowShares>();

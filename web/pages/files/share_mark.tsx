@@ -1,5 +1,6 @@
 // Says with whom a file or folder is shared.
 
+import { isInEffect } from "../../../shared/access/people/pause_reasons.ts";
 import type { RowShares } from "../../../shared/jobs/folders/row_shares.ts";
 import { counted, listed } from "../base/words.ts";
 import type { FilesView } from "./files_view.ts";
@@ -41,7 +42,11 @@ export function ShareMark({ name, view, isLink = true }: {
 }) {
   const shares = view.shares.get(name);
   if (shares === undefined) return null;
-  const audience = audienceOf(shares.own, view);
+  const paused = audienceOf(shares.own.filter((item) => !isInEffect(item)), view);
+  const audience = [
+    ...audienceOf(shares.own.filter(isInEffect), view),
+    ...paused.map((who) => `${who} (paused)`),
+  ];
   const words = audience.length > 0
     ? listed(audience)
     : shares.own.length > 0

@@ -25,7 +25,7 @@ import { type AccessEntry, type AccessPorts, listAccess, withAccessStates } from
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { otherNamesOf, presentName } from "./rename_records.ts";
 import type { FolderLinks } from "./folder_links.ts";
-import { isInEffect, isPausedByDeletion } from "../../../../shared/access/people/pause_reasons.ts";
+import { isPausedByDeletion } from "../../../../shared/access/people/pause_reasons.ts";
 import { mayShareAgain } from "../../../../shared/jobs/folders/access_pause.ts";
 import { describeFrozen } from "../../files/frozen_folders.ts";
 
@@ -79,7 +79,7 @@ function digestOfAccess(ports: FolderPorts, items: readonly Attachment[]): strin
   return sign(`skyring hidden access\n${JSON.stringify(access)}`, poolKey);
 }
 
-/** The access in effect that the caller may know, for a list with these subfolders and files. */
+/** The access that the caller may know, for a list with these subfolders and files. */
 export async function attachmentsOfRows(
   ports: AccessPorts,
   { folder, folders, files }: {
@@ -87,7 +87,7 @@ export async function attachmentsOfRows(
     readonly folders: readonly string[];
     readonly files: readonly string[];
   },
-): Promise<Attachment[]> {
+): Promise<AccessEntry[]> {
   const isShown = (link: Attachment): boolean =>
     link.folder.startsWith(folder) && isKnownTo(ports.caller, link);
   function* selectLinks(links: FolderLinks): Generator<Attachment> {
@@ -113,7 +113,7 @@ export async function attachmentsOfRows(
     ),
   );
   const shown = all.filter((item, at) => isKnownTo(ports.caller, item) && !isOfOtherFile[at]);
-  const known = (await withAccessStates(ports, shown)).filter(isInEffect);
+  const known = await withAccessStates(ports, shown);
   const partial = known.filter(({ picks = [], folder: base }) =>
     picks.length >= linkNamesMax && (base === folder || files.some((name) => name.startsWith(base)))
   );
