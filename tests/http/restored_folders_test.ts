@@ -1,6 +1,7 @@
 // A deleted folder returns as it was, and a restore asks before it shows a file to someone new.
 
 import assert from "node:assert/strict";
+import { runVerb } from "../pool/local_verbs.ts";
 import { postForm } from "./html_forms.ts";
 import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
 import { moment, names, put, share, textOf } from "./past_steps.ts";
@@ -110,5 +111,41 @@ Deno.test("an old folder is restored beside the new one that has its name", () =
     await order("PATCH /api/groups/office", { add: ["carl"] });
     for (const [to, reason] of Object.entries(refusals)) {
       assert.match((await anna(`${restoral}&to=${to}`)).text, reason);
+    }
+  }));
+
+Deno.test("a copy of a reused name has the old folder as it was deleted, and no other trash", () =>
+  withOffice(async (office) => {
+    const { anna } = office;
+    await shareWithoutSecret(office);
+    await anna(deletion);
+    await put(anna, { [plan]: "new plan", [`${trip}draft`]: "draft", [`${trip}notes`]: "notes" });
+    for (const name of [plan, `${trip}draft`]) await anna(`DELETE /api/files/${name}`);
+    await put(anna, { [`${trip}notes`]: "edited notes" });
+    await withCommandLine({ ...office, person: anna }, async ({ run }) => {
+      assert.match((await run("restore", trip, "--to", "anna/old")).complaints, /keeps 1 file/);
+    });
+    const copied = await names(anna, "files?prefix=anna/old/");
+    assert.deepEqual(copied, ["anna/old/plan", "anna/old/route"]);
+    assert.equal(await textOf(anna, "anna/old/plan"), "plan");
+  }));
+
+Deno.test("a reader, who sees no versions, is told how to replace an outdated download", () =>
+  withOffice(async (office) => {
+    const { anna, carl, endpoint: url } = office;
+    await shareWithoutSecret(office, "read");
+    const folder = await Deno.makeTempDir();
+    const download = (...flags: string[]) =>
+      runVerb(["download", ...flags, plan], { url, token: carl.key.secret, folder });
+    try {
+      await download();
+      await put(anna, { [plan]: "new plan" });
+      const { code, text } = await download();
+      assert.equal(code, 1);
+      assert.match(text, /differs.*--force/s);
+      await download("--force");
+      assert.equal(await Deno.readTextFile(`${folder}/plan`), "new plan");
+    } finally {
+      await Deno.remove(folder, { recursive: true });
     }
   }));

@@ -172,10 +172,12 @@ export function assertMayPurgeHeld(
  * restore takes the last deleted one, unless the request is for another.
  */
 export function changeFilter(
-  change: TrashSelection & Pick<TrashPageChange, "kind">,
+  change: TrashSelection & Pick<TrashPageChange, "kind" | "to">,
 ): (file: DeletedFile) => boolean {
   const isSelected = trashFilter(change);
-  const isExact = change.kind === "purge" || change.operation !== undefined;
+  // A copy of a former folder takes its files, even if the new folder has deleted their namesakes.
+  const isExact = change.kind === "purge" || change.operation !== undefined ||
+    change.to !== undefined && change.until !== undefined;
   return (file) =>
     isSelected(file) && (isExact || !file.isSuperseded || !!change.picks?.includes(pickOf(file)));
 }

@@ -15,6 +15,7 @@ import { purgeFiles } from "../bulk/purges.ts";
 import { isAfter, isCounted, isLater, listPage } from "../bulk/work.ts";
 import type { FolderPorts } from "./attachments.ts";
 import {
+  type CheckPorts,
   type FolderWork,
   type OperationKind,
   type Plan,
@@ -22,7 +23,7 @@ import {
   type SkippedFiles,
 } from "./operation_kind.ts";
 import { assertNoObstacles, WithheldFiles } from "./restore_access.ts";
-import { findOlderTrash, type OlderTrash } from "./last_deletion.ts";
+import { findFormerFolder, findOlderTrash, type OlderTrash } from "./last_deletion.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { allowed, checkMark } from "../../../../shared/base/name.ts";
 import { isFolder, overlaps } from "../../../../shared/base/paths.ts";
@@ -64,7 +65,7 @@ export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> 
       assertMayPurgeHeld(ports.caller, given);
       const { stale = false } = await pool.deleted({ prefix, limit: 1, fresh: true });
       if (kind === "restore") requireWhole({ stale });
-      const request = kind === "restore" ? await planRestore(ports, given) : given;
+      const request = kind === "restore" ? await planRestore({ ports, names }, given) : given;
       if (kind === "restore" && !request.isConfirmed && !request.listsSkipped) {
         const { obstacles = [] } = await listSelected(ports, request);
         assertNoObstacles("these files", obstacles);
@@ -98,13 +99,16 @@ export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> 
 
 /** Leaves out the older trash of deleted folders, unless the request selects files by itself. */
 async function planRestore(
-  ports: FolderPorts,
+  { ports, names }: Pick<CheckPorts, "ports" | "names">,
   given: TrashRequest,
 ): Promise<TrashRequest & Partial<TrashPlan>> {
   const request = { ...given, to: await checkedTarget(ports, given) };
   const { prefix, picks, since, operation } = request;
   if ((since ?? operation) !== undefined) return request;
-  if (picks === undefined) return { ...request, ...await findOlderTrash(ports.pool, prefix) };
+  if (picks === undefined) {
+    const former = request.to && await findFormerFolder({ ports, names }, prefix);
+    return { ...request, ...former || await findOlderTrash(ports.pool, prefix) };
+  }
   const found: (OlderTrash | undefined)[] = [];
   for (const pick of picks) found.push(await findOlderTrash(ports.pool, pick));
   return {
