@@ -192,7 +192,7 @@ async function knownCid(
 
 /** If the pool has lost blocks of the content, the file is sent again. */
 function sendInstead(error: unknown): undefined {
-  if (!hasCode(error, "unavailable", "not_found")) throw error;
+  if (!hasCode(error, "unavailable", "not_found", "cannot_decrypt")) throw error;
 }
 
 interface Reading {

@@ -103,6 +103,9 @@ export const encryptionCases: readonly ClientTest[] = [
       const open = clientOf(bench).files;
       for (const encrypt of [undefined, { recipients: [recipient] }]) {
         const { cid } = await open.put("former", "Dear", { encrypt });
+        const linked = files.link("private/former", cid).then(() => "linked", ({ code }) => code);
+        same(await linked, encrypt ? "linked" : "cannot_decrypt");
+        await files.link("private/former", cid, { formerly: "private/former" });
         await files.link("private/former", cid);
         const bytes = await (await open.get("former")).bytes();
         same(await (await files.get("private/former", { start: 1 })).bytes(), bytes.slice(1));

@@ -1,6 +1,7 @@
 // Opens a file for reading: whole or a range, checked against its CID, and decrypted if asked.
 
 import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
+import { ipfsApi } from "../../shared/api/endpoints/ipfs_endpoints.ts";
 import { only } from "../../shared/base/bytes.ts";
 import { hasCode, isSkyringError, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { streamOf } from "../../shared/peer/byte_stream.ts";
@@ -142,6 +143,20 @@ export async function openDecrypted(
   const plain = counted(sealed.decrypt(source, part), (done) => onProgress?.({ done, total }));
   const { type, stale, copiesUnknown } = file;
   return contentOf(streamOf(plain), { ...part, cid: file.cid, type, stale, copiesUnknown });
+}
+
+/** Whether the content with a CID begins as an age file does. */
+export async function isEncryptedContent(
+  connection: Connection,
+  cid: string,
+  call: CallOptions,
+): Promise<boolean> {
+  const start = "age-encryption.org/v1\n";
+  const path = pathFor(ipfsApi.getIpfsPath, { params: { path: cid } });
+  const headers = { range: `bytes=0-${start.length - 1}` };
+  const asked = connection.ask("GET", path, { ...call, headers });
+  return (await (await undefinedIf("range_unsatisfiable", asked))?.text())?.startsWith(start) ??
+    false;
 }
 
 function pathOf(name: string, { versionId, at }: GetOptions): string {

@@ -3,6 +3,7 @@
 
 import { fileApi } from "../../shared/api/endpoints/file_endpoints.ts";
 import { texts } from "../../shared/api/fields.ts";
+import { SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { namesAtOnceMax } from "../../shared/base/limits.ts";
 import { allowed, checkMark, checkName, checkOldName } from "../../shared/base/name.ts";
 import { folderOf } from "../../shared/base/paths.ts";
@@ -23,6 +24,7 @@ import {
   checkRange,
   type FileContent,
   type GetOptions,
+  isEncryptedContent,
   openDecrypted,
   openFile,
 } from "./file_reads.ts";
@@ -143,11 +145,17 @@ export class Files {
     return info;
   }
 
-  /** Gives a name to content that the pool has. This also restores deleted files for a while. */
+  /**
+   * Gives a name to content that the pool has. This also restores deleted files for a while. With
+   * hidden names, it refuses unencrypted content that is new to the name.
+   */
   async link(name: string, cid: string, options: LinkOptions = {}): Promise<FileInfo> {
     const { formerly, move, signal, patienceMs, onWait, unlessRenamed, unlessLocked } = options;
     const old = formerly && await this.#hidden(formerly, checkOldName);
     const like = options.like && await this.#hidden(options.like, checkOldName);
+    if (this.#nameSecret !== undefined && !old && !like && !name.endsWith("/")) {
+      await this.#requireEncrypted(name, { cid, signal });
+    }
     const query = { from: cid, formerly: old, like, move };
     const answer = await this.#write(name, options, { query });
     const file = await this.#infoOf(answer);
@@ -368,6 +376,21 @@ export class Files {
     const { mode } = options;
     const rules = mode !== undefined && kindOf({ mode }) === "folder" ? checkMark : checkName;
     return await this.#writes.write(await this.#hidden(name, rules), options, write);
+  }
+
+  /** Releases up to 0.11.0 stored plain content under hidden names, and it can be restored. */
+  async #requireEncrypted(
+    name: string,
+    { cid, signal }: { readonly cid: string } & Pick<CallOptions, "signal">,
+  ): Promise<void> {
+    const past = await undefinedIf("not_found", this.versions(name, { signal }));
+    if ([past, ...past?.items ?? [], ...past?.deleted ?? []].some((one) => one?.cid === cid)) {
+      return;
+    }
+    if (await isEncryptedContent(this.#connection, cid, { signal })) return;
+    const text =
+      `Cannot give ${cid} a hidden name: its content is not encrypted. Upload the file instead`;
+    throw new SkyringError("cannot_decrypt", text, { data: { isPlain: true } });
   }
 
   #defaultEncryption(): EncryptFor | undefined {
