@@ -181,7 +181,7 @@ function tell(run: Run, at: number): ExitCode {
   const leftOut = skipped.map(({ subject }) => subject);
   output.give?.({ ...counts.json(), ...states, present, at, added, leftOut, skipped });
   for (const subject of added) output.remark?.(`added ${subject}`);
-  // The dashboard keeps only the last lines, so those that need action come last.
+  // The dashboard folds all but the last lines, so those that need action come last.
   const clashes = skipped.filter(({ wasRemoved }) => !wasRemoved);
   for (const { subject, reason } of [...skipped.filter((one) => one.wasRemoved), ...clashes]) {
     output.warn(`skipped ${subject}: ${reason}`);

@@ -90,6 +90,9 @@ export const policyListAnswer = answer(
       ),
       state: v.picklist(["converting", "stopped", "done"]),
       job: v.nullable(text),
+      nodesMissing: v.optional(
+        v.pipe(count, v.description("How many more nodes the pool needs for this erasure code")),
+      ),
     })).entries,
     usual: v.pipe(v.object(form), v.description("How files are stored if no policy applies")),
     suggestion: v.nullable(v.object({ before: outlook, after: outlook })),

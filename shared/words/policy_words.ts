@@ -14,6 +14,11 @@ export function placeWords(folder: string): string {
   return folder === "" ? "the whole pool" : folder;
 }
 
+/** The state of a policy whose erasure code needs more nodes than the pool has. */
+export function missingNodesWords(nodesMissing: number): string {
+  return `needs ${counted(nodesMissing, "more node")}; until then, files may be stored as copies`;
+}
+
 /** Each fact of a plan, with its value now and after the change. */
 export function planRows({ before, after }: Pick<PolicyPlan, "before" | "after">): string[][] {
   const row = (

@@ -29,6 +29,7 @@ import { paceOf } from "../../platform/work/pace.ts";
 import { PackBackup } from "../packs/pack_backup.ts";
 import { isStoreUrl, loginFrom } from "../../transfer/s3/store_login.ts";
 import type { Plan } from "./plan_file.ts";
+import { TaskLines } from "./task_lines.ts";
 import { RunListing } from "./run_listing.ts";
 import { allowedPath, probeBucket, probeFolder } from "./target_probe.ts";
 import { cacheFolderOf } from "../local_state.ts";
@@ -62,7 +63,7 @@ const progressMs = 100;
 const testMsMax = 20_000;
 /** How long a backup waits for an unavailable pool, for example during a rolling restart. */
 const patienceMs = 60_000;
-const [linesMax, lineCharactersMax, runsMax] = [12, 1_000, 5_000];
+const runsMax = 5_000;
 
 /** The operations that a worker thread performs for one configured backup. */
 export class BackupOperations {
@@ -92,7 +93,7 @@ export class BackupOperations {
       source: "the credentials text",
     });
     const key = form.key === "" ? new BackupKey() : BackupKey.parse(form.key);
-    const lineage = place.inBucket && await readLineage(this.#ports([]));
+    const lineage = place.inBucket && await readLineage(this.#ports());
     const signal = AbortSignal.timeout(testMsMax);
     using backup = new PackBackup(storeAt(place, { login, signal, pace: undefined }), key);
     try {
@@ -134,8 +135,8 @@ export class BackupOperations {
   async #perform({ task, trusted, ...on }: TaskRequest): Promise<TaskOutcome> {
     const { everyMs, keep } = on.plan;
     const target = await targetOf(on, this.#stopping.signal);
-    const lines: string[] = [];
-    const ports = this.#ports(lines);
+    const output = new TaskLines(task.kind);
+    const ports = this.#ports(output);
     if (task.kind !== "restore") {
       const code = await backUp(ports, {
         target,
@@ -145,13 +146,13 @@ export class BackupOperations {
         minAge: { ms: retentionDelayMs, now: trusted },
         checkedShare: task.kind === "verify" ? 1 : 0,
       });
-      return { isOk: code === 0, lines };
+      return { isOk: code === 0, lines: output.lines };
     }
     const code = await withCacheFallback(
       { ...ports, target },
       (target) => restore(ports, { target, task }),
     );
-    return { isOk: code === 0, lines };
+    return { isOk: code === 0, lines: output.lines };
   }
 
   /** Lists a folder as it was saved by one backup run, by default the newest run. */
@@ -187,17 +188,7 @@ export class BackupOperations {
     }
   }
 
-  /** Creates ports that keep the results and the last warnings in `lines`. */
-  #ports(lines: string[]): BackupPorts {
-    const results = new Set<string>();
-    const warn = (line: string): void => {
-      if (lines.push(line.slice(0, lineCharactersMax)) <= linesMax) return;
-      lines.splice(Math.max(0, lines.findIndex((one) => !results.has(one))), 1);
-    };
-    const say = (line: string): void => {
-      results.add(line.slice(0, lineCharactersMax));
-      warn(line);
-    };
+  #ports({ say, warn }: TaskLines = new TaskLines("run")): BackupPorts {
     const { signal } = this.#stopping;
     return {
       client: new SkyringClient("http://127.0.0.1", { patienceMs, signal }),

@@ -14,7 +14,15 @@ import { replicasDefault } from "../../base/limits.ts";
 import { allowed, checkMark } from "../../base/name.ts";
 import type { FormChoice } from "../../files/file_record.ts";
 import { isOwnName, ownNameRefused, policyFolder } from "../../names/own_names.ts";
-import { checkedForm, type Form, type Formed, formOf, isForm, isSameForm } from "./form.ts";
+import {
+  checkedForm,
+  type Form,
+  type Formed,
+  formOf,
+  isForm,
+  isSameForm,
+  nodesOfForm,
+} from "./form.ts";
 import { readablePart, type UnreadableRecord } from "../../names/unreadable_record.ts";
 
 /** Every node has all of them in memory. */
@@ -46,6 +54,15 @@ const policyShape = v.pipe(
 
 /** The form of the files below a folder. */
 export type Policy = Readonly<v.InferOutput<typeof policyShape>>;
+
+/** A policy in a list. A restore can bring one whose erasure code needs more nodes than exist. */
+export type ListedPolicy = Policy & { readonly nodesMissing?: number };
+
+/** Adds what a pool of `members` nodes lacks for a policy. */
+export function listedPolicy(policy: Policy, members: number): ListedPolicy {
+  const nodesMissing = policy.need > 1 && !policy.isUnset ? nodesOfForm(policy) - members : 0;
+  return nodesMissing > 0 ? { ...policy, nodesMissing } : policy;
+}
 
 /** Policies as records of the pool itself. */
 export const policyRecords = {

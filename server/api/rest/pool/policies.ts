@@ -7,7 +7,7 @@ import type {
   policyChangeAnswer,
   policyListAnswer,
 } from "../../../../shared/api/policy_answers.ts";
-import type { Policy } from "../../../../shared/upkeep/policies/policy.ts";
+import type { ListedPolicy } from "../../../../shared/upkeep/policies/policy.ts";
 import { type Asked, serve } from "../../app/serve.ts";
 import { type JsonResponse, jsonResponse } from "../../http/responses.ts";
 import type { App } from "../../app/routes.ts";
@@ -40,7 +40,7 @@ export function routePolicies(app: App, { policies }: Services): void {
 }
 
 function shown(
-  { conversion, ...policy }: Policy,
+  { conversion, ...policy }: ListedPolicy,
 ): Shaped<typeof policyListAnswer>["items"][number] {
   const state = conversion === null ? "done" : conversion.isStopped ? "stopped" : "converting";
   return { ...policy, state, job: conversion?.job ?? null };

@@ -9,6 +9,7 @@ import { callApi } from "../../../../web/client/api_call.ts";
 import type { PolicyInfo, PolicyOptions } from "../../../../web/client/policies.ts";
 import {
   gainWords,
+  missingNodesWords,
   placeWords,
   planRows,
   storedWords,
@@ -108,7 +109,8 @@ async function show({ client, terminal }: Command, text: string): Promise<void> 
   terminal.say(`See the plan: skyring policy ${formText(suggestion.after)} --dry-run`);
 }
 
-function stateWords({ state, job }: PolicyInfo): string {
+function stateWords({ state, job, nodesMissing }: PolicyInfo): string {
+  if (nodesMissing !== undefined) return missingNodesWords(nodesMissing);
   if (state === "stopped") return "the conversion was cancelled; run the command again to resume";
   return state === "done" ? "converted" : `converting${job === null ? "" : `, job ${job}`}`;
 }

@@ -23,6 +23,8 @@ import {
   suggestionFor,
 } from "../../../../shared/upkeep/health/policy_plan.ts";
 import {
+  type ListedPolicy,
+  listedPolicy,
   policiesMax,
   type Policy,
   policyFolderOf,
@@ -63,7 +65,7 @@ export interface PolicyPorts extends Pick<WorkPorts, "catalog" | "converter" | "
 /** The policies of a pool. */
 export interface PolicyList {
   /** In the order of their folders. */
-  readonly items: readonly Policy[];
+  readonly items: readonly ListedPolicy[];
   /** What files get without a policy. */
   readonly usual: Form;
   /** A code that would give a pool of copies much more room. */
@@ -103,7 +105,8 @@ export function createPolicies(ports: PolicyPorts): Policies {
   const usual = (): Form => ({ need: 1, replicas: ports.replicas() });
   const known = (): PolicyList => {
     const [table, pool] = [ports.policies.table(), ports.pool()];
-    const items = [...table.values()].sort((one, other) => one.folder < other.folder ? -1 : 1);
+    const items = [...table.values()].sort((one, other) => one.folder < other.folder ? -1 : 1)
+      .map((policy) => listedPolicy(policy, pool?.members.length ?? Infinity));
     // An admin who has set a policy has seen the plan, and needs no suggestion.
     const suggestion = pool && table.size === 0 ? suggestionFor(pool, usual()) : undefined;
     return { items, usual: usual(), suggestion };

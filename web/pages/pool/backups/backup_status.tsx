@@ -94,6 +94,9 @@ function TaskProgress({ task, progress }: { task: BackupTask; progress: PlanStat
   );
 }
 
+/** The last lines of a result need action, so the earlier ones are folded. */
+const linesShown = 12;
+
 function Result({ plan: { result }, now }: PlanProps) {
   if (result === undefined) return null;
   const { task, isOk, at, lines } = result;
@@ -101,13 +104,20 @@ function Result({ plan: { result }, now }: PlanProps) {
   if (isOk && task.kind === "run" && lines.every((line) => /^(backed up|pruned) /.test(line))) {
     return null;
   }
+  const paragraphs = lines.map((line) => <p>{isOk ? capital(line) : line}.</p>);
   return (
     <Notice sign={isOk ? "seeding" : "dead"} tone={isOk ? "held" : "risk"}>
       <div class="said">
         <b>
           {titleOf(task)} {isOk ? "succeeded" : "reported errors"} <Ago at={at} now={now} />.
         </b>
-        {lines.map((line) => <p>{isOk ? capital(line) : line}.</p>)}
+        {paragraphs.length > linesShown && (
+          <details>
+            <summary>Show all {paragraphs.length} lines</summary>
+            {paragraphs.slice(0, -linesShown)}
+          </details>
+        )}
+        {paragraphs.slice(-linesShown)}
         {isOk && task.kind === "restore" && task.name === "" && (
           <p>
             If this is a new pool, revoke again any access that you revoked after that run, and log

@@ -11,7 +11,7 @@ import {
   formWords,
 } from "../../../../shared/upkeep/policies/form.ts";
 import type { Outlook, PolicyPlan } from "../../../../shared/upkeep/health/policy_plan.ts";
-import type { Policy } from "../../../../shared/upkeep/policies/policy.ts";
+import type { ListedPolicy } from "../../../../shared/upkeep/policies/policy.ts";
 import { Checkbox, FolderField, InputField, refusalAttributes } from "../../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../../base/frame.tsx";
 import type { VotersState } from "../../../../shared/upkeep/policies/writing.ts";
@@ -21,6 +21,7 @@ import { Section, TextNotice } from "../../base/picture.tsx";
 import {
   failWords,
   gainWords,
+  missingNodesWords,
   placeWords,
   planRows,
   storedWords,
@@ -44,7 +45,7 @@ const lockRule = "locked versions never get fewer copies than they had";
 /** The policies, and the jobs that convert for them. */
 export interface PoliciesView {
   readonly now: number;
-  readonly items: readonly Policy[];
+  readonly items: readonly ListedPolicy[];
   readonly usual: StorageForm;
   readonly jobs: readonly JobSnapshot[];
   /** The folders of the buckets with an object lock. */
@@ -188,8 +189,8 @@ function hasLocks(folder: string, { locked }: Pick<PoliciesView, "locked">): boo
   return locked.some((bucket) => overlaps(folder, bucket));
 }
 
-function Row({ policy, hasLocks }: { readonly policy: Policy; readonly hasLocks: boolean }) {
-  const { folder, isUnset, conversion } = policy;
+function Row({ policy, hasLocks }: { readonly policy: ListedPolicy; readonly hasLocks: boolean }) {
+  const { folder, isUnset, conversion, nodesMissing } = policy;
   return (
     <tr>
       <td class="name clip">
@@ -199,7 +200,9 @@ function Row({ policy, hasLocks }: { readonly policy: Policy; readonly hasLocks:
       </td>
       <td class="nowrap">{isUnset ? "unset" : formWords(policy)}</td>
       <td class="soft">
-        {conversion === null
+        {nodesMissing !== undefined
+          ? missingNodesWords(nodesMissing)
+          : conversion === null
           ? `converted${hasLocks ? `, but ${lockRule}` : ""}`
           : conversion.isStopped
           ? <a href={planHref(folder, isUnset ? undefined : policy)}>cancelled; resume…</a>

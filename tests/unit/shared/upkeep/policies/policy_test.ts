@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { formText, parseForm } from "../../../../../shared/upkeep/policies/form.ts";
 import {
   formOfWrite,
+  listedPolicy,
   type Policy,
   policyFolderOf,
   policyFor,
@@ -21,6 +22,15 @@ Deno.test("parseForm() reads copies and codes within their limits, and nothing e
   for (const text of ["", "0", "10", "1+2", "9+1", "4+0", "4+5", "4+", "+2", "4+2+1", "4.0", "x"]) {
     assert.throws(() => parseForm(text), { code: "bad_setting" }, text);
   }
+});
+
+Deno.test("listedPolicy() says how many nodes an erasure code lacks", () => {
+  const missing = (form: string, nodes: number) =>
+    listedPolicy(policyOf("a/", form), nodes).nodesMissing;
+  assert.deepEqual(
+    [missing("3+1", 1), missing("3+1", 4), missing("3", 1)],
+    [3, undefined, undefined],
+  );
 });
 
 Deno.test("policyFor() takes the longest folder, and an unset policy only without another", () => {
