@@ -234,24 +234,32 @@ async function toTarget(job: Job): Promise<Written> {
   return written;
 }
 
+/** Refuses to start an unencrypted backup that nobody has asked for. @throws {CliFailure} usage */
+export function assertMayStartPlain(folder: string, isFilesOnly: boolean | undefined): void {
+  if (isFilesOnly || isPlainBackup(folder)) return;
+  const text = `Cannot start a backup in ${folder} without a key: it could not restore users, ` +
+    `permissions, keys or links. ${keyAdvice(folder)}`;
+  // This is no bad_setting, which would end a service whose disk is only unmounted.
+  throw new CliFailure(exitCodes.usage, text);
+}
+
+function keyAdvice(folder: string): string {
+  const keyFlags = ["--new-key", "--key-file", "backup.key"];
+  return `Run \`${
+    shellCommand("skyring backup", [folder], keyFlags)
+  }\`, and keep a copy of that key ` +
+    "elsewhere. To save only the files, without encryption, add --files-only";
+}
+
 async function toPlainFolder(job: Job): Promise<Written> {
   const { target: { name, pace }, latestTime: now, checkedShare, isFilesOnly } = job;
-  const keyFlags = ["--new-key", "--key-file", "backup.key"];
-  const advice = (folder: string) =>
-    `Run \`${shellCommand("skyring backup", [folder], keyFlags)}\`, and keep a copy of that key ` +
-    "elsewhere. To save only the files, without encryption, add --files-only";
-  if (!isFilesOnly && !isPlainBackup(name)) {
-    const text = `Cannot start a backup in ${name} without a key: it could not restore users, ` +
-      `permissions, keys or links. ${advice(name)}`;
-    // This is no bad_setting, which would end a service whose disk is only unmounted.
-    throw new CliFailure(exitCodes.usage, text);
-  }
+  assertMayStartPlain(name, isFilesOnly);
   const writer = await writePlainBackup(name, { pace, now, readsHeaders: checkedShare === 1 });
   const written = await copyPool(job, writer);
   if (isFilesOnly) return written;
   // The run is made first, because nobody may read this error.
   const text = "The files were saved, but a backup without a key cannot restore users, " +
-    `permissions, keys or links. ${advice("NEW_FOLDER")}`;
+    `permissions, keys or links. ${keyAdvice("NEW_FOLDER")}`;
   return { ...written, faults: [new CliFailure(exitCodes.failed, text)] };
 }
 

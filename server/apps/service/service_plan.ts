@@ -8,6 +8,7 @@ import { controlCharacter } from "../../../shared/base/visible.ts";
 import { trimmed } from "../../../shared/base/pasted.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { readRunOptions, type RunFlags, targetOf } from "../cli/verbs/backup_flags.ts";
+import { assertMayStartPlain } from "../../backup/backup_job.ts";
 import { loadKey } from "../../backup/backup_target.ts";
 import { backupVerb } from "../cli/verbs/backup_verb.ts";
 import {
@@ -241,6 +242,7 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
   }
   const { name, inBucket, encrypted } = targetOf({ args, userFolder, signal: AbortSignal.abort() });
   if (encrypted !== undefined) loadKey(encrypted.key);
+  else assertMayStartPlain(name, flags.has("files-only"));
   const keyFiles = ["key-file", "secret-file"].filter((flag) => flags.has(flag)).map((flag) => {
     const path = keyPathOf(flags.get(flag) ?? "", userFolder);
     flags.set(flag, path);

@@ -154,7 +154,7 @@ Deno.test("savedSecrets() reads back the secrets, and no other setting, on each 
       await writeFiles(manager.filesOf(plan(home, [], { ...secrets, SKYRING_HTTPS_LAN: "1" })));
       assert.deepEqual(savedSecrets(manager, "skyring"), secrets);
     }
-    for (const words of [["--name=a"], ["sync", "a", "b"], ["backup", "--every=1h", "a"]]) {
+    for (const words of [["--name=a"], ["sync", "a", "b"], ["backup", "--files-only", "a"]]) {
       assert.equal(plannedName(words, home), plan(home, words).name);
     }
   }));

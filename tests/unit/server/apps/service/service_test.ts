@@ -125,10 +125,14 @@ Deno.test("planService() schedules a backup whose keys it can read", async () =>
   assert.throws(() => planned("--keep=7x"), /expected a value such as 7d,4w,12mo/);
 });
 
+Deno.test("planService() refuses a new backup without a key, whose runs would all fail", () => {
+  assert.throws(() => plan(["backup", "b"]), /without a key.*--new-key.*--files-only/);
+});
+
 Deno.test("planService() keeps the trusted certificates and the proxy of the shell", () => {
   const proxy = { https_proxy: "http://me:hush@proxy:3128", NO_PROXY: "attic" };
   const environment = { NODE_EXTRA_CA_CERTS: "ca.pem", ...proxy };
-  for (const words of [[], ["sync", "a"], ["backup", "b"]]) {
+  for (const words of [[], ["sync", "a"], ["backup", "--files-only", "b"]]) {
     const service = plan(words, { environment, exists: (path) => path === "/site/ca.pem" });
     assert.equal(service.environment["NODE_EXTRA_CA_CERTS"], "/site/ca.pem");
     assert.deepEqual([service.keyFiles, service.secrets], [["/site/ca.pem"], proxy]);
