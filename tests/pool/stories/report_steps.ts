@@ -7,7 +7,7 @@ import { type Credential, may, type Model, parentOf } from "./model.ts";
 import { deleteFile, filesBelow } from "./model_files.ts";
 import { removePaused, settlePaused } from "./model_pauses.ts";
 import { assertMentioned } from "./safety_checks.ts";
-import { pickActor, type Step, Violation } from "./step.ts";
+import { knownFolders, pickActor, type Step, Violation } from "./step.ts";
 import { listFiles } from "./survey.ts";
 import { textOf, textsIn } from "./visitor.ts";
 
@@ -76,7 +76,10 @@ const deletePart: Step = {
       },
       apply(model) {
         for (const name of gone) deleteFile(model, name);
-        if (gone.length > 0) removePaused(model, { folder, who });
+        for (const part of gone.length > 0 ? knownFolders(model) : []) {
+          if (!part.startsWith(folder) || !may(model, who, "write", part)) continue;
+          if (filesBelow(model, part).size === 0) removePaused(model, { folder: part, who });
+        }
       },
     };
   },
