@@ -199,7 +199,7 @@ export async function sendDeletion(
   if (way === "cli") return await visitor.cli("rm", "-r", keepAccess && "--keep-access", folder);
   if (way === "dav") return await visitor.dav("DELETE", folder);
   const fields = { pick: folder, folder: parentOf(folder) };
-  return await visitor.form("/ui/forms/files/delete", fields, /^(?!.*\.txt( and \d+ \w+)? stay)/s);
+  return await visitor.form("/ui/forms/files/delete", fields, /^(?!.*(was|were) not deleted)/s);
 }
 
 export function deleteFiles(model: Model, folder: string): void {
