@@ -30,6 +30,7 @@ import { manyNodes } from "./many_nodes.ts";
 import { checkout, createFleet, type Fleet } from "./node_fleet.ts";
 import { type RawPair, startRawPair } from "./raw_stream.ts";
 import { pullFromFive, pullFromOne } from "./remote_pull.ts";
+import { freezeMemory } from "./freeze_memory.ts";
 import { keyRates } from "./key_rates.ts";
 import { overload } from "./overload.ts";
 import { peakMemory } from "./peak_memory.ts";
@@ -180,6 +181,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       from: args.from,
       joiners: Number(args.joiners),
     }),
+  freeze: freezeMemory,
   memory: peakMemory,
   overload: (bench) =>
     overload(bench, { bytes: MB * Number(args["memory-mb"] ?? 1_000), cgroup: args.cgroup }),

@@ -138,7 +138,7 @@ export function filePasses(
 }
 
 /** macOS writes names in NFD. Only S3 clients store them so, and all others in NFC. */
-async function inStoredForm({ from, to }: Pair, pool: Pool): Promise<Pair> {
+export async function inStoredForm({ from, to }: Pair, pool: Pool): Promise<Pair> {
   const composed = from.normalize("NFC");
   const isAsGiven = composed === from || !isFolder(from) || await hasFolder(pool, from);
   return { from: isAsGiven ? from : composed, to };

@@ -20,7 +20,7 @@ import { assertCopyable } from "../folders/folder_copies.ts";
 import { assertNoFrozenChange } from "../folders/frozen_checks.ts";
 import type { CheckPorts, FolderWork } from "../folders/operation_kind.ts";
 import { assertNotSplit } from "../folders/split_folders.ts";
-import type { MomentRequest } from "../folders/transfers.ts";
+import { inStoredForm, type MomentRequest } from "../folders/transfers.ts";
 import { PastFolder, type PastPorts } from "../undo/past_folder.ts";
 import { pastInfo, viewpointOf } from "../undo/past_pool.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
@@ -52,7 +52,7 @@ const gapText = "its content at that time is no longer kept, or is hidden from y
 /** Checks the two names, and fixes the moment. @throws {SkyringError} as an operation's plan */
 export async function chooseMoment(check: CheckPorts, request: MomentRequest): Promise<Moment> {
   const { ports, ports: { pool, caller }, names } = check;
-  const pair = { from: request.from, to: checkedTarget(request.to, true) };
+  const pair = await inStoredForm({ ...request, to: checkedTarget(request.to, true) }, pool);
   assertCopyable(caller, pair);
   if (pair.to.startsWith(pair.from) || pair.from.startsWith(pair.to)) {
     const text = `Cannot copy ${pair.from} to ${pair.to}: one folder contains the other`;
