@@ -42,6 +42,7 @@ export function createAccountWorker(options: AccountWorkOptions): WorkerOptions 
     let completedAt = task?.completedAt ?? now();
     try {
       await accounts.tabLogins.publish(options.tokens);
+      if (!isDiskResting) await accounts.storeUses();
       const missing = conditions.missing(["isOnDuty", "mayDelete"]);
       if (missing?.name === "isOnDuty") return { more: false, progress, completedAt: now() };
       if (missing !== undefined) return { more: false, progress, obstacle: missing.reason };

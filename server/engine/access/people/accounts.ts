@@ -114,7 +114,10 @@ export class Accounts implements Visitors {
   #displayNames: ReadonlyMap<string, string> = new Map();
   #listens = false;
   /** When this node last stored the use of each key. */
+  /** When each key was last used at this node, and which of those times are not stored yet. */
   readonly #notedAt = new Map<string, number>();
+  readonly #unstoredUses = new Set<string>();
+  #usePeriod: number | undefined;
 
   constructor(options: AccountsOptions) {
     this.options = options;
@@ -286,14 +289,42 @@ export class Accounts implements Visitors {
     return key && caller && { key, caller };
   }
 
-  /** Notes that a key was used. No request waits for that, or fails by it. */
+  /**
+   * Notes that a key was used. No request waits for that, or fails by it. Only the first use is
+   * stored at once, so that a client that only reads lets idle disks spin down.
+   */
   noteUse(id: string): void {
-    const { own, now, log } = this.options;
-    const at = now();
-    if (Math.abs(at - (this.#notedAt.get(id) ?? 0)) < noteUseMs) return;
-    this.#notedAt.set(id, at);
-    own.change(keyUseRecords, { id, edit: (last) => ({ at: Math.max(at, last?.at ?? 0) }) })
-      .catch((error) => log.debug("key_use_not_noted", { id, error }));
+    const isFirst = !this.#notedAt.has(id);
+    this.#notedAt.set(id, this.options.now());
+    if (isFirst) void this.#storeUse(id);
+    else this.#unstoredUses.add(id);
+  }
+
+  /**
+   * Stores the later uses of keys. Call it while the disks are awake. All nodes do so in the same
+   * periods, or their writes would keep each other's maintenance windows open.
+   */
+  async storeUses(): Promise<void> {
+    const period = Math.floor(this.options.now() / noteUseMs);
+    if (period === this.#usePeriod) return;
+    this.#usePeriod = period;
+    const { keys } = await this.directory();
+    for (const id of [...this.#unstoredUses]) {
+      this.#unstoredUses.delete(id);
+      // A key that was revoked meanwhile must not get a record again.
+      if (keys.has(id) || await this.options.own.peek(keyUseRecords, id, { tolerate: true })) {
+        await this.#storeUse(id);
+      }
+    }
+  }
+
+  async #storeUse(id: string): Promise<void> {
+    const [{ own, log }, at] = [this.options, this.#notedAt.get(id) ?? 0];
+    await own.change(keyUseRecords, { id, edit: (last) => ({ at: Math.max(at, last?.at ?? 0) }) })
+      .catch((error) => {
+        this.#unstoredUses.add(id);
+        log.debug("key_use_not_noted", { id, error });
+      });
   }
 
   /** When a key was last used at any node, in ms; undefined if never. */
