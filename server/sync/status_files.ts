@@ -2,7 +2,10 @@
 // without the pool, and without waiting for the folder's lock.
 //
 // A file is padded and overwritten in place, so that it can still report that the disk is full.
+// It is written only when the state changes, so that an idle disk can spin down. A lock on the file
+// beside it shows that its process still runs.
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { sha256Text, toHex } from "../../shared/base/hash.ts";
@@ -16,9 +19,9 @@ import { idlePollMs, type IdleScheduler } from "../platform/work/idle_scheduler.
 import { parseJsonAs } from "../platform/work/json.ts";
 
 const checkDelay = { ms: 1_000, idleMs: idlePollMs };
-/** An unchanged state is saved this often, to show that the process still works. */
-const heartbeatMs = 30_000;
-const silentMs = 3 * heartbeatMs;
+/** For this long, a state's process ID is believed without a lock, which 0.11.0 does not take. */
+const freshMs = 90_000;
+const lockSuffix = ".lock";
 const paddedBytes = 16 * 1024;
 
 /** The part of the state that the running sync supplies. */
@@ -39,7 +42,8 @@ export class StatusFile implements Disposable {
   readonly #path: string;
   readonly #fixed: Pick<SavedSync, "root" | "isOnce" | "pid">;
   readonly #cancelChecks: () => void;
-  #saved = { json: "", at: -Infinity };
+  #saved = "";
+  #lock: Deno.FsFile | undefined;
 
   constructor(
     home: string,
@@ -53,23 +57,27 @@ export class StatusFile implements Disposable {
   /** The computer of the previous run, unless that still runs and reports for itself. */
   previousComputer(): SavedSync["computer"] {
     const old = readFile(this.#path);
-    const isOthers = old && old.pid !== process.pid && isRunning(old, Date.now());
-    return isOthers ? undefined : old?.computer;
+    return this.#isOthers(old) ? undefined : old?.computer;
   }
 
   [Symbol.dispose](): void {
     this.#cancelChecks();
     // A command that was refused at once, such as for a mistyped name, leaves no trace.
-    if (this.read !== undefined || this.#saved.json !== "") this.#save({ hasExited: true });
+    if (this.read !== undefined || this.#saved !== "") this.#save({ hasExited: true });
+    this.#lock?.close();
+  }
+
+  #isOthers(old: SavedSync | undefined): boolean {
+    return old !== undefined && old.pid !== process.pid && isRunning(this.#path, old);
   }
 
   #save({ hasExited = false } = {}): void {
     const [live, at] = [this.read?.(), Date.now()];
     const json = JSON.stringify([live, this.startError, this.isAdmin, hasExited]);
-    if (json === this.#saved.json && Math.abs(at - this.#saved.at) < heartbeatMs) return;
+    if (json === this.#saved && this.#lock !== undefined) return;
     const old = readFile(this.#path);
     // A short command, such as --deselect, must not hide the service that syncs the same folder.
-    if (old !== undefined && old.pid !== process.pid && isRunning(old, at)) return;
+    if (this.#lock === undefined && this.#isOthers(old)) return;
     const state = live ?? {
       isPaused: false,
       errors: this.startError === undefined ? [] : [this.startError],
@@ -81,21 +89,23 @@ export class StatusFile implements Disposable {
     };
     const text = JSON.stringify({ ...this.#fixed, ...state, ...kept, hasExited, updatedAt: at });
     try {
-      overwrite(this.#path, text);
-      this.#saved = { json, at };
+      if (json !== this.#saved) overwrite(this.#path, text);
+      this.#saved = json;
+      this.#lock ??= tryLock(this.#path, { isOwner: true });
     } catch {
-      // `status` then finds an outdated file, and does not report the folder as synced.
+      // Without the lock, `status` soon stops believing the outdated file.
+      this.#lock = void this.#lock?.close();
     }
   }
 }
 
 /** Reads the state of every folder that was synced with this home, sorted by path. */
 export function readSyncs(home: string): (SavedSync & { readonly isRunning: boolean })[] {
-  return namesIn(folderIn(home)).flatMap((name) => {
+  return namesIn(folderIn(home)).filter((name) => !name.endsWith(lockSuffix)).flatMap((name) => {
     const path = join(folderIn(home), name);
     // The first read may overlap a write.
     const saved = readFile(path) ?? readFile(path);
-    return saved === undefined ? [] : [{ ...saved, isRunning: isRunning(saved, Date.now()) }];
+    return saved === undefined ? [] : [{ ...saved, isRunning: isRunning(path, saved) }];
   }).sort((a, b) => a.root < b.root ? -1 : 1);
 }
 
@@ -120,11 +130,23 @@ function overwrite(path: string, text: string): void {
   for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
 }
 
-function isRunning({ hasExited, pid, updatedAt }: SavedSync, now: number): boolean {
-  if (hasExited || Math.abs(now - updatedAt) > silentMs) return false;
+/** @returns undefined if another process has the lock @throws the system's error */
+function tryLock(path: string, { isOwner }: { isOwner: boolean }): Deno.FsFile | undefined {
+  const options = isOwner ? { write: true, create: true, mode: 0o600 } : { read: true };
+  using stack = new DisposableStack();
+  const file = stack.use(Deno.openSync(path + lockSuffix, options));
+  if (!file.tryLockSync(isOwner)) return undefined;
+  stack.move();
+  return file;
+}
+
+function isRunning(path: string, { hasExited, pid, updatedAt }: SavedSync): boolean {
+  if (hasExited) return false;
   try {
-    return process.kill(pid, 0);
+    using free = existsSync(path + lockSuffix) ? tryLock(path, { isOwner: false }) : null;
+    // Signal 0 only tests whether the process exists.
+    return free === undefined || Math.abs(Date.now() - updatedAt) < freshMs && process.kill(pid, 0);
   } catch {
-    return false; // Signal 0 only tests whether the process exists.
+    return false;
   }
 }
