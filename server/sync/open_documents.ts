@@ -1,5 +1,6 @@
 // Finds the documents that are open on this computer, by their owner files. A crash leaves such a
-// file behind, so it counts only while the program that created it can still be running.
+// file behind, so it counts only while the program that created it can still be running. If
+// an owner file fits several documents, only one that is proven to be open counts.
 
 import { basename, dirname, join } from "node:path";
 import { lastSegment, parentOf } from "../../shared/base/paths.ts";
@@ -18,18 +19,20 @@ export function findOpenDocuments(
   { root, scanner: { ownerFiles } }: Pick<SyncSession, "root" | "scanner">,
 ): string[] {
   const ageMsMax = Math.min(ownerFileMsMax, Deno.osUptime() * 1_000);
-  let held: Pick<ReadonlySet<string>, "has"> | undefined;
-  const isHeld = (name: string) =>
-    (held ??= canListProcesses() ? namesOfOpenFiles() : { has: () => true }).has(name);
+  let open: { readonly names: ReadonlySet<string> | undefined } | undefined;
+  const isOpen = (name: string) => (open ??= { names: openFileNames() }).names?.has(name);
   return [...ownerFiles].flatMap(([name, spelling]) => {
     const owner = readOwnerFile(join(root, spelling));
     if (owner === undefined || owner.ageMs >= ageMsMax) {
       ownerFiles.delete(name);
       return [];
     }
-    return documentsOf(lastSegment(name), owner.siblings)
-      .filter((one) => owner.ageMs < trustedMs || isHeld(one))
-      .map((one) => parentOf(name) + one);
+    const folder = dirname(join(root, spelling));
+    return documentsOf(lastSegment(name), owner.siblings).filter((one, _, { length }) =>
+      length === 1
+        ? owner.ageMs < trustedMs || (isOpen(one) ?? true)
+        : isOpen(one) ?? deniesWriters(join(folder, one))
+    ).map((one) => parentOf(name) + one);
   });
 }
 
@@ -42,14 +45,26 @@ function readOwnerFile(path: string): { ageMs: number; siblings: string[] } | un
   }
 }
 
-/** Deno shows /proc only to a program with all permissions, which `deno task cli` lacks. */
-function canListProcesses(): boolean {
-  return Deno.build.os === "linux" &&
-    Deno.permissions.querySync({ name: "run" }).state === "granted";
+/** Whether a program on Windows has opened a file for itself, as Office does. */
+function deniesWriters(path: string): boolean {
+  if (Deno.build.os !== "windows") return false;
+  try {
+    Deno.openSync(path, { write: true }).close();
+    return false;
+  } catch (error) {
+    return /\(os error 32\)/.test(String(error));
+  }
 }
 
-/** The files that processes have open on Linux, without their folders, which a sandbox changes. */
-function namesOfOpenFiles(): Set<string> {
+/**
+ * The files that processes have open, without their folders, which a sandbox changes.
+ * @returns undefined unless this is Linux, and the process may read /proc
+ */
+export function openFileNames(): Set<string> | undefined {
+  // Deno shows /proc only to a program with all permissions, which `deno task cli` lacks.
+  const mayList = Deno.build.os === "linux" &&
+    Deno.permissions.querySync({ name: "run" }).state === "granted";
+  if (!mayList) return undefined;
   const paths = namesIn("/proc").filter((name) => /^\d+$/.test(name)).flatMap((pid) => {
     const folder = `/proc/${pid}/fd`;
     return unlessGone(() => namesIn(folder))

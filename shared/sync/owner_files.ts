@@ -10,11 +10,13 @@ export function isOwnerFile(name: string): boolean {
   return /^(?:~\$.+|\.~lock\..+#)$/s.test(lastSegment(name));
 }
 
-/** Returns those of a folder's files that the owner file `owner` can belong to. */
+/**
+ * Returns those of a folder's files that the owner file `owner` can belong to. There can be
+ * several: `Q1 report.docx` and `Q2 report.docx` both have `~$ report.docx`.
+ */
 export function documentsOf(owner: string, siblings: readonly string[]): string[] {
-  const exact = siblings.filter((name) => owner === `~$${name}` || owner === `.~lock.${name}#`);
-  if (exact.length > 0) return exact;
   return siblings.filter((name) => {
+    if (owner === `~$${name}` || owner === `.~lock.${name}#`) return true;
     const [, stem = ""] = /^(.*)\.(?:do[ct][xm]?|rtf|odt)$/is.exec(name) ?? [];
     const replaced = Math.min(2, stem.length - wordStemMax);
     return replaced > 0 && name !== owner && owner === `~$${name.slice(replaced)}`;
