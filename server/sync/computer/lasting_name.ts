@@ -1,5 +1,5 @@
 // The host name by which the pool recognizes this computer's backups and synced folders. macOS
-// takes its host name from the network, so there the first one is saved.
+// and many Linux laptops take their host name from the network, so the first one is saved.
 
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -10,9 +10,8 @@ import { hostShape, isOtherHost, readHost } from "./machine_identity.ts";
 
 const savedShape = v.pipe(v.string(), v.parseJson(), hostShape);
 
-/** This computer's host name, or on macOS the one that it had at the first call. @throws never */
+/** The host name that this computer had at the first call. @throws never */
 export function lastingHostName(): string {
-  if (Deno.build.os !== "darwin") return hostname();
   try {
     return keepHostName(homeFolder(), readHost() ?? { name: hostname(), adapters: [] });
   } catch {

@@ -28,6 +28,7 @@ import { cannotSync } from "../sync_root.ts";
 import { containerMarker, identityOf, shareMarker, viewName } from "../sync_state.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 import { hostShape, isOtherHost, readHost } from "./machine_identity.ts";
+import { lastingHostName } from "./lasting_name.ts";
 import { viewStateFormat } from "../../../shared/formats/records/sync_state.ts";
 import { storedObject } from "../../../shared/names/record_format.ts";
 
@@ -379,7 +380,7 @@ function unlessMissing<Result>(read: () => Result): Result | undefined {
 
 /** Only Windows has a stable host name. Elsewhere it can change with the network or container. */
 function machineId(): string {
-  const id = Deno.build.os === "windows" ? Deno.hostname() : readIfThere("/etc/machine-id");
+  const id = Deno.build.os === "windows" ? lastingHostName() : readIfThere("/etc/machine-id");
   return shortHash(id ?? "");
 }
 
