@@ -32,6 +32,8 @@ export interface CommandSyntax<Mode extends ModeSyntax = ModeSyntax> {
   readonly name: string;
   readonly flags: FlagTable;
   readonly modes: readonly Mode[];
+  /** Why it refuses a flag that users may expect, by the flag's name. */
+  readonly refusals?: Readonly<Record<string, string>>;
 }
 
 /** The tuple for a mode's `operands`. */
@@ -203,6 +205,8 @@ function foreignRefusal(
   const { name, modes } = syntax;
   const selecting = selectingFlags(mode).filter((one) => line.texts.has(one));
   const selector = [...wordsOf(mode), ...selecting.map((one) => `--${one}`)].join(" ");
+  const why = syntax.refusals?.[flag];
+  if (why !== undefined) return `Cannot use --${flag} with ${name}: ${why}`;
   const chosen = selector === "" ? shortUsage(syntax, mode) : `${name} ${selector}`;
   const refusal = `Cannot use --${flag} with ${chosen}`;
   const owners = modes.filter((one) => flagsOfMode(one).includes(flag));

@@ -84,7 +84,9 @@ export async function pauseAbsentFolders(pass: Pass): Promise<void> {
 export async function keepingSharedFolders(pass: Pass, steps: readonly Step[]): Promise<Step[]> {
   const isRemoval = ({ deed, name }: Step) => deed === "delete here" && isFolder(name);
   const removed = steps.filter(isRemoval).map(({ name }) => name);
-  const kept = removed.length === 0 ? [] : await findEmptied(pass, removed);
+  const kept = removed.length === 0 || pass.state.direction !== "two-way"
+    ? []
+    : await findEmptied(pass, removed);
   return steps.flatMap((step): Step[] => {
     if (!isRemoval(step) || !kept.some((name) => name.startsWith(step.name))) return [step];
     return kept.includes(step.name) ? [{ deed: "push", name: step.name }] : [];

@@ -20,7 +20,7 @@ const locksMax = 100;
 const [requestMsMax, exitMsMax] = [10_000, 400];
 const [lockedStatus, internalErrorStatus] = [423, 500];
 
-type Session = Pick<SyncSession, "root" | "folder" | "scanner" | "host">;
+type Session = Pick<SyncSession, "root" | "folder" | "scanner" | "host" | "status">;
 
 interface Claim {
   /** Undefined if the pool has not granted the lock. */
@@ -67,7 +67,9 @@ export class DocumentLocks implements AsyncDisposable {
 
   async #reconcile(isUnsent: (name: string) => boolean): Promise<void> {
     const prefix = `${this.#session.folder}/`;
-    const open = findOpenDocuments(this.#session).slice(0, locksMax).map((name) => prefix + name);
+    // A one-way sync never replaces a document, so it has no reason to keep others from saving.
+    const limit = this.#session.status.flow?.direction === "two-way" ? locksMax : 0;
+    const open = findOpenDocuments(this.#session).slice(0, limit).map((name) => prefix + name);
     for (const name of [...this.#claims.keys()]) {
       if (!open.includes(name) && !isUnsent(name.slice(prefix.length))) await this.#release(name);
     }

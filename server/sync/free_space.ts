@@ -21,7 +21,14 @@ import { isEvicted } from "./evicted_files.ts";
 import { discardPlan } from "./interrupted_steps.ts";
 import { isReplaced, removeEmptyFolders } from "./local_folders.ts";
 import { pathOfRow } from "./local_scanner.ts";
-import { freedValue, rangeOf, StateFailure, within } from "./state_database.ts";
+import {
+  conditions,
+  freedValue,
+  rangeOf,
+  type StateDatabase,
+  StateFailure,
+  within,
+} from "./state_database.ts";
 import type { ChoiceOutcome } from "./sync_controls.ts";
 import { createSession, type Pass, type SyncedFolder } from "./sync_pass.ts";
 import { lockRoot, requireSameRoot, seeRoot } from "./sync_root.ts";
@@ -112,11 +119,12 @@ async function freeFile(pass: Freeing, name: string): Promise<number | undefined
  * @throws unless the pool has every block of the version that is returned
  */
 async function fetchConfirmedContent(
-  { context: { client: { files } }, folder, state: { database } }: Freeing,
+  { context: { client: { files } }, folder, state: { database, direction } }: Freeing,
   name: string,
 ): Promise<Content> {
   const base = database.synced.get(name);
-  const pooled = `${folder}/${database.remote.get(name)?.spelling || name}`;
+  const elsewhere = base && direction === "upload-only" && currentNameOf(database, name, base.cid);
+  const pooled = `${folder}/${elsewhere || database.remote.get(name)?.spelling || name}`;
   const describe = (version?: string) =>
     undefinedIf("not_found", files.info(pooled, { version, stale: true }));
   const synced = base && await describe(base.cid);
@@ -130,7 +138,21 @@ async function fetchConfirmedContent(
   return base?.cid === file.cid ? base : file;
 }
 
-function isInPlace({ root, seen, state: { database } }: Freeing, name: string): boolean {
+/** The pool's spelling of a current file with this content, preferably that of `name` itself. */
+export function currentNameOf(
+  { remote }: StateDatabase,
+  name: string,
+  cid: string,
+): string | undefined {
+  const [found] = [
+    ...remote.where("name = ? AND cid = ?", name, cid),
+    ...remote.where(`cid = ? AND NOT ${conditions.isFolder} LIMIT 1`, cid),
+  ];
+  return found && (found[1].spelling || found[0]);
+}
+
+/** Whether each folder above a name is still the one that was scanned. */
+export function isInPlace({ root, seen, state: { database } }: Freeing, name: string): boolean {
   requireSameRoot(root, seen);
   return foldersAbove(`${name}.`).every((folder) => {
     const row = database.local.get(folder);

@@ -93,7 +93,9 @@ export function recordPlan(
   const [{ state }, outgoing] = [pass, new Map<string, PlannedStep>()];
   const save = (key: string, step: PlannedStep) =>
     state.database.settings.set(key, { json: JSON.stringify(step) });
-  const upload = { operation, plannedAt: pass.remote.poolTime, folder: pass.folder };
+  // An upload-only sync repeats a doubtful upload instead of asking, since it replaces nothing.
+  const plannedAt = state.direction === "upload-only" ? undefined : pass.remote.poolTime;
+  const upload = { operation, plannedAt, folder: pass.folder };
   state.hasPlan = true;
   for (const [at, { deed, name, from = name }] of steps.entries()) {
     const isIncoming = deed === "pull" || deed === "keep both" || deed === "move here";
@@ -236,9 +238,10 @@ async function sentVersion(
   { name, from, local, hasWriteTime, isFlushed }: PlannedStep,
   { candidate, uploaded }: { candidate: LocalEntry | undefined; uploaded: Content | undefined },
 ): Promise<CommonFile | undefined> {
-  const { common, database: { remote, local: scanned } } = pass.state;
+  const { common, direction, database: { remote, local: scanned } } = pass.state;
   const base = common.get(from);
-  const file = uploaded ?? remote.get(name);
+  // After an upload under a numbered name, the pool's file of this name is another one.
+  const file = uploaded ?? (direction === "upload-only" ? undefined : remote.get(name));
   if (!file || !local || !uploaded && !(local.inode && local.born)) return undefined;
   const found = isSameIdentity(local, candidate) ? candidate : undefined;
   if (found === undefined && !isFlushed) return undefined;

@@ -261,9 +261,11 @@ export class LocalScanner {
     this.#scan(state, undefined);
     // Queue previously ignored files for syncing, since the ignore patterns may no longer match
     // them.
-    database.run(`INSERT OR IGNORE INTO dirty
-      SELECT name FROM remote WHERE name NOT IN (SELECT name FROM synced)
-      UNION ALL SELECT name FROM synced WHERE wasIgnored`);
+    database.run("INSERT OR IGNORE INTO dirty SELECT name FROM synced WHERE wasIgnored");
+    if (state.direction !== "upload-only") {
+      database.run(`INSERT OR IGNORE INTO dirty
+        SELECT name FROM remote WHERE name NOT IN (SELECT name FROM synced)`);
+    }
     [this.#scanned, state.scanId] = [root, this.#id];
     this.lastFullScan = { at: this.#context.now(), ms: this.#context.now() - startedAt };
   }

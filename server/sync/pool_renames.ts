@@ -56,7 +56,18 @@ export async function followPoolRenames(
   access: string[] | undefined,
 ): Promise<boolean> {
   const { state } = pass;
+  if (state.direction === "upload-only") {
+    // Local folders keep their names, so uploads only wait for the renames that are running.
+    state.renames = state.renames.filter((one) => !one.isCommitted && !isStalled(one));
+    [state.hasFeedGap, state.filesBeforeGap] = [false, []];
+    return false;
+  }
   const hasApplied = await applyQueuedRenames(pass);
+  if (state.direction === "download-only") {
+    // A replaced folder can expose only files that are uploaded.
+    state.doubtedFolders = [];
+    return hasApplied;
+  }
   await doubtRefilledFolders(pass, access);
   await checkRefilledFolders(pass);
   const isWaiting = state.hasFeedGap || state.renames.some(({ isCommitted }) => isCommitted);

@@ -25,11 +25,13 @@ const listingsMax = 3;
 /** Renewing the checkpoint bounds its list of IDs, and keeps it from expiring. */
 const checkpointEveryMs = 3_600_000;
 
+type FeedContext = Pick<SyncContext, "client" | "signal" | "now">;
+
 /** Maintains the local copy of the pool's file list during a pass. Methods throw SkyringError. */
 export class RemoteTree {
   /** How many changes of files it has recorded. */
   changes = 0;
-  readonly #context: SyncContext;
+  readonly #context: FeedContext;
   readonly #prefix: string;
   readonly #state: SyncState;
   readonly #closesGaps: boolean;
@@ -44,7 +46,7 @@ export class RemoteTree {
   #hasRenames = false;
   #poolTime: number | undefined;
 
-  constructor(context: SyncContext, { folder, state, closesGaps = true }: {
+  constructor(context: FeedContext, { folder, state, closesGaps = true }: {
     folder: string;
     state: SyncState;
     /** False for a temporary copy of the state, which neither uses nor renews the checkpoint. */

@@ -32,21 +32,25 @@ export async function askAboutVanished(pass: Pass): Promise<"answered" | CliFail
     `and it is not in the trash, or the pool was rolled back${warning}`;
   const verb = names.some((name) => remote.has(name)) ? "Discard" : "Delete";
   const discard = `${verb} the local files, which may be the last copies`;
+  const keep = state.direction === "two-way" ? "Upload" : "Keep";
   const choices = [
-    { value: "upload", label: "Upload them again" },
+    { value: "upload", label: `${keep} them ${keep === "Keep" ? "on this computer" : "again"}` },
     { value: "discard", label: discard },
   ];
   const question = { kind: "rollback", text: `${text}.`, names, choices } as const;
   const answer = await questions.ask(question, async () => {
-    const options = `You can upload the local files, ${verb.toLowerCase()} them, or decide later`;
-    if (await questions.confirms(context, `${text}. ${options}. Upload them?`)) return "upload";
+    const options = `You can ${keep.toLowerCase()} the local files, ${verb.toLowerCase()} them, ` +
+      "or decide later";
+    if (await questions.confirms(context, `${text}. ${options}. ${keep} them?`)) return "upload";
     return await questions.confirms(context, `${discard} (${someOf(names)})?`)
       ? "discard"
       : undefined;
   });
   if (answer === undefined) {
     const advice = "To decide, use the dashboard, or run sync again at a terminal. In a script, " +
-      "move those files out of the folder, or upload them again with --reset";
+      `move those files out of the folder, or ${
+        keep === "Keep" ? "keep them" : "upload them again"
+      } with --reset`;
     return new CliFailure(exitCodes.failed, `${text}. ${advice}`);
   }
   for (const name of names) {

@@ -1,5 +1,6 @@
-// The pool, user, pool folder and exclusions of a local folder. They decide who can read its files,
-// so they must outlast damage to the sync state: the user's own data folder has a copy.
+// The pool, user, pool folder, exclusions and direction of a local folder. They decide who can read
+// its files and what is deleted, so they must outlast damage to the sync state: the user's own data
+// folder has a copy.
 
 import { dirname } from "node:path";
 import * as v from "valibot";
@@ -16,6 +17,8 @@ const bindingShape = v.pick(settingsShape, [
   "formerName",
   "hidesNames",
   "excludes",
+  "direction",
+  "removeAfterMs",
   "root",
 ]);
 

@@ -2,6 +2,7 @@
 // folder. Syncing it with any other could show its files to other people, so that needs --reset.
 
 import { lineageBeginning } from "../../shared/base/ids.ts";
+import type { Flow } from "../../shared/sync/direction.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { addMissingSamples } from "./folder_samples.ts";
 import { detectRestore } from "./restored_folder.ts";
@@ -59,6 +60,9 @@ export async function bindState(context: SyncContext, opening: Opening): Promise
     await requireBinding(context, { session, saved: bound, binding });
   }
   state = withoutForeignFiles(context, { ...opening, state, binding });
+  const flow = flowOf(context, { session, saved });
+  state = withDirection(state, flow);
+  session.status = { ...session.status, flow };
   const identity = identityOf(root);
   state.needsSpaceCheck ||= state.pool === "" || session.restoresMissing;
   state.isCopy ||= session.restoresMissing || !isSameFolder(state.root ?? identity, identity);
@@ -68,7 +72,7 @@ export async function bindState(context: SyncContext, opening: Opening): Promise
   if (opened.unsaved !== undefined) state.stateFile = undefined;
   const excludes = excludesOf(context, { session, saved });
   session.scanner.setExcludes(excludes);
-  host.onBound?.({ pool, excludes });
+  host.onBound?.({ pool, excludes, ...flow });
   return Object.assign(state, binding, { root: identity, excludes });
 }
 
@@ -143,6 +147,35 @@ function withoutForeignFiles(
   const merge = `${session.root} will be merged with ${binding.folder}/`;
   emit({ kind: "warning", text: `${merge}, and nothing will be deleted: ${mismatch}` });
   return resetState(state, { ...kept, mounts });
+}
+
+/** Like --unexclude, a flag applies only to the first pass. A share follows the home folder. */
+function flowOf(
+  { options }: SyncContext,
+  { session: { host, hasCommitted }, saved }: {
+    session: SyncSession;
+    saved?: SavedBinding | undefined;
+  },
+): Flow {
+  const { direction = "two-way", removeAfterMs } = (hasCommitted ? undefined : options.flow) ??
+    host.homeBinding?.() ?? saved ?? {};
+  return { direction, removeAfterMs };
+}
+
+/**
+ * A one-way sync leaves local changes unsent on purpose. Another direction would send them, and
+ * delete files in the pool, so it starts with a merge.
+ */
+function withDirection(state: SyncState, flow: Flow): SyncState {
+  if (state.direction === flow.direction) return Object.assign(state, flow);
+  const { restores, suspects, mounts, deselected, folderSamples, isUnproven } = state;
+  const kept = { restores, suspects, mounts, deselected, folderSamples, isUnproven };
+  const next = state.direction === "two-way" ? state : resetState(state, kept);
+  next.database.markAllDirty("");
+  // These lists wait for deletions or uploads that a one-way sync never makes.
+  const dropped = { absentFolders: [], vanished: [], refilledFolders: [], doubtedFolders: [] };
+  const questions = flow.direction === "download-only" && { isUnapproved: false, unconfirmed: [] };
+  return Object.assign(next, dropped, questions, flow);
 }
 
 /**

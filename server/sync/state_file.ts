@@ -282,7 +282,8 @@ function isWritable(root: string): boolean {
   }
 }
 
-function isDamage(error: unknown): boolean {
+/** Whether an error says that a state is unreadable, and not that its disk has failed. */
+export function isDamage(error: unknown): boolean {
   return error instanceof StateFailure
     ? error.isCorruption
     : error instanceof SyntaxError || v.isValiError(error);

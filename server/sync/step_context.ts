@@ -3,7 +3,7 @@
 
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { bare, foldersAbove, isFolder } from "../../shared/base/paths.ts";
-import { isSameStamp } from "../../shared/sync/sides.ts";
+import { type Content, isSameStamp } from "../../shared/sync/sides.ts";
 import { commonOf } from "../../shared/sync/sync_plan.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import {
@@ -40,12 +40,14 @@ export interface Round extends Pass {
   readonly pathOf: (name: string) => string;
 }
 
-/** Notes a name that needs no step. */
+/** Notes a name that needs no step. `stored` has the pool's content for each local name. */
 export function noteSettled(
   name: string,
-  { survey, common }: Pick<Round, "survey" | "common">,
+  { survey, common, stored = survey.there }: Pick<Round, "survey" | "common"> & {
+    readonly stored?: ReadonlyMap<string, Content> | undefined;
+  },
 ): void {
-  const [local, file, old] = [survey.here.get(name), survey.there.get(name), common.get(name)];
+  const [local, file, old] = [survey.here.get(name), stored.get(name), common.get(name)];
   if (local === undefined || file === undefined) return void common.delete(name);
   // A file that was not read again is no better known than before.
   const isRecent = old !== undefined && isSameStamp(local, old) ? old.isRecent : local.isRecent;
@@ -55,7 +57,7 @@ export function noteSettled(
 /** Records that both sides have this version of a name. */
 export function note(
   { survey, common }: Pick<Round, "survey" | "common">,
-  { name, local, file, hash }: { name: string; local: LocalEntry; file: KnownFile; hash?: string },
+  { name, local, file, hash }: { name: string; local: LocalEntry; file: Content; hash?: string },
 ): void {
   const [old, chunkBytes] = [common.get(name), file.chunkBytes || chunkBytesOf(file.size)];
   const isChecked = survey.cids.get(name)?.includes(file.cid) === true;

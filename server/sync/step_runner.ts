@@ -2,7 +2,7 @@
 // a time. It records the steps that fail.
 
 import { backoffMs } from "../../shared/base/backoff.ts";
-import { SkyringError } from "../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { counted } from "../../shared/base/words.ts";
 import { bare, foldersAbove, foldersAboveAll, isFolder } from "../../shared/base/paths.ts";
@@ -105,7 +105,7 @@ export async function runSteps(
       }
       // A transfer that a pause interrupts has not failed, and must resume without a retry delay.
       context.signal.throwIfAborted();
-      if (isInUse(cause) && step.deed === "push") return void pass.inUse.add(step.name);
+      if (needsOtherName(step, { cause, survey })) return void pass.inUse.add(step.name);
       if ((isInUse(cause) || !isMeanwhile(cause)) && hasSameFolders(round, step.name)) {
         throw recordFailure(round, { step, cause });
       }
@@ -128,6 +128,15 @@ export async function runSteps(
     progress.end();
     scanner.report(survey.left.flatMap(({ kind, inner }) => kind === "own" ? [inner] : []));
   }
+}
+
+/** Whether the pool has refused an upload only because it would replace a file. */
+function needsOtherName(
+  { deed, to }: Step,
+  { cause, survey }: { readonly cause: unknown; readonly survey: Survey },
+): boolean {
+  const isExtension = to !== undefined && survey.there.has(to);
+  return deed === "push" && (isInUse(cause) || isExtension && hasCode(cause, "forbidden"));
 }
 
 /** Runs sorted steps turn by turn, and the steps of each turn concurrently. */

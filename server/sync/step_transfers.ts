@@ -84,14 +84,16 @@ export async function renameInPool(
 }
 
 /** Uploads a file, or creates a folder or link in the pool. */
-export async function push(round: Round, name: string): Promise<Transfer> {
+export async function push(round: Round, name: string, { to = name } = {}): Promise<Transfer> {
   const { context, survey, progress } = round;
-  const [found, old] = [sideOf(survey.here, name), survey.there.get(name)];
+  const [found, old] = [sideOf(survey.here, name), survey.there.get(to)];
   // A log may never be as it was found. Any other file that has changed can wait for its rest.
-  const send = found.isRecent ? pushLatest : pushFile;
-  if (!found.isRecent) requireAsFound(found.path, found);
-  const local = { ...found, mode: modeToSend(round, { name, from: name }) };
-  const source = { name: await composedName(round, name), local };
+  // With --upload-only, the name was chosen for exactly the content that was found.
+  const sendsLatest = found.isRecent && round.state.direction !== "upload-only";
+  const send = sendsLatest ? pushLatest : pushFile;
+  if (!sendsLatest) requireAsFound(found.path, found);
+  const local = { ...found, mode: modeToSend(round, { name, from: to }) };
+  const source = { name: await composedName(round, to), local };
   const hashes = survey.hashes.get(name) ?? new Map();
   const cid = await syncedCidOf(context, found, { database: round.state.database, hashes });
   const outgoing = { name, here: survey.here };

@@ -1,6 +1,7 @@
 // The sync engine takes options and reports events through this context. Its caller reads the flags
 // and writes to the terminal.
 
+import type { Flow } from "../../shared/sync/direction.ts";
 import type { FolderChoice } from "../../shared/team/computers/sync_settings.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import type { IdleScheduler } from "../platform/work/idle_scheduler.ts";
@@ -18,6 +19,10 @@ export interface SyncOptions {
   readonly isForced: boolean;
   /** Whether to discard the saved state first. */
   readonly resets: boolean;
+  /** Replaces the folder's saved direction. */
+  readonly flow?: Flow | undefined;
+  /** The saved direction at startup. Each pass reads it again. */
+  readonly savedFlow?: Flow | undefined;
   /** Patterns to add to the folder's saved exclusions, which no ignore file can override. */
   readonly excludes: readonly string[];
   /** Patterns to remove from them. */

@@ -38,6 +38,10 @@ const choices = [
   { value: "restore", label: "Restore the files" },
   { value: "delete", label: "Delete them everywhere" },
 ];
+const mirrorChoices = [
+  { value: "restore", label: "Keep them on this computer" },
+  { value: "delete", label: "Delete them on this computer" },
+];
 
 /**
  * Removes a mass deletion, which may be a mistake, from the sync plan until the user confirms it.
@@ -67,13 +71,14 @@ export async function withConsent(
   );
   const warning = deletionWarning({ isFromPool, similar: suspects.length });
   const what = deletionWords(mass, folder);
+  const isMirror = state.direction === "download-only";
   const prompt = `${what}${warning}. Delete them on the other side, too?`;
   const answer = options.isForced ? "delete" : await questions.ask(
     {
       kind: "deletion",
       text: what + warning,
       names: gone.map((step) => `${step.deed} ${oldNameOf(step)}`),
-      choices,
+      choices: isMirror ? mirrorChoices : choices,
       suspicious: suspects.length,
     },
     async () => await questions.confirms(context, prompt) ? "delete" : undefined,
@@ -89,7 +94,7 @@ export async function withConsent(
   // --reset would upload without asking, even to the readers of a replaced folder.
   const isRisky = suspects.length > 0 || state.isUnapproved ||
     gone.some(({ name }) => isInAny(name, state.refilledFolders));
-  const advice = isRisky ? "" : ", and --reset restores them";
+  const advice = isRisky ? "" : `, and --reset ${isMirror ? "keeps" : "restores"} them`;
   const message = `${what}; --force deletes them on the other side, too${advice}`;
   const held = new Set(state.suspects);
   const isHeld = (step: Step) => waiting.has(step) || step.deed === "push" && held.has(step.name);
@@ -112,7 +117,7 @@ async function withoutSuspects(
   const names = state.suspects = state.suspects.filter((name) =>
     local.has(name) && !remote.has(name)
   );
-  if (names.length === 0) return { allowed: steps };
+  if (names.length === 0 || state.direction === "download-only") return { allowed: steps };
   const text = `Ransomware may have written ${counted(names.length, "file")}, which sync has ` +
     `not uploaded: ${someOf(names)}. If so, remove the malware, and delete those files`;
   const prompt = () => questions.confirms(context, `${text}. Upload them anyway?`);

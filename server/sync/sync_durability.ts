@@ -23,13 +23,22 @@ import { entryAt, type LocalEntry } from "../transfer/local/local_entry.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { Listing } from "./sync_survey.ts";
-import type { SyncContext } from "./sync_context.ts";
 
 /** How long a save may take to truncate a file: a fixed time, and more for a large file. */
 const truncation = { msMin: 500, msMax: 10_000, bytesPerMs: 500_000 };
 
 /** The outcome of flushing each file, by name. A file that was moved meanwhile has none. */
 export type Flushes = Map<string, Pick<CommonFile, "isFlushed" | "flushError">>;
+/** What recoverLostWrites() has found. */
+interface LostWrites {
+  /** The files that have changed meanwhile. They are held, and must be scanned again. */
+  readonly changed: readonly string[];
+  /**
+   * Call it after the round's steps. A file that changed before its repair was in a slow save after
+   * all. It gets its synced version back, or the save would become a conflict copy.
+   */
+  acquitSaves(): void;
+}
 type Entry<File = FileIdentity> = readonly [name: string, file: File];
 
 /**
@@ -151,21 +160,22 @@ export async function flushMovedFiles(
  *
  * A file also looks like that while a save truncates it, because Linux sets its times last. Each
  * file is therefore checked again after a wait.
- * @returns the files that have changed meanwhile; they are held, and must be scanned again
  */
 export async function recoverLostWrites(
-  { emit, signal }: SyncContext,
+  { context: { emit, signal }, state }: Pass,
   sides: Listing,
-): Promise<string[]> {
-  const suspects = findLostWrites(sides);
-  if (suspects.length === 0) return [];
+): Promise<LostWrites> {
+  // An upload-only sync repairs nothing, and stores the damage under another name.
+  const suspects = state.direction === "upload-only" ? [] : findLostWrites(sides);
+  if (suspects.length === 0) return { changed: [], acquitSaves: () => undefined };
+  const bases = new Map(suspects.map(({ name }) => [name, sides.common.get(name)]));
   const bytes = suspects.reduce((most, { formerBytes }) => Math.max(most, formerBytes), 0);
   const { msMin, msMax, bytesPerMs } = truncation;
   await waitFor(Math.min(msMax, msMin + bytes / bytesPerMs), signal);
   signal.throwIfAborted();
   const [damaged, changed] = [new Array<string>(), new Array<string>()];
   for (const { name, local, damage } of suspects) {
-    const isDamaged = isAsScanned(local);
+    const isDamaged = stampNow(local) === "same";
     (isDamaged ? damaged : changed).push(name);
     if (!isDamaged) sides.held.set(name, {});
     // Forget that a truncated file was synced, so sync keeps it as a conflict copy. Record an
@@ -176,14 +186,22 @@ export async function recoverLostWrites(
       sides.common.set(name, commonOf(local, { cid, size: 0 }));
     }
   }
-  if (damaged.length === 0) return changed;
+  const standIns = new Map(damaged.map((name) => [name, sides.common.get(name)?.cid]));
+  const acquitSaves = () => {
+    for (const { name, local } of suspects) {
+      const base = bases.get(name);
+      const isUnrepaired = standIns.has(name) && sides.common.get(name)?.cid === standIns.get(name);
+      if (base && isUnrepaired && stampNow(local) === "changed") sides.common.set(name, base);
+    }
+  };
+  if (damaged.length === 0) return { changed, acquitSaves };
   emit({
     kind: "warning",
     text:
       `${someOf(damaged.sort())} lost content without being edited, probably in a power failure; ` +
       "downloading again from the pool",
   });
-  return changed;
+  return { changed, acquitSaves };
 }
 
 function findLostWrites({ here, there, held, common }: Listing) {
@@ -199,12 +217,12 @@ function findLostWrites({ here, there, held, common }: Listing) {
   });
 }
 
-function isAsScanned(local: LocalEntry): boolean {
+function stampNow(local: LocalEntry): "same" | "changed" | "missing" {
   try {
     const now = entryAt(local.path);
-    return now !== undefined && isSameStamp(now, local);
+    return now === undefined ? "missing" : isSameStamp(now, local) ? "same" : "changed";
   } catch {
-    return false; // The next scan reports why the path is unreadable.
+    return "missing"; // The next scan reports why the path is unreadable.
   }
 }
 

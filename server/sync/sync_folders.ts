@@ -53,7 +53,7 @@ export async function sendLocalRenames(
       "is busy or cannot be moved out of the way; close the programs that use it, or rename it";
     if (isBlocked && to !== null) held.set(bare(to), { why, isFault: true });
   }
-  let open = isPaused ? [] : findLocalRenames(state.database);
+  let open = isPaused || state.direction !== "two-way" ? [] : findLocalRenames(state.database);
   if (open.length === 0) return held;
   const sides = loadSides(pass, open.flatMap(({ from, to }) => [from, to]));
   const isFree = (name: string) =>
@@ -84,7 +84,7 @@ export async function sendLocalRenames(
 export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
   const { folders, remote } = pass.state.database;
   const isFree = (name: string) => outermostIn(name, survey.held) === undefined;
-  await recordAbsentFolders(pass, survey);
+  if (pass.state.direction === "two-way") await recordAbsentFolders(pass, survey);
   for (const name of survey.scope) {
     if (!isFolder(name) || !isFree(name)) continue;
     const entry = survey.here.get(name);

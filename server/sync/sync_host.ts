@@ -2,6 +2,7 @@
 // folder with one pool folder, and a process can run several.
 
 import { sha256Text, toHex } from "../../shared/base/hash.ts";
+import type { Flow } from "../../shared/sync/direction.ts";
 import type { SyncDetails } from "../../shared/team/computers/sync_report.ts";
 import type { FailedFile } from "../command/command.ts";
 import type { WatchThread } from "../platform/disk/watch_thread.ts";
@@ -37,6 +38,7 @@ export interface SyncStatus {
   readonly phase: "scanning" | "transferring" | "idle" | "error";
   /** The pool folder's current name. */
   readonly folder: string;
+  readonly flow?: Flow | undefined;
   readonly progress?: SyncProgress | undefined;
   readonly failed: readonly FailedFile[];
   /** The paths of the first few existing conflict copies, relative to the synced folder. */
@@ -52,8 +54,14 @@ export interface SyncStatus {
   readonly error?: unknown;
 }
 
+/** The status of a folder before its first pass. */
+export function firstStatus(folder: string, options: SyncContext["options"]): SyncStatus {
+  const lists = { failed: [], conflicts: [], questions: [], remarks: [] };
+  return { phase: "scanning", folder, flow: options.flow ?? options.savedFlow, ...lists };
+}
+
 /** What the shares of `sync --all` inherit from the home folder. */
-export interface HomeBinding {
+export interface HomeBinding extends Flow {
   readonly pool: string;
   readonly excludes?: readonly string[] | undefined;
 }
@@ -98,7 +106,7 @@ export interface SyncHost {
   onUploaded?(mtime: number): void;
   /** Returns the ID of the logged-in user, which is saved with the folder's state. */
   userId?(): Promise<string>;
-  /** Receives the folder's pool and exclusions at the start of each pass. */
+  /** Receives the folder's pool, exclusions and direction at the start of each pass. */
   onBound?(binding: HomeBinding): void;
   /** Only for a share: returns what onBound() has last reported for the home folder. */
   homeBinding?(): HomeBinding | undefined;

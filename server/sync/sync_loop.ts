@@ -1,6 +1,7 @@
 // The entry point of the sync engine. It runs a pass whenever either side changes, and reports each
 // problem once.
 
+import { counted } from "../../shared/base/words.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { type ExitCode, exitCodes, retryMessageOf } from "../command/cli_failure.ts";
 import { failureLine, isFailureOfPool, reportFailures } from "../command/command.ts";
@@ -21,8 +22,10 @@ import type { SyncContext } from "./sync_context.ts";
 
 /** Programs often write several files at once. */
 const gatherMs = 500;
-/** A file that never rests, such as a log, is sent after this time all the same. */
+/** A two-way sync sends a file that never rests, such as a log, after this time all the same. */
 const restlessMsMax = 600_000;
+/** Instruments pause while they write, and an upload-only sync keeps every state that it sends. */
+const uploadRestMs = 10_000;
 /** The wait after a run that failed as a whole. */
 const retryMs = 5_000;
 /** The fraction of time spent on full scans, which find changes that the file watcher missed. */
@@ -48,14 +51,14 @@ export async function syncFolder(
   session.host.controls?.requireResumed();
   requireAvailable(session);
   createRoot(session.root);
-  let result = await runPass(context, session);
+  let result = await runRestedPass(context, session);
   if (result.awaitsRename) {
     emit({ kind: "note", text: "waiting for the pool to finish renaming a folder" });
   }
   while (result.awaitsRename) {
     await waitFor(gatherMs, context.signal);
     context.signal.throwIfAborted();
-    result = await runPass(context, session);
+    result = await runRestedPass(context, session);
   }
   emit({ kind: "summary", summary: session.tally.take(session.folder, result) });
   const { failed, remarks, refusal, count } = result;
@@ -64,6 +67,34 @@ export async function syncFolder(
   if (refusal === undefined) return reportFailures(warn, { verb: "sync", failed, count });
   for (const file of failed) warn(failureLine(file));
   throw refusal;
+}
+
+/** Runs the pass of --once. With --upload-only, a second one sends the files that have rested. */
+async function runRestedPass(context: SyncContext, session: SyncSession): Promise<RunResult> {
+  const restless = new Map<string, number>();
+  const isRestless: SyncSession["isRestless"] = ({ inner, mtime }) => {
+    const waits = isUploadOnly(session) && wasJustWritten(mtime, uploadRestMs);
+    if (waits) restless.set(inner, mtime);
+    return waits;
+  };
+  const first = await runPass(context, Object.assign(session, { isRestless }));
+  if (restless.size === 0) return first;
+  const text = `waiting for ${counted(restless.size, "file")} to stop changing`;
+  context.emit({ kind: "note", text });
+  const newest = restless.values().reduce((one, other) => Math.max(one, other));
+  await waitFor(newest + uploadRestMs + gatherMs - Date.now(), context.signal);
+  context.signal.throwIfAborted();
+  restless.clear();
+  session.scanner.invalidate();
+  const result = await runPass(context, session);
+  const error = new Error("it is still being written");
+  const late = [...restless.keys()].map((name) => ({ name: `${session.folder}/${name}`, error }));
+  const failed = [...result.failed, ...late];
+  return { ...result, failed, count: Math.max(result.count, failed.length) };
+}
+
+function isUploadOnly({ status }: SyncSession): boolean {
+  return status.flow?.direction === "upload-only";
 }
 
 async function runPass(context: SyncContext, session: SyncSession): Promise<RunResult> {
@@ -77,7 +108,8 @@ async function runPass(context: SyncContext, session: SyncSession): Promise<RunR
   try {
     const result = await runSync(limited, session);
     const { failed, conflicts, remarks, hasStoppedFiles } = result;
-    const postponed = session.countRestless() + Number(result.awaitsRename);
+    const postponed = session.countRestless() +
+      Number(result.awaitsRename || result.nextPassInMs === 0);
     const questions = session.questions.open;
     await report({
       phase: "idle",
@@ -103,7 +135,7 @@ function requireAvailable(session: SyncSession): void {
 
 async function keepInStep(context: SyncContext, given: SyncSession): Promise<ExitCode> {
   const { signal, emit } = context;
-  const { endRun, isPostponed, ...rest } = restWatch(context.now);
+  const { endRun, isPostponed, ...rest } = restWatch(context.now, () => isUploadOnly(session));
   const awaitRemovals = () => watch.awaitRemovals();
   const scheduleScan = (): void => {
     if (watch.hasLostEvents || context.now() >= nextScanAt(given, watch)) {
@@ -183,12 +215,12 @@ async function awaitResume({ signal, emit }: SyncContext, session: SyncSession):
 
 /** Returns how long to wait before the next sync pass if no change is detected. */
 function pauseAfter(
-  { failed, awaitsRename }: RunResult,
+  { failed, awaitsRename, nextPassInMs }: RunResult,
   { session, now }: { readonly session: SyncSession; readonly now: number },
 ): number {
   if (awaitsRename || failed.some(({ error }) => isFailureOfPool(error))) return retryMs;
   const failingMs = session.store.isUnsaved ? scanEveryMsMin : scanEveryMsMax;
-  const idleMs = failed.length > 0 ? failingMs : passEveryMsMax;
+  const idleMs = Math.min(nextPassInMs, failed.length > 0 ? failingMs : passEveryMsMax);
   return session.failures.values().filter(({ error }) => !(error instanceof OutwardLink))
     .reduce((ms, { retryAt }) => Math.min(ms, Math.max(retryMs, retryAt - now)), idleMs);
 }
@@ -240,13 +272,13 @@ function hasRoot(session: SyncSession, tell: (lines: readonly string[]) => void)
 }
 
 /** Knows which files may still be written, and since when. */
-function restWatch(now: () => number) {
+function restWatch(now: () => number, needsRest: () => boolean) {
   let [before, since] = [new Map<string, number>(), new Map<string, number>()];
   return {
     isRestless: ({ inner, mtime }: Pick<LocalEntry, "inner" | "mtime">): boolean => {
-      if (!wasJustWritten(mtime)) return false;
+      if (!wasJustWritten(mtime, needsRest() ? uploadRestMs : restMs)) return false;
       const first = before.get(inner) ?? now();
-      if (now() - first > restlessMsMax && before.delete(inner)) return false;
+      if (!needsRest() && now() - first > restlessMsMax && before.delete(inner)) return false;
       since.set(inner, first);
       return true;
     },

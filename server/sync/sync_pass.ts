@@ -5,7 +5,7 @@ import { SpaceBudget } from "../transfer/local/space_budget.ts";
 import { LocalScanner } from "./local_scanner.ts";
 import type { RemoteTree } from "./remote_tree.ts";
 import { StateStore } from "./state_file.ts";
-import { Questions, type SyncHost, type SyncStatus } from "./sync_host.ts";
+import { firstStatus, Questions, type SyncHost, type SyncStatus } from "./sync_host.ts";
 import type { SeenRoot } from "./sync_root.ts";
 import type { SyncState } from "./sync_state.ts";
 import { SyncTally } from "./sync_summary.ts";
@@ -62,6 +62,8 @@ export interface SyncSession extends SyncedFolder {
   hasCommitted: boolean;
   /** Whether the next pass downloads missing files instead of deleting them in the pool. */
   restoresMissing: boolean;
+  /** When --remove-after may next ask the pool about files that it had to keep (monotonic time). */
+  readonly removals: { retryAt: number; remarks: readonly string[] };
   /** The identity of the local root folder in the last pass, used to detect its replacement. */
   seen?: SeenRoot;
 }
@@ -75,7 +77,10 @@ export interface Pass extends Readonly<SyncSession> {
   readonly startedAt: number;
   /** Why the pool did not rename a folder, by its old name. "" lets its files move one by one. */
   readonly refused: Map<string, string>;
-  /** The files whose upload a lock has refused. They are kept as conflict copies. */
+  /**
+   * The files that may not replace the pool's version, because of a lock or an append-only key.
+   * They become conflict copies, or get a numbered name with --upload-only.
+   */
   readonly inUse: Set<string>;
   /** Notes for the user that are not failures. */
   readonly remarks: Set<string>;
@@ -105,8 +110,9 @@ export function createSession(
     countRestless: () => 0,
     awaitRemovals: () => Promise.resolve(false),
     failures: new Map(),
+    removals: { retryAt: -Infinity, remarks: [] },
     tally: new SyncTally(),
-    status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
+    status: firstStatus(folder, context.options),
     resets: context.options.resets,
     hasCommitted: false,
     restoresMissing: host.restoresMissing === true,

@@ -48,6 +48,8 @@ export async function forgetForeignFiles(
     state.database.number(
       `SELECT 1 FROM synced CROSS JOIN remote USING (name) WHERE ${conditions.isTracked} LIMIT 1`,
     ) === 0;
+  // An upload-only sync deletes nothing, and its files may well be moved away after they arrive.
+  if (state.direction === "upload-only") return void (state.isUnbound = false);
   if (!state.isUnbound && !isAllGone) return;
   const cids = new Set([...there.values()].map(({ cid }) => cid));
   const doubted = [...common].filter(([name, { cid, wasIgnored }]) =>
@@ -95,6 +97,7 @@ function isMostlyHere(here: Sides["here"], common: Sides["common"]): boolean {
  */
 export async function protectLostVersions(pass: Pass, sides: Listing): Promise<void> {
   const { context, context: { client, emit }, folder, state } = pass;
+  if (state.direction === "upload-only") return await forgetLostUploads(pass, sides);
   const vanished = new Set(state.vanished);
   const doubted = doubtedVersions(sides).filter(({ name }) => !vanished.has(name));
   const mayBeRolledBack = doubted.length > 0 && state.hasUncheckedListing &&
@@ -106,8 +109,7 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
     const versions = await versionsOf(client, `${folder}/${name}`);
     if (versions === undefined || versions.includes(base.cid)) return;
     // A file that was moved out of the folder leaves no version behind.
-    const block = pathFor(blockApi.getBlock, { params: { cid: base.cid } });
-    if (!isOlderThere && await undefinedIf("not_found", client.request("HEAD", block))) return;
+    if (!isOlderThere && await hasRootBlock(client, base.cid)) return;
     missing.push(version);
   });
   const lostSince = rolledBackSince(missing);
@@ -134,8 +136,27 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
       `the pool no longer has the last synced content of ${
         someOf(lost.sort())
       }; the pool may have ` +
-      "been restored to an earlier state, so the local content is uploaded again",
+      "been restored to an earlier state, so the local content is " +
+      (state.direction === "two-way" ? "uploaded again" : "kept"),
   });
+}
+
+/** Makes an upload-only sync send the files again that may have been lost in a rollback. */
+async function forgetLostUploads({ context, state }: Pass, { here }: Listing): Promise<void> {
+  const gone = !state.hasUncheckedListing
+    ? []
+    : [...state.common].filter(([name, { cid }]) =>
+      here.has(name) && state.database.remote.names("cid = ? LIMIT 1", cid).length === 0
+    );
+  if (gone.length === 0 || (await statusOf(context)).bootId === state.bootId) return;
+  await forEachConcurrent(gone, askedAtOnce, async ([name, { cid }]) => {
+    if (!await hasRootBlock(context.client, cid)) state.common.delete(name);
+  });
+}
+
+async function hasRootBlock(client: SyncContext["client"], cid: string): Promise<boolean> {
+  const block = pathFor(blockApi.getBlock, { params: { cid } });
+  return await undefinedIf("not_found", client.request("HEAD", block)) !== undefined;
 }
 
 /**

@@ -112,13 +112,19 @@ export class RestoreGuard {
 
   /** Records in the state that the run has dealt with the restores, if it has. */
   finish(): void {
-    if (this.#list === undefined || this.isHolding) return;
+    if (this.#list === undefined || this.isHolding || this.#isMirror) return;
     const { items, next, author } = this.#list;
     const settled = items.map(({ id }) => id).filter((id) => this.#settled.has(id));
     this.#pass.state.restores = { ...this.#pass.state.restores, next, author, settled };
   }
 
+  /** A mirror sends nothing. Its restores stay unsettled, in case its direction changes. */
+  get #isMirror(): boolean {
+    return this.#pass.state.direction === "download-only";
+  }
+
   #open(): RestoreList["items"] {
+    if (this.#isMirror) return [];
     return this.#list?.items.filter(({ id, isYours }) => isYours && !this.#settled.has(id)) ?? [];
   }
 

@@ -26,11 +26,11 @@ import { factsOf, runSteps } from "./step_runner.ts";
 import { countingLosses, withConsent } from "./sync_deletions.ts";
 import { flushMovedFiles, recoverLostWrites, storeSyncedVersions } from "./sync_durability.ts";
 import { recordFolders, sendLocalRenames } from "./sync_folders.ts";
-import { readOnlyReason } from "./sync_host.ts";
+import { keepingInUse, restoreReadOnly, withoutForbidden } from "./refused_steps.ts";
 import type { Pass } from "./sync_pass.ts";
 import { forgetForeignFiles, protectLostVersions } from "./sync_proofs.ts";
 import { requireNotRenamed } from "./sync_renames.ts";
-import { RestoreGuard, sendingDeeds } from "./sync_restores.ts";
+import { RestoreGuard } from "./sync_restores.ts";
 import { cannotSync, requireSameRoot } from "./sync_root.ts";
 import {
   type Batch,
@@ -53,6 +53,7 @@ import { remarksOnDeselected, withoutDeselected } from "./deselected_folders.ts"
 import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
 import { withSpaceConsent } from "./space_question.ts";
 import { keepingSharedFolders, pauseAbsentFolders, pauseBeforeDeleting } from "./absent_folders.ts";
+import { removeStoredFiles } from "./stored_files.ts";
 import { removeTransferLog } from "./transfer_log.ts";
 import { readShareAccess } from "./replaced_folders.ts";
 import { askAboutUploads, holdUnconfirmedUploads, withoutUnapproved } from "./upload_question.ts";
@@ -79,6 +80,8 @@ export interface RunResult {
   readonly cursor: string | undefined;
   /** Whether some names were skipped because the pool is still renaming their folder. */
   readonly awaitsRename: boolean;
+  /** When a pass is due even if nothing changes. */
+  readonly nextPassInMs: number;
 }
 
 interface Rounds extends Pass {
@@ -94,6 +97,9 @@ interface Rounds extends Pass {
   refusal?: CliFailure | undefined;
   /** How many plan-and-run rounds of this sync pass have changed a file or folder. */
   busyRounds: number;
+  nextPassInMs?: number;
+  /** Whether files arrived too late for the last round of a running sync. */
+  hasLeftovers?: boolean;
 }
 
 /**
@@ -156,6 +162,7 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     }
   }
   restores.finish();
+  if (!restores.isHolding) rounds.nextPassInMs = await removeStoredFiles(rounds);
   for (const name of pass.failures.keys()) {
     const isDirty = database.number("SELECT 1 FROM dirty WHERE name = ?", name) > 0;
     const isDue = (pass.failures.get(name)?.retryAt ?? 0) < pass.startedAt;
@@ -270,21 +277,25 @@ async function runRound(
   await forgetForeignFiles(rounds, sides);
   await protectLostVersions(rounds, sides);
   holdUnconfirmedUploads(rounds, sides);
-  const rewritten = await recoverLostWrites(context, sides);
-  const checked = await checkContents(context, sides);
+  const lostWrites = await recoverLostWrites(rounds, sides);
+  const checked = await checkContents(context, sides, state.direction);
   // Rescan files that have moved since the scan, or their old names would be planned as deletions.
-  const outdated = [...rewritten, ...checked.replaced];
+  const outdated = [...lostWrites.changed, ...checked.replaced];
   rounds.scanner.report(outdated);
   const isOutdated = outdated.length > 0 && !isLast;
   const survey = { ...checked, ...holdUnsent(checked) };
-  const wanted = planRound(survey, { isPaused: rounds.restores.isHolding || state.isUnapproved });
+  const wanted = planRound(survey, {
+    isPaused: rounds.restores.isHolding || state.isUnapproved,
+    direction: state.direction,
+    irreplaceable: rounds.inUse,
+  });
   const permitted = withoutForbidden(rounds, keepingInUse(rounds, { plan: wanted, survey }));
   // After an undo, sync pauses uploads until the plan has no local changes. Removing them from the
   // plan here would end that pause, and let the files of ransomware through.
   const plan = rounds.restores.isHolding
     ? permitted
     : withoutUnfiltered(withoutUnapproved(rounds, permitted), survey);
-  for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
+  for (const name of plan.settled) noteSettled(name, { ...plan, survey, common: state.common });
   const noteFlushError = flushErrorHandler(rounds);
   const save = () => storeSyncedVersions(rounds, stored).catch(noteFlushError);
   const moved = [...await save()];
@@ -299,6 +310,7 @@ async function runRound(
     await run(plan.steps, survey);
     return false;
   } finally {
+    lostWrites.acquitSaves();
     await storeResults();
     clearPlan(rounds, { isNested: run !== undefined });
     rounds.commit();
@@ -335,6 +347,8 @@ async function runPlan(
     const failure = failures.get(step.name);
     if (failure?.facts === factsOf(step, survey) && failure.retryAt >= rounds.startedAt) {
       failed.set(step.name, failure.error);
+    } else if (isLast && !attempts.has(step.name) && !rounds.context.options.isOnce) {
+      rounds.hasLeftovers = true;
     } else if (isLast || (attempts.get(step.name) ?? 0) >= attemptsMax) {
       failed.set(step.name, new Error("it kept changing"));
     } else return true;
@@ -422,49 +436,6 @@ function markClean(
   }
 }
 
-/** Turns the uploads that a lock has refused into conflict copies. */
-function keepingInUse(
-  { inUse }: Pass,
-  { plan, survey }: { readonly plan: SyncPlan; readonly survey: Survey },
-): SyncPlan {
-  const steps = plan.steps.map((step): Step =>
-    step.deed === "push" && inUse.has(step.name) && survey.there.has(step.name)
-      ? { ...step, deed: "keep both" }
-      : step
-  );
-  return { ...plan, steps };
-}
-
-/** Removes the steps that would change a read-only pool folder, and reports them as errors. */
-function withoutForbidden({ host, folder }: Pass, plan: SyncPlan): SyncPlan {
-  const isForbidden = ({ deed, name, from = name }: Step) =>
-    sendingDeeds.has(deed) && deed !== "keep both" && deed !== "set aside" &&
-    [name, from].some((one) => host.isReadOnly?.(`${folder}/${one}`));
-  const faults = plan.steps.filter(isForbidden).map(({ name }) => ({ name, why: readOnlyReason }));
-  const steps = plan.steps.filter((step) => !isForbidden(step));
-  return { ...plan, steps, faults: [...plan.faults, ...faults] };
-}
-
-/**
- * Forgets that the files missing from a read-only folder were synced, so they are downloaded again.
- * @returns whether the round must be planned again
- */
-async function restoreReadOnly(
-  { host, folder, state, awaitRemovals }: Pass,
-  { plan, survey }: { readonly plan: SyncPlan; readonly survey: Survey },
-): Promise<boolean> {
-  const missing = plan.steps.filter(({ deed }) => sendingDeeds.has(deed))
-    .map(({ name, from = name }) => from)
-    .filter((name) =>
-      !survey.here.has(name) && state.common.has(name) && host.isReadOnly?.(`${folder}/${name}`)
-    );
-  if (missing.length === 0) return false;
-  // The user may be removing the whole share, which downloads would obstruct.
-  if (await awaitRemovals()) return true;
-  for (const name of missing) state.common.delete(name);
-  return true;
-}
-
 function resultOf(rounds: Rounds): RunResult {
   const { context, root, folder, seen, flushError, refusal, state: { database, cursor, renames } } =
     rounds;
@@ -485,6 +456,7 @@ function resultOf(rounds: Rounds): RunResult {
     cursor,
     count: Math.max(count, failed.length),
     awaitsRename: renames.length > 0 && !renames.some(({ isBlocked }) => isBlocked),
+    nextPassInMs: rounds.hasLeftovers ? 0 : rounds.nextPassInMs ?? Infinity,
     remarks: [...stopped, ...rounds.remarks],
     hasStoppedFiles: stopped.length > 0,
     conflicts: database.local.names(conditions.mayBeConflict).filter(isConflictName)

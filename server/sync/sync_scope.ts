@@ -8,8 +8,9 @@
 //   - for each folder, one more entry, so that the folder does not look empty
 
 import { foldCase } from "../../shared/sync/name_clashes.ts";
-import { bare, isFolder, outermostIn, parentOf } from "../../shared/base/paths.ts";
+import { bare, isFolder, outermostIn, parentOf, splitExtension } from "../../shared/base/paths.ts";
 import type { Sides } from "../../shared/sync/sides.ts";
+import { unnumberedName } from "../../shared/sync/upload_names.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
 
@@ -106,6 +107,23 @@ export function namesMovedInto(database: StateDatabase, folders: Iterable<string
       ...rangeOf(`${folder}/`),
     )
   );
+}
+
+/** Adds the local files and the pool's numbered files that share a name (upload_names.ts). */
+export function withNamesakes(
+  { local, remote }: StateDatabase,
+  names: readonly string[],
+): string[] {
+  const files = new Set(names.flatMap((name) => [name, unnumberedName(name) ?? name]));
+  const related = [...files].filter((name) => !isFolder(name) && local.has(name)).flatMap(
+    (name) => {
+      const [stem] = splitExtension(name);
+      const range = ["name > ? AND name < ?", `${stem} (`, `${stem} )`] as const;
+      const numbered = [...remote.names(...range), ...local.names(...range)];
+      return [name, ...numbered.filter((one) => unnumberedName(one) === name)];
+    },
+  );
+  return [...names, ...related];
 }
 
 /** Lists a name and all local, remote and synced names below it. "" selects everything. */

@@ -4,6 +4,7 @@
 
 import * as v from "valibot";
 import { lineageBeginning } from "../../shared/base/ids.ts";
+import { oneWayDirections } from "../../shared/sync/direction.ts";
 import { deletionWindowShape } from "../../shared/sync/mass_deletion.ts";
 import type { CommonFile } from "../../shared/sync/sides.ts";
 import type { StateDatabase } from "./state_database.ts";
@@ -94,6 +95,9 @@ export const settingsShape = v.object({
   selectionId: text,
   /** The saved --exclude patterns. */
   excludes: list(v.string()),
+  /** The saved direction (direction.ts). */
+  direction: v.optional(v.picklist(oneWayDirections)),
+  removeAfterMs: number,
   /** Whether folders were selected, and sync has yet to check that they fit on the disk. */
   needsSpaceCheck: flag,
   /** Whether a mass deletion is waiting for confirmation. */

@@ -62,10 +62,13 @@ export async function carryOut(
   round: Round,
   { fetched, ...step }: Step & Pick<PullOptions, "fetched">,
 ): Promise<SyncChange | undefined> {
-  const { deed, name, from = name } = step;
+  const { deed, name, from = name, to = name } = step;
   requireSameFolders(round, name);
   if (from !== name) requireSameFolders(round, from);
-  if (deed === "push") return { text: `uploaded ${name}`, transfer: await push(round, name) };
+  if (deed === "push") {
+    const text = `uploaded ${name}${to === name ? "" : ` as ${to}`}`;
+    return { text, transfer: await push(round, name, { to }) };
+  }
   if (deed === "pull") {
     return { text: `downloaded ${name}`, transfer: await pull(round, name, { fetched }) };
   }

@@ -16,6 +16,7 @@ import {
   isFolder,
   outermostIn,
 } from "../../shared/base/paths.ts";
+import type { Direction } from "../../shared/sync/direction.ts";
 import { type Hold, isSameIdentity } from "../../shared/sync/sides.ts";
 import { type CheckedSides, contentChecks } from "../../shared/sync/sync_plan.ts";
 import { callApi } from "../../web/client/api_call.ts";
@@ -28,17 +29,17 @@ import { leadsInside } from "../transfer/local/local_files.ts";
 import { localPath } from "../transfer/local/local_name.ts";
 import type { LeftOut } from "../transfer/local/local_tree.ts";
 import type { UnsentList } from "../transfer/local/unsent_list.ts";
-import { hasContent, type Hashes, hashOf } from "../transfer/same_content.ts";
+import { beginsWith, hasContent, type Hashes, hashOf } from "../transfer/same_content.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import { conditions, within } from "./state_database.ts";
 import { stateOfSkipped } from "./skipped_files.ts";
 import type { Pass } from "./sync_pass.ts";
-import { withContext } from "./sync_scope.ts";
+import { withContext, withNamesakes } from "./sync_scope.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { SyncContext } from "./sync_context.ts";
 
 /** Both sides, before any file is read. */
-export interface Listing extends Omit<Survey, "cids" | "hashes" | "replaced"> {
+export interface Listing extends Omit<Survey, "cids" | "beginnings" | "hashes" | "replaced"> {
   readonly common: SyncState["common"];
   readonly held: Holds;
 }
@@ -82,7 +83,8 @@ const comparedAtOnce = 4;
  */
 export function loadSides(pass: Pass, names: readonly string[]): Listing {
   const { root, scanner, scanner: { rules, unsent }, seen: { device }, state: { database } } = pass;
-  const scope = withContext(database, names);
+  const isUploadOnly = pass.state.direction === "upload-only";
+  const scope = withContext(database, isUploadOnly ? withNamesakes(database, names) : names);
   const sides: Loading = {
     scope,
     here: new Map(),
@@ -106,7 +108,7 @@ export function loadSides(pass: Pass, names: readonly string[]): Listing {
     const top = disks.findLast(([folder]) => name.startsWith(folder));
     return scanner.habitsAt(top ? pathOfRow(root, top) : root, top?.[1].disk ?? device);
   };
-  for (const name of there.keys()) {
+  for (const name of isUploadOnly ? [] : there.keys()) {
     if (here.has(name)) continue;
     const why = whyNotLocal(name, { root, system: habitsAt(name).system });
     if (why !== undefined) held.set(bare(name), { why, isFault: true });
@@ -157,13 +159,14 @@ function loadLocal(
 }
 
 function loadRemote(
-  { folder, scanner, state: { database } }: Pass,
+  { folder, scanner, state: { database, direction } }: Pass,
   { name, sides: { there, held } }: { readonly name: string; readonly sides: Loading },
 ): void {
   const [file, twin] = database.remote.where("name = ? ORDER BY spelling", name).map(([, row]) =>
     Object.assign(row, { name: `${folder}/${row.spelling || name}`, blocks: 0, writer: "" })
   );
-  if (file === undefined || scanner.rules.ignores(name)) return;
+  // An upload must know every name that is taken, even if a pattern matches only the numbered one.
+  if (file === undefined || direction !== "upload-only" && scanner.rules.ignores(name)) return;
   there.set(name, file);
   if (twin === undefined || isFolder(name)) return;
   const why = `the pool has both ${twin.name} and ${file.name}, whose names differ only in ` +
@@ -249,13 +252,17 @@ function holdLinkedFolders({ here, there, common, held }: Loading, root: string)
 }
 
 /** Reads the local files whose stamp does not show what they contain. */
-export async function checkContents(context: SyncContext, listing: Listing): Promise<Survey> {
+export async function checkContents(
+  context: SyncContext,
+  listing: Listing,
+  direction: Direction,
+): Promise<Survey> {
   const sides = { ...listing, held: new Map(listing.held) };
-  const cids = new Map<string, string[]>();
+  const [cids, beginnings] = [new Map<string, string[]>(), new Map<string, string[]>()];
   const all = new Map<string, Hashes>();
   const replaced: string[] = [];
-  await forEachConcurrent(contentChecks(sides), comparedAtOnce, async (check) => {
-    const { name, contents, chunkSizes } = check;
+  await forEachConcurrent(contentChecks(sides, direction), comparedAtOnce, async (check) => {
+    const { name, contents, chunkSizes = [] } = check;
     const [local, hashes] = [sides.here.get(name), new Map<number, string>()];
     if (local === undefined) return;
     context.signal.throwIfAborted();
@@ -265,6 +272,9 @@ export async function checkContents(context: SyncContext, listing: Listing): Pro
         if (await hasContent(context, { local, content, hashes })) found.push(content.cid);
       }
       for (const chunkBytes of chunkSizes) await hashOf(context, local, { chunkBytes, hashes });
+      for (const content of check.beginnings ?? []) {
+        if (await beginsWith(context, { local, content })) beginnings.set(name, [content.cid]);
+      }
       if (local.born && local.inode && !isSameIdentity(local, entryAt(local.path))) {
         throw new Deno.errors.NotFound();
       }
@@ -276,7 +286,7 @@ export async function checkContents(context: SyncContext, listing: Listing): Pro
       sides.held.set(name, isAbsence(error) ? {} : { why: reasonOf(error), isFault: true });
     }
   });
-  return { ...sides, cids, hashes: all, replaced };
+  return { ...sides, cids, beginnings, hashes: all, replaced };
 }
 
 /** `sync Mine` means the top folder Mine/, which is rarely open to a member. */

@@ -282,7 +282,7 @@ export class SyncWatch implements WatchListener {
 }
 
 /** Whether a file with this modification time may still be written. */
-export function wasJustWritten(mtime: number): boolean {
+export function wasJustWritten(mtime: number, withinMs = restMs): boolean {
   // A date a little ahead comes from a coarse disk or a file server, and not from the future.
-  return Math.abs(Date.now() - mtime) < restMs;
+  return Math.abs(Date.now() - mtime) < withinMs;
 }

@@ -65,9 +65,9 @@ export function openTransferLog(
     start({ deed, name }) {
       if (deed === "push") append(name, { bootAt: estimateBootTime() });
     },
-    add({ deed, name }) {
+    add({ deed, name, to = name }) {
       const synced = state.common.get(name);
-      const uploaded = deed === "push" ? state.database.remote.get(name) : undefined;
+      const uploaded = deed === "push" ? state.database.remote.get(to) : undefined;
       // Downloads to FAT are never marked as flushed. Unplugging it can lose them without a boot.
       const isDownload = (deed === "pull" || deed === "keep both") && synced?.isFlushed;
       const result = isDownload

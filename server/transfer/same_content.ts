@@ -18,6 +18,7 @@ import type { KnownFile } from "../../web/client/file_info.ts";
 import {
   changedMeanwhile,
   cidOfLocal,
+  dagOfLocal,
   entryAt,
   infoAt,
   type LocalEntry,
@@ -133,6 +134,19 @@ export async function hasContent(
     if (hasCode(error, "not_found", "unavailable")) return false;
     throw error;
   }
+}
+
+/** Whether a longer local file begins with this content. @throws the system's error */
+export async function beginsWith(
+  { signal }: TransferContext,
+  { local, content: { cid, size, chunkBytes } }: { local: LocalEntry; content: Content },
+): Promise<boolean> {
+  const { root } = await dagOfLocal(local, {
+    chunkBytes: chunkBytes || assumedChunkBytesOf(size),
+    bytesMax: size,
+    onRead: () => signal.throwIfAborted(),
+  });
+  return root === cid;
 }
 
 /** A local file as a Blob. It is open only for a read: Windows cannot replace an open file. */

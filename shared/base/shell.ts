@@ -42,3 +42,14 @@ export function shellCommand(
   const quote = navigator?.platform === "Win32" ? windowsWord : shellWord;
   return [command, ...words.map(quote)].join(" ");
 }
+
+/**
+ * Splits a command into its program and arguments. Quotes group words, and nothing is expanded. A
+ * backslash is an ordinary character, as in a path of Windows.
+ * @returns undefined if a quote is not closed, or if it has an operator that only a shell obeys
+ */
+export function splitCommand(text: string): string[] | undefined {
+  const quoted = /'([^']*)'|"([^"]*)"/g;
+  if (/['"|&;<>`$]/.test(text.replace(quoted, ""))) return undefined;
+  return text.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g)?.map((word) => word.replace(quoted, "$1$2"));
+}

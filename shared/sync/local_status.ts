@@ -1,12 +1,15 @@
 // What a `sync` command saves for `skyring status`, and the state that each folder is shown with.
 
 import * as v from "valibot";
+import { directions } from "./direction.ts";
 
 const texts = v.array(v.string());
 
 const folderShape = v.object({
   /** The folder in the pool. */
   folder: v.string(),
+  direction: v.optional(v.picklist(directions)),
+  removeAfterMs: v.optional(v.number()),
   /** Whether a pass is running or due. */
   isBusy: v.boolean(),
   progress: v.optional(v.object({ files: v.number(), filesTotal: v.number() })),

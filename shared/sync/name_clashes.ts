@@ -25,9 +25,10 @@ export function clashWith(other: string): string {
   return `this file system cannot distinguish it from ${other}; rename one of them`;
 }
 
-/** Compares the spellings of all files and folders. */
+/** Compares the spellings of all names. `followsPool` takes back a local change of capitals. */
 export function findCaseClashes(
   sides: Sides & { readonly ignoresCase: (name: string) => boolean },
+  { followsPool = false } = {},
 ): CaseClashes {
   const spellingsOf = (side: ReadonlyMap<string, unknown>) => {
     const names = [...side.keys()].filter(sides.ignoresCase);
@@ -46,7 +47,7 @@ export function findCaseClashes(
     const [first, ...others] = spellings.filter(isFree);
     if (first === undefined || moreLocal.length > 0) continue;
     if (others.length === 0 && (local === undefined || local === first)) continue;
-    const known = inCommon.get(folded) ?? [];
+    const known = (followsPool ? onDisk : inCommon).get(folded) ?? [];
     if (others.length === 0 && local !== undefined && known.length === 1) {
       if (known[0] === first || !isFree(local)) continue;
       if (known[0] === local) {

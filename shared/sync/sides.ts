@@ -137,6 +137,8 @@ export interface Step {
   readonly followers?: number;
   /** The CID of the file in the pool that a move may overwrite. */
   readonly replaces?: string | undefined;
+  /** The name under which an upload is stored, if that is not `name` (upload_names.ts). */
+  readonly to?: string | undefined;
 }
 
 /** FAT keeps times in steps of two seconds, and Deno cuts ctime to whole seconds. */

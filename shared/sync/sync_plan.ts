@@ -8,14 +8,19 @@
 //   5. a renamed file leaves its old name before another file takes it (reused_names.ts)
 //   6. a deletion and a new file with the same content become a move (moves.ts)
 //
+// A one-way sync filters that plan. Download-only keeps the steps that change the disk, and
+// upload-only keeps the uploads, under names that replace no content (upload_names.ts).
+//
 // Invariants: no step replaces or deletes a local file whose content is not the common one, no
 // step touches a held name, and a fault concerns one name and what lies below it.
 
 import { isPrivate, kindOf } from "../files/file_attributes.ts";
 import { chunkBytesOf } from "../blocks/file_layout.ts";
+import type { Direction } from "./direction.ts";
 import { pairMoves } from "./moves.ts";
 import { findCaseClashes } from "./name_clashes.ts";
 import { planEarlyMoves } from "./reused_names.ts";
+import { placeUploads, uploadChecks } from "./upload_names.ts";
 import { bare, foldersAbove, foldersAboveAll, isFolder, outermostIn } from "../base/paths.ts";
 import {
   type CommonFile,
@@ -33,13 +38,17 @@ export interface ContentCheck {
   /** The file may have one of these contents. */
   readonly contents: readonly Content[];
   /** It may be a file that was moved here, which its hashes with these block sizes would show. */
-  readonly chunkSizes: readonly number[];
+  readonly chunkSizes?: readonly number[];
+  /** It may begin with one of these contents. */
+  readonly beginnings?: readonly Content[];
 }
 
 /** Both sides after the checks. */
 export interface CheckedSides extends Sides {
   /** The CIDs that each checked file was found to have. */
   readonly cids: ReadonlyMap<string, readonly string[]>;
+  /** The CIDs that each checked file was found to begin with. */
+  readonly beginnings: ReadonlyMap<string, readonly string[]>;
   /** Whether a name lies on a disk that ignores capitals. */
   readonly ignoresCase: (name: string) => boolean;
 }
@@ -51,12 +60,24 @@ export interface SyncPlan {
   /** Names that need no step: both sides agree on them, or there is nothing to remember. */
   readonly settled: readonly string[];
   readonly faults: readonly Fault[];
+  /** The stored content of the settled names. By default, it is the pool's file of that name. */
+  readonly stored?: ReadonlyMap<string, Content>;
+}
+
+interface PlanOptions {
+  /** While uploads are paused, the plan lists all of them, for the user to decide on. */
+  readonly isPaused?: boolean;
+  readonly direction?: Direction;
+  /** The local files whose version in the pool cannot be replaced. */
+  readonly irreplaceable?: ReadonlySet<string>;
 }
 
 type Deeds = Map<string, Deed | "nothing">;
 
 /** The local files whose stamp does not tell enough. */
-export function contentChecks({ here, there, common, held }: Sides): ContentCheck[] {
+export function contentChecks(sides: Sides, direction: Direction = "two-way"): ContentCheck[] {
+  if (direction === "upload-only") return uploadChecks(sides);
+  const { here, there, common, held } = sides;
   const goneSizes = new Map<number, Set<number>>();
   for (const [name, { size, chunkBytes }] of common) {
     if (!here.has(name)) goneSizes.set(size, (goneSizes.get(size) ?? new Set()).add(chunkBytes));
@@ -76,18 +97,26 @@ export function contentChecks({ here, there, common, held }: Sides): ContentChec
   });
 }
 
-/** Plans one round. While uploads are paused, it lists all of them, for the user to decide on. */
-export function planRound(given: CheckedSides, { isPaused = false } = {}): SyncPlan {
-  const clashes = findCaseClashes(given);
-  const sides = { ...given, held: new Map([...given.held, ...clashes.held]) };
-  const { here, there, common, held } = sides;
+/** Plans one round. */
+export function planRound(given: CheckedSides, options: PlanOptions = {}): SyncPlan {
+  const { isPaused = false, direction = "two-way", irreplaceable = new Set() } = options;
+  if (direction === "upload-only") return planUploads(given, irreplaceable);
+  const isMirror = direction === "download-only";
+  // In a mirror, only the pool's spelling counts, and a missing file was never synced.
+  const present = () => new Map([...given.common].filter(([name]) => given.here.has(name)));
+  const clashes = findCaseClashes(given, { followsPool: isMirror });
+  const sides = {
+    ...given,
+    held: new Map([...given.held, ...clashes.held]),
+    common: isMirror ? present() : given.common,
+  };
   const deeds: Deeds = new Map();
-  const names = [...new Set([...common.keys(), ...here.keys(), ...there.keys()])];
-  const free = names.filter((name) => outermostIn(name, held) === undefined);
+  const free = freeNames({ ...given, held: sides.held });
   for (const name of free) if (!isFolder(name)) deeds.set(name, fileDeed(name, sides));
   planFolders(free.filter(isFolder), { sides, deeds });
+  if (isMirror) dropUploads(sides, deeds);
   const faults = [...heldFaults(sides), ...separateFilesFromFolders(sides, deeds)];
-  const early = isPaused ? [] : planEarlyMoves(sides, deeds);
+  const early = isPaused || isMirror ? [] : planEarlyMoves(sides, deeds);
   for (const name of early.flatMap(({ reserved }) => reserved)) deeds.delete(name);
   const steps: Step[] = [];
   const settled: string[] = [];
@@ -101,6 +130,38 @@ export function planRound(given: CheckedSides, { isPaused = false } = {}): SyncP
     ...pairMoves(steps.sort(byName), sides),
   ];
   return { steps: all.sort(byName), settled, faults: faults.sort(byName) };
+}
+
+/** Leaves local changes on the disk. An edited file makes way for the pool's version. */
+function dropUploads({ there }: Sides, deeds: Deeds): void {
+  for (const [name, deed] of deeds) {
+    if (deed === "push" && there.has(name)) deeds.set(name, "keep both");
+    else if (["push", "set mode there", "delete mark"].includes(deed)) deeds.set(name, "nothing");
+  }
+}
+
+function planUploads(sides: CheckedSides, irreplaceable: ReadonlySet<string>): SyncPlan {
+  const free = freeNames(sides).sort();
+  const files = free.filter((name) => !isFolder(name));
+  const { targets, ...places } = placeUploads(files, { sides, irreplaceable });
+  const stored = new Map(places.stored);
+  const deeds: Deeds = new Map();
+  planFolders(free.filter(isFolder), { sides, deeds });
+  const steps = [...targets].map(([name, to]): Step => ({ deed: "push", name, to }));
+  for (const [name, deed] of deeds) {
+    const mark = sides.there.get(name) ?? sides.common.get(name);
+    if (mark !== undefined) stored.set(name, mark);
+    else if (deed === "push") steps.push({ deed, name });
+  }
+  const planned = new Set(steps.map(({ name }) => name));
+  const settled = free.filter((name) => !planned.has(name));
+  const faults = heldFaults({ ...sides, there: new Map() });
+  return { steps: steps.sort(byName), settled, faults: faults.sort(byName), stored };
+}
+
+function freeNames({ here, there, common, held }: Sides): string[] {
+  return [...new Set([...common.keys(), ...here.keys(), ...there.keys()])]
+    .filter((name) => outermostIn(name, held) === undefined);
 }
 
 /** The local files whose content a round would send, and the folders that the pool lacks. */

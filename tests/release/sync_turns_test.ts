@@ -35,5 +35,17 @@ async function takeTurns(): Promise<void> {
     await sync(earlier, "--select", "team/video");
     assert.deepEqual(textsOf(root), { ...kept, "video/a": "video/a" });
     assert.match(await sync(current, "--json"), /"changes":0/);
+
+    // The last release knows no direction, and would delete these files in the pool.
+    const stored = await earlier("ls", "team/");
+    for (const [flag, name] of [["--download-only", "edited"], ["--upload-only", "new/a"]]) {
+      for (const one of Object.keys(textsOf(root))) Deno.utimeSync(join(root, one), 0, 1e9);
+      await sync(current, flag);
+      change(root, name, undefined);
+      await assert.rejects(sync(earlier, "--force"), /another pool or user/);
+    }
+    await sync(earlier, "--reset");
+    assert.equal(await earlier("ls", "team/"), stored);
+    assert.equal(await current("watch", "team/video", "--once", "--settle=0"), "team/video/a\n");
   });
 }

@@ -40,6 +40,7 @@ import { pullVerb } from "./verbs/pull_verb.ts";
 import { pushVerb } from "./verbs/push_verb.ts";
 import { setVerb } from "./verbs/set_verb.ts";
 import { syncVerb } from "./verbs/sync_verb.ts";
+import { watchVerb } from "./verbs/watch_verb.ts";
 import { updateVerb } from "./verbs/update_verb.ts";
 import { tokenVerb } from "./verbs/token_verb.ts";
 import { restoreVerb } from "./verbs/restore_verb.ts";
@@ -57,6 +58,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   pushVerb,
   pullVerb,
   syncVerb,
+  watchVerb,
   lsVerb,
   rmVerb,
   versionsVerb,

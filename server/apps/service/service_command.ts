@@ -45,9 +45,10 @@ import { choosePool } from "../../../shared/cluster/membership/pool_choice.ts";
 import { readHomeFolders } from "../node/seat/home_folders.ts";
 import { describeStart } from "../node/seat/neighbours.ts";
 import { severalPoolsRefusal, stoppedPoolRefusal } from "../node/seat/pool_refusals.ts";
+import { watchedFolder } from "../cli/verbs/watch_verb.ts";
 import { serviceFlags, type ServiceMode, serviceSyntax } from "../cli/base/service_syntax.ts";
 
-const details = `Runs a node, a sync or a backup at boot or login, using systemd, launchd or
+const details = `Runs a node, sync, backup or watch at boot or login, using systemd, launchd or
 Windows Task Scheduler. A backup runs daily unless --every is given.
 If a secret's value is -, as in --join -, it is read from standard input.
 
@@ -57,10 +58,11 @@ Examples:
   skyring service install --host 0.0.0.0 --data /mnt/disk/skyring
   skyring service install sync --all Skyring
   skyring service install sync Documents
+  skyring service install watch lab/runs --exec ./analyze.sh
   skyring service install backup --keep 7d,4w,12mo --key-file key /mnt/usb/pool`;
 
 const ownFlags = flagKinds(serviceFlags);
-const placeWords = { node: "data", sync: "folder", backup: "target" } as const;
+const placeWords = { node: "data", sync: "folder", backup: "target", watch: "folder" } as const;
 
 interface Order {
   readonly flags: GivenFlags<FlagsOf<typeof serviceFlags>>;
@@ -83,6 +85,7 @@ const actions: Readonly<Record<ServiceMode["action"], Action>> = {
   remove: removeNamed,
   removeSync: removeAt("sync"),
   removeBackup: removeAt("backup"),
+  removeWatch: (order, [name = ""]) => remove(order, serviceNameOf("watch", watchedFolder(name))),
 };
 
 /** Runs the command. @throws {CliFailure} or an error that failureOf() reads */
@@ -205,7 +208,7 @@ function serviceOf(order: Order): Service {
   );
   const saved = savedSecrets(order.manager, name);
   // These do not read a node's variables, so SKYRING_TOKEN_FILE would leave them without a token.
-  const isClient = ["sync", "backup"].includes(order.words[0] ?? "");
+  const isClient = ["sync", "backup", "watch"].includes(order.words[0] ?? "");
   return serviceWith(order, { ...isClient ? saved : withoutReplaced(saved, given), ...given });
 }
 

@@ -17,8 +17,8 @@ export const openFilesMax = 65_536;
 /** A program to run from boot or login. All paths are absolute. */
 export interface Service {
   readonly name: string;
-  readonly kind: "node" | "sync" | "backup";
-  /** The first data folder of the node, the folder that is synced, or the target of a backup. */
+  readonly kind: "node" | "sync" | "backup" | "watch";
+  /** The node's first data folder, the synced or watched folder, or the target of a backup. */
   readonly folder: string;
   /** All such folders. With several, it runs without those that are missing. */
   readonly folders: readonly string[];
@@ -44,7 +44,7 @@ export interface Service {
   readonly user: string;
   /** The program and its arguments, which everybody on the machine can see. */
   readonly command: readonly string[];
-  /** For a sync or a backup: a command that succeeds only if it reaches its pool. */
+  /** For all but a node: a command that succeeds only if it reaches its pool. */
   readonly probe?: readonly string[] | undefined;
   /** Runs before each start, because after an upgrade by npm the program may be missing. */
   readonly setup?: Setup | undefined;

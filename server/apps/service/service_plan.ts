@@ -1,5 +1,5 @@
-// Turns the words after `skyring service install` into a service. They are checked as the node,
-// `sync` or `backup` would check them, so a mistake is told now and not at the next boot. Paths
+// Turns the words after `skyring service install` into a service. They are checked as its
+// command would check them, so a mistake is told now and not at the next boot. Paths
 // become absolute, and secrets leave the command line.
 
 import { basename, join, resolve } from "node:path";
@@ -25,6 +25,7 @@ import { misuse } from "../../command/cli_failure.ts";
 import { keyPathOf } from "../../transfer/s3/store_login.ts";
 import { hasState } from "../../sync/state_file.ts";
 import { syncVerb } from "../cli/verbs/sync_verb.ts";
+import { watchedFolder, watchVerb } from "../cli/verbs/watch_verb.ts";
 import {
   type Config,
   type ConfigSources,
@@ -75,7 +76,7 @@ const folderVariables = ["DENO_DIR", "SSL_CERT_DIR"];
 export const proxyVariables = ["http_proxy", "https_proxy", "all_proxy"];
 
 /**
- * Words: `[node] FLAGS...`, `sync DIR [FOLDER] FLAGS...` or `backup TARGET FLAGS...`.
+ * Words: `[node] FLAGS...`, or those of a `sync`, `backup` or `watch` command.
  * @throws {SkyringError} bad_setting
  */
 export function planService(words: readonly string[], sources: PlanSources): Service {
@@ -84,6 +85,8 @@ export function planService(words: readonly string[], sources: PlanSources): Ser
     ? planSync(words, sources)
     : words[0] === "backup"
     ? planBackup(words, sources)
+    : words[0] === "watch"
+    ? planWatch(words, sources)
     : planNode(words.slice(words[0] === "node" ? 1 : 0), sources);
   const { mountPointOf, isLink } = sources;
   const innerPaths = (part.kind === "node" ? part.folders : []).flatMap((folder) => {
@@ -109,6 +112,8 @@ export function planService(words: readonly string[], sources: PlanSources): Ser
       ...trusted,
       ...pathsOf(folderVariables, sources),
       ...variablesOf(["DENO_TLS_CA_STORE"], sources),
+      // The program of --exec must find what it found when the user tried it.
+      ...part.kind === "watch" && variablesOf(["PATH"], sources),
     },
   };
   const texts = [service.command, Object.values({ ...service.environment, ...service.secrets })];
@@ -124,13 +129,17 @@ export function plannedName(words: readonly string[], userFolder: string): strin
     const { operands: [dir = ""] } = serviceArguments(syncVerb, words);
     return serviceNameOf("sync", resolve(userFolder, dir));
   }
+  if (words[0] === "watch") {
+    const { operands: [name = ""] } = serviceArguments(watchVerb, words);
+    return serviceNameOf("watch", watchedFolder(name));
+  }
   if (words[0] !== "backup") return nodeServiceName;
   const args = serviceArguments<RunFlags>(backupVerb, words);
   return serviceNameOf("backup", targetOf({ args, userFolder, signal: AbortSignal.abort() }).name);
 }
 
 /** The name of the service for a folder or a target. Two may have one name, but not one path. */
-export function serviceNameOf(kind: "sync" | "backup", path: string): string {
+export function serviceNameOf(kind: Exclude<Service["kind"], "node">, path: string): string {
   const readable = basename(path).replace(/[^A-Za-z0-9]+/g, "-").slice(0, 40);
   return `skyring-${kind}-${readable}-${toHex(sha256Text(path)).slice(0, 6)}`.replace(/-+/g, "-");
 }
@@ -198,7 +207,7 @@ function listenersOf(config: Config): Listener[] {
   return all.flatMap(([flag, host, port]) => port === undefined ? [] : [{ flag, host, port }]);
 }
 
-/** Checks the words of `sync` or `backup`, whose mode must be able to keep running. */
+/** Checks the words of a client command, whose mode must be able to keep running. */
 function serviceArguments<Values>(verb: Verb, words: readonly string[]): CliArguments<Values> {
   const args = parseCliArguments<Values>(words, { [verb.name]: verb });
   const { mode } = chooseMode(verb, args);
@@ -249,20 +258,37 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
     return path;
   });
   const secrets = loginOf(flags, sources);
-  flags.delete("token");
-  const known = flagsOf(backupVerb);
-  const takesValue = (flag: string) => known[flag] === "value";
-  const given = [...flags].map(([flag, text]) => `--${flag}${takesValue(flag) ? `=${text}` : ""}`);
   return {
     name: serviceNameOf("backup", name),
     kind: "backup",
     folder: name,
     folders: inBucket === undefined ? [name] : [],
     keyFiles,
-    command: ["backup", ...given, name],
+    command: ["backup", ...savedFlags(backupVerb, flags), name],
     probe: probeOf(flags),
     secrets,
   };
+}
+
+function planWatch(words: readonly string[], sources: PlanSources): Part {
+  const { texts: flags, operands: [name = ""] } = serviceArguments(watchVerb, words);
+  const folder = watchedFolder(name);
+  return {
+    name: serviceNameOf("watch", folder),
+    kind: "watch",
+    folder,
+    folders: [],
+    command: ["watch", ...savedFlags(watchVerb, flags), "--", folder],
+    probe: probeOf(flags, `${folder}/`),
+    secrets: loginOf(flags, sources),
+  };
+}
+
+/** The flags of a service's command line, which everybody on the machine can read. */
+function savedFlags(verb: Verb, flags: ReadonlyMap<string, string>): string[] {
+  const known = flagsOf(verb);
+  return [...flags].filter(([flag]) => flag !== "token")
+    .map(([flag, text]) => `--${flag}${known[flag] === "value" ? `=${text}` : ""}`);
 }
 
 /** Lists names in a folder of the pool, which needs the right to it. None is likely to match. */

@@ -122,7 +122,10 @@ function unitOf(
     `LimitNOFILE=${openFilesMax}`,
     "NoNewPrivileges=yes",
     ...isSystem && service.needsLowPorts ? ["AmbientCapabilities=CAP_NET_BIND_SERVICE"] : [],
-    ...isSystem ? sandboxOf([...writable, ...cache === undefined ? [] : [`-${cache}`]]) : [],
+    // Only its user knows where the program of a watch writes.
+    ...isSystem && kind !== "watch"
+      ? sandboxOf([...writable, ...cache === undefined ? [] : [`-${cache}`]])
+      : [],
     "",
     "[Install]",
     `WantedBy=${isSystem ? "multi-user" : "default"}.target`,

@@ -9,7 +9,7 @@ import { failureOf, retryMessageOf } from "../../command/cli_failure.ts";
 import { isFailureOfPool } from "../../command/command.ts";
 import { ReaderGone } from "../../command/terminal.ts";
 import type { LiveStatus } from "../status_files.ts";
-import type { SyncHost, SyncStatus } from "../sync_host.ts";
+import { firstStatus, type SyncHost, type SyncStatus } from "../sync_host.ts";
 import type { CurrentLogin } from "./current_login.ts";
 import { type Instructions, PoolUpdates } from "./pool_updates.ts";
 import { folderStateOf, type Overview, questionIdOf, reportOf } from "./status_report.ts";
@@ -184,7 +184,7 @@ export class DashboardLink implements AsyncDisposable {
     const linked: LinkedFolder = {
       wakeup,
       host: { ...choosing, ask, onStatus, userId, nudged, watchesPool: isWholeView },
-      status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
+      status: firstStatus(folder, this.#context.options),
       hasFinishedPass: false,
     };
     this.#folders.add(linked);

@@ -86,6 +86,7 @@ export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): S
   const isFailing = failed.length + folderErrors.length > 0;
   const postponed = isFailing ? 0 : statuses.reduce((sum, one) => sum + (one.postponed ?? 0), 0);
   const progress = totalProgress(statuses);
+  const { direction = "two-way", removeAfterMs } = statuses.find(({ flow }) => flow)?.flow ?? {};
   const waiting = { files: 0, filesTotal: postponed, bytes: 0, bytesTotal: 0 };
   return {
     id,
@@ -96,6 +97,7 @@ export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): S
     isWaiting: questions.length > 0,
     details: {
       root: name(root),
+      ...direction !== "two-way" && { direction, removeAfterMs },
       progress,
       ...!progress && postponed > 0 && { progress: waiting, isStalled: false },
       isStarting,
@@ -124,6 +126,7 @@ export function folderStateOf(status: SyncStatus): FolderState {
   const broken = error ? [failureOf(error).message] : [];
   return {
     folder,
+    ...status.flow,
     isBusy: phase === "scanning" || phase === "transferring" || postponed > 0,
     progress: phase === "transferring" && progress
       ? { files: progress.files, filesTotal: progress.filesTotal }

@@ -96,7 +96,8 @@ export async function syncWholeView(
   await using engines = new FolderEngines(context, { login, link });
   const removals = new ShareRemovals(context, root);
   const parts = { link, controls, engines, removals, wakeup };
-  const view: View = { context, root, ...parts, caller, home: saved, warned: new Set() };
+  const home = saved && { ...saved, ...options.flow };
+  const view: View = { context, root, ...parts, caller, home, warned: new Set() };
   await link.start();
   if (options.isOnce) {
     controls.requireResumed();

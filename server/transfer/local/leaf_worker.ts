@@ -9,6 +9,8 @@ export interface LeafRange {
   readonly chunkBytes: number;
   readonly first: number;
   readonly count: number;
+  /** The file counts as ending here. */
+  readonly bytesMax?: number;
 }
 
 /** The SHA-256 of a leaf, and its size in bytes. */
@@ -27,14 +29,16 @@ export function serve(scope: ThreadScope): void {
 threadMain(serve);
 
 /** The leaves of a range; fewer if the file ends in it. @throws the system's error */
-export function hashLeaves({ path, chunkBytes, first, count }: LeafRange): HashedLeaf[] {
+export function hashLeaves(range: LeafRange): HashedLeaf[] {
+  const { path, chunkBytes, first, count, bytesMax = Infinity } = range;
   using file = Deno.openSync(path);
   file.seekSync(first * chunkBytes, Deno.SeekMode.Start);
   const leaves: HashedLeaf[] = [];
   for (let size = chunkBytes; size === chunkBytes && leaves.length < count;) {
     const hash = createHash("sha256");
-    for (size = 0; size < chunkBytes;) {
-      const read = file.readSync(buffer.subarray(0, chunkBytes - size));
+    const wanted = Math.min(chunkBytes, bytesMax - (first + leaves.length) * chunkBytes);
+    for (size = 0; size < wanted;) {
+      const read = file.readSync(buffer.subarray(0, wanted - size));
       if (read === null) break;
       hash.update(buffer.subarray(0, read));
       size += read;

@@ -190,18 +190,23 @@ export async function cidOfLocal(
   return (await dagOfLocal(entry, { chunkBytes, onRead })).root;
 }
 
-/** Like cidOfLocal(), but also gives the sizes. @throws the system's error */
+/**
+ * Like cidOfLocal(), but also gives the sizes. `bytesMax` limits it to the beginning of a file.
+ * @throws the system's error
+ */
 export async function dagOfLocal(
   { path, ...entry }: Pick<LocalEntry, "path" | "mode">,
-  { chunkBytes, onRead }: {
+  { chunkBytes, bytesMax, onRead }: {
     readonly chunkBytes: number;
+    readonly bytesMax?: number;
     readonly onRead?: ((bytes: number) => void) | undefined;
   },
 ): Promise<BuiltDag> {
   const dag = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: hashBlock });
   const kind = kindOf(entry);
   let isEmpty = true;
-  for await (const { digest, size } of kind === "file" ? leavesOf(path, chunkBytes) : []) {
+  const leaves = kind === "file" ? leavesOf(path, chunkBytes, bytesMax) : [];
+  for await (const { digest, size } of leaves) {
     dag.add({ cid: cidOfDigest(digest, "raw"), size });
     isEmpty = false;
     onRead?.(size);

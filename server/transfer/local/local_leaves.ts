@@ -15,14 +15,24 @@ const workersMax = Math.min(4, navigator.hardwareConcurrency) - 1;
 let workers = 0;
 
 /** The leaves of a file in order; none if it is empty. @throws the system's error */
-export async function* leavesOf(path: string, chunkBytes: number): AsyncGenerator<HashedLeaf> {
+export async function* leavesOf(
+  path: string,
+  chunkBytes: number,
+  bytesMax = Infinity,
+): AsyncGenerator<HashedLeaf> {
   const isLarge = Deno.statSync(path).size >= threadedBytesMin;
   const helpers = Array.from({ length: isLarge ? workersMax - workers : 0 }, startHelper);
   workers += helpers.length;
   const count = Math.ceil(partBytes / chunkBytes);
   try {
     for (let first = 0;; first += count * (helpers.length + 1)) {
-      const part = (at: number) => ({ path, chunkBytes, first: first + at * count, count });
+      const part = (at: number) => ({
+        path,
+        chunkBytes,
+        bytesMax,
+        first: first + at * count,
+        count,
+      });
       // The range of a failed thread is hashed here instead, which also gives the original error.
       const others = helpers.map((helper, at) => helper.request(part(at + 1)).catch(() => null));
       const parts = [hashLeaves(part(0)), ...await Promise.all(others)];

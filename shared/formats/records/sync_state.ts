@@ -4,6 +4,9 @@
 //   0.7.0  no `excludes`, which means none. The state of `sync --all` has no `machine`
 //   0.8.0  no `hasSamples`, and `freed` lists folders (see state_migrations.ts for both). The state
 //          of `sync --all` has no `host`
+//   0.11.0 no `direction`, which means two-way. It would sync a one-way folder in both directions,
+//          and so delete files. It refuses another user's folder, so such a state has a prefix
+//          before its `user`
 
 import type * as v from "valibot";
 import {
@@ -11,8 +14,12 @@ import {
   type RecordFormat,
   withExplicitAbsences,
 } from "../../names/record_format.ts";
+import type { Direction } from "../../sync/direction.ts";
+
+const oneWayPrefix = "one-way:";
 
 interface StoredBinding {
+  readonly direction?: Direction | undefined;
   readonly user?: string | undefined;
   readonly folder?: string | undefined;
 }
@@ -20,14 +27,29 @@ interface StoredBinding {
 /** A state whose `user` and `folder` are null while they are unknown. */
 export type UpgradedState<Stored> = Explicit<
   Stored,
-  { readonly user: null; readonly folder: null }
+  { readonly user: null; readonly folder: null; readonly direction: "two-way" }
 >;
 
 /** The format of a folder's state, or of the part of it that `schema` selects. */
 export function syncStateFormat<Stored extends StoredBinding>(
   schema: v.GenericSchema<unknown, Stored>,
 ): RecordFormat<UpgradedState<Stored>, Stored> {
-  return withExplicitAbsences(schema, { user: null, folder: null } as const);
+  const absent = { user: null, folder: null, direction: "two-way" } as const;
+  const { upgrade, toStored } = withExplicitAbsences(schema, absent);
+  return {
+    schema,
+    upgrade: (stored) =>
+      upgrade(
+        stored.user?.startsWith(oneWayPrefix)
+          ? { ...stored, user: JSON.parse(stored.user.slice(oneWayPrefix.length)) }
+          : stored,
+      ),
+    toStored(value) {
+      const stored = toStored(value);
+      if (stored.direction === undefined) return stored;
+      return { ...stored, user: oneWayPrefix + JSON.stringify(stored.user ?? null) };
+    },
+  };
 }
 
 /** The format of the state of `sync --all`. Its `machine` is null until one has claimed it. */

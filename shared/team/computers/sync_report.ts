@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { cappedCount as count } from "../../base/number_shapes.ts";
+import { oneWayDirections } from "../../sync/direction.ts";
 
 /** `sync` repeats an unchanged report this often, because nodes keep progress only in memory. */
 export const syncReportEveryMs = 600_000;
@@ -43,6 +44,9 @@ const questionShape = v.object({
 const detailsShape = v.object({
   /** The local folder. */
   root: name,
+  /** Absent for a two-way sync. */
+  direction: v.optional(v.picklist(oneWayDirections)),
+  removeAfterMs: v.optional(count),
   /** The progress of the running sync pass, if any. The totals are 0 while it is still scanning. */
   progress: v.optional(
     v.object({ files: count, filesTotal: count, bytes: count, bytesTotal: count }),

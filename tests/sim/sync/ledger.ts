@@ -39,6 +39,8 @@ export const invariants = [
   "cost",
   "choice",
   "identity",
+  "upload only",
+  "download only",
 ] as const;
 export type Invariant = typeof invariants[number];
 

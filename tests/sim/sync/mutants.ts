@@ -20,6 +20,7 @@ const noCommitCheck = {
   from: "isExcluded(round, outgoing)",
   to: "false",
 };
+const twoWayPlan = { file: "sync_rounds.ts", from: "direction: state.direction,", to: "" };
 const loaded = new Map<Patch, Verb>();
 
 export const syncMutants: Readonly<Record<string, Mutant>> = {
@@ -229,6 +230,16 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "",
     invariant: "cost",
     scenario: "power-failure-after-download",
+  },
+  "upload-both-ways": { ...twoWayPlan, invariant: "upload only", scenario: "upload-only" },
+  "download-both-ways": { ...twoWayPlan, invariant: "download only", scenario: "download-only" },
+  "remove-unchecked": {
+    file: "stored_files.ts",
+    from: "await requireContent(context, { path, content });",
+    to: "",
+    also: [{ file: "stored_files.ts", from: "  requireAsFound(path,", to: "  void (path," }],
+    invariant: "loss",
+    scenario: "edit-before-removal",
   },
   "report-pause-as-failure": {
     file: "sync_loop.ts",

@@ -16,6 +16,9 @@
 //   cost          a download is flushed once (scenarios.ts)
 //   choice        a freed folder keeps only its unsent files, even after renames (choices.ts)
 //   identity      a file's ID and links follow it, and never reach another file (file_ids.ts)
+//   upload only   every uploaded text stays in a current file, and the disk changes only by the
+//                 removal of such files (one_way_scenarios.ts)
+//   download only sync only reads the pool, the disk gets all of its files, and local edits stay
 
 import { join } from "node:path";
 import type { Verb } from "../../../server/command/verb.ts";

@@ -17,6 +17,7 @@ import { historyLeaks } from "./history_leaks.ts";
 import { searchScenarios } from "./search_scenarios.ts";
 import { guardScenarios } from "./guard_scenarios.ts";
 import { replacementScenarios } from "./replacement_scenarios.ts";
+import { oneWayScenarios } from "./one_way_scenarios.ts";
 import { gapScenarios } from "./gap_scenarios.ts";
 
 const isLarge = true;
@@ -323,6 +324,7 @@ export const scenarios: Scenarios = {
   ...searchScenarios,
   ...guardScenarios,
   ...gapScenarios,
+  ...oneWayScenarios,
   ...replacementScenarios,
   async "pause-during-transfers"({ ledger, ledger: { world }, computer, user, colleague }) {
     const mine = ledger.newText("secret", { isLarge });

@@ -5,6 +5,7 @@ import {
   computerState,
   type SyncReport,
 } from "../../../shared/team/computers/sync_report.ts";
+import { flowText } from "../../../shared/sync/direction.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { computerHref, Head } from "../base/frame.tsx";
 import { Ago, Glyph } from "../base/picture.tsx";
@@ -127,9 +128,11 @@ export function ComputerTable({ computers, now, showsUsers }: ComputersView) {
   );
 }
 
-/** Describes which of the pool's folders a computer syncs. */
+/** Describes which of the pool's folders a computer syncs, and in which direction. */
 export function syncedFolderText({ folder, details }: SyncReport): string {
-  return details?.shares ? "home and shared folders" : folder || "an encrypted folder";
+  const text = details?.shares ? "home and shared folders" : folder || "an encrypted folder";
+  const flow = details && flowText(details);
+  return flow === undefined ? text : `${text} (${flow})`;
 }
 
 function problemsOf({ failed, isWaiting, details }: SyncReport): string {

@@ -31,12 +31,19 @@ const installFlags = ["--service", "--keep-secrets", "--print", ...scopeFlags];
 
 /** A mode of `service`. */
 export interface ServiceMode extends ModeSyntax {
-  readonly action: "install" | "status" | "restart" | "remove" | "removeSync" | "removeBackup";
+  readonly action:
+    | "install"
+    | "status"
+    | "restart"
+    | "remove"
+    | "removeSync"
+    | "removeBackup"
+    | "removeWatch";
   /** The command that the service runs, whose flags the mode also takes. */
-  readonly installs?: "node" | "sync" | "backup";
+  readonly installs?: "node" | "sync" | "backup" | "watch";
 }
 
-/** The modes of `service`. Flags of a node, a sync or a backup count as operands here. */
+/** The modes of `service`. Flags of the command that it runs count as operands here. */
 export const serviceSyntax: CommandSyntax<ServiceMode> = {
   name: "service",
   flags: serviceFlags,
@@ -62,11 +69,19 @@ export const serviceSyntax: CommandSyntax<ServiceMode> = {
       flags: installFlags,
       action: "install",
     },
+    {
+      selector: "install watch",
+      operands: "FOLDER [WATCH_FLAG...]",
+      installs: "watch",
+      flags: installFlags,
+      action: "install",
+    },
     { selector: "status", flags: ["--user | --system"], action: "status" },
     { selector: "restart", operands: "NAME", flags: scopeFlags, action: "restart" },
     { selector: "remove", operands: "[NAME]", flags: scopeFlags, action: "remove" },
     { selector: "remove --service", flags: scopeFlags, action: "remove" },
     { selector: "remove sync", operands: "DIR", flags: scopeFlags, action: "removeSync" },
     { selector: "remove backup", operands: "TARGET", flags: scopeFlags, action: "removeBackup" },
+    { selector: "remove watch", operands: "FOLDER", flags: scopeFlags, action: "removeWatch" },
   ] as const).map((mode) => ({ ...mode, globalFlags: ["json"] })),
 };

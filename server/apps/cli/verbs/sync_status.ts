@@ -5,6 +5,7 @@ import { keyIdIn } from "../../../../shared/access/people/account_forms.ts";
 import { loginApi } from "../../../../shared/api/endpoints/login_endpoints.ts";
 import { hasCode, isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { sinceText } from "../../../../shared/base/words.ts";
+import { flowText } from "../../../../shared/sync/direction.ts";
 import { type LocalState, localStateOf } from "../../../../shared/sync/local_status.ts";
 import { callApi } from "../../../../web/client/api_call.ts";
 import { failureOf } from "../../../command/cli_failure.ts";
@@ -78,6 +79,8 @@ function describeSync(sync: Parameters<typeof localStateOf>[0]) {
   const { root, isRunning, updatedAt, errors } = sync;
   const folders = (sync.folders.length > 0 ? sync.folders : [undefined]).map((one) => ({
     folder: one?.folder ?? null,
+    direction: one?.direction,
+    removeAfterMs: one?.removeAfterMs,
     state: localStateOf(sync, one),
     progress: isRunning && one?.progress || null,
     errors: one?.errors ?? [],
@@ -89,6 +92,10 @@ function describeSync(sync: Parameters<typeof localStateOf>[0]) {
   return { root, isRunning, updatedAt, errors, folders };
 }
 
+function inParentheses(text: string | undefined): string {
+  return text === undefined ? "" : ` (${text})`;
+}
+
 function linesOf({ root, isRunning, updatedAt, errors, folders }: Sync): string[] {
   const labeled = (label: string, texts: readonly string[]) =>
     texts.map((text) => `    ${label}: ${text}`);
@@ -97,7 +104,8 @@ function linesOf({ root, isRunning, updatedAt, errors, folders }: Sync): string[
     isRunning ? root : `${root} (as of ${sinceText(Date.now() - updatedAt)} ago)`,
     ...errors.map((text) => `  error: ${text}`),
     ...folders.flatMap(({ folder, state, progress, errorCount, ...one }) => [
-      `  ${folder === null ? "" : `${folder}/: `}${stateTexts[state]}` +
+      `  ${folder === null ? "" : `${folder}/${inParentheses(flowText(one))}: `}` +
+      stateTexts[state] +
       (progress?.filesTotal ? ` (${progress.files} of ${progress.filesTotal} files)` : ""),
       ...labeled("question", one.questions),
       ...labeled("error", one.errors),

@@ -2,7 +2,8 @@
 
 import { resolve } from "node:path";
 import { MiB } from "../../../../shared/base/limits.ts";
-import { formatSize } from "../../../../shared/base/units.ts";
+import { formatSize, parseDuration } from "../../../../shared/base/units.ts";
+import { directions } from "../../../../shared/sync/direction.ts";
 import { folderActions, parseSyncRate } from "../../../../shared/team/computers/sync_settings.ts";
 import type { Command } from "../../../command/command.ts";
 import { unchangedWords } from "../../../command/progress.ts";
@@ -19,11 +20,21 @@ import { partSizeFlags } from "../../../transfer/push_flags.ts";
 export const syncFlags = {
   "--all": "syncs your home folder and the folders shared with you into DIR",
   "--once": "exits once both sides are in sync",
+  "--upload-only": "only adds files to the pool, and changes no local file; in later runs too",
+  "--remove-after TIME": {
+    help: "removes a local file that has been unchanged for this long, once the pool has all " +
+      "its copies",
+    read: parseDuration,
+    expected: "a duration such as 1h",
+  },
+  "--download-only": "keeps a mirror, and never changes the pool; in later runs too",
+  "--two-way": "ends --upload-only or --download-only; merges both sides, and deletes nothing",
   "--force": "confirms mass deletions, uploads of suspected ransomware files, and shares that " +
     "do not fit on the disk",
   "--reset": "merges both sides anew, even with another pool, user or FOLDER; deletes nothing",
   "--after-undo replace|upload": "discards or uploads the local changes held back after a restore",
-  "--folders FOLDER": "shows the size and selection of a pool folder's subfolders",
+  "--folders PARENT":
+    "shows the size and selection of the subfolders of PARENT, a pool folder that DIR syncs",
   "--deselect FOLDER...": "stops syncing a pool folder here; repeatable, implies --once",
   "--free FOLDER...": "like --deselect, and removes the local files that the pool has",
   "--select FOLDER...": "syncs a deselected folder again; repeatable, implies --once",
@@ -45,7 +56,9 @@ export function syncOptionsOf(
   const { flags, operands: [typedRoot = ""] } = command.args;
   const root = resolve(command.userFolder, typedRoot);
   const rate = flags.get("limit-rate");
+  const [direction] = flags.among(directions);
   return {
+    flow: direction && { direction, removeAfterMs: flags.get("remove-after") },
     isOnce: flags.among(["once", ...folderActions]).length > 0,
     isForced: flags.has("force"),
     resets: flags.has("reset"),

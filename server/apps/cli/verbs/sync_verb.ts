@@ -1,7 +1,8 @@
-// The `sync` command, which syncs a local folder with the pool in both directions.
+// The `sync` command, which syncs a local folder with the pool, in one direction or in both.
 
 import { basename, resolve } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
+import { flowText } from "../../../../shared/sync/direction.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { defineVerb, type Verb } from "../../../command/verb.ts";
@@ -29,6 +30,7 @@ import type { SyncContext, SyncOptions } from "../../../sync/sync_context.ts";
 
 const runFlags = [
   "--once",
+  "--upload-only [--remove-after] | --download-only | --two-way",
   "--force",
   "--reset",
   "--after-undo",
@@ -46,14 +48,22 @@ export const syncVerb: Verb = defineVerb({
   name: "sync",
   group: "Files",
   help: "syncs a local folder with the pool, both ways, until Ctrl-C",
-  details: "DIR remembers its pool, user, FOLDER and exclusions.",
+  details:
+    "DIR is a local folder, and FOLDER its name in the pool. DIR remembers its pool, user, " +
+    "FOLDER, direction and exclusions.",
   examples: [
     "sync --all Skyring",
     "sync Documents",
     "sync --once /mnt/photos Pictures",
     "sync --exclude node_modules/ Projects",
+    "sync --upload-only --remove-after 1h /data/out lab/runs",
+    "sync --download-only inputs lab/runs",
   ],
   flags: syncFlags,
+  refusals: {
+    "hide-names": "sync cannot encrypt files or their names. To store an encrypted copy of a " +
+      "folder, run: skyring upload -r --hide-names DIR",
+  },
   modes: (mode) => [
     mode({
       operands: "DIR [FOLDER]",
@@ -143,7 +153,10 @@ async function sync(
   const isWholeView = given.isWholeView || args.operands.length === 1 &&
       hasView(root) && saved?.folder === readView(root).user.name;
   const savedExcludes = remainingExcludes(command, { given, saved });
-  const options = { ...given, choices, isWholeView, savedExcludes };
+  const kept = given.flow === undefined ? flowText(saved ?? {}) : undefined;
+  if (kept !== undefined) terminal.remark(`${kept}, as before; --two-way changes that`);
+  const savedFlow = saved && { direction: saved.direction, removeAfterMs: saved.removeAfterMs };
+  const options = { ...given, choices, isWholeView, savedExcludes, savedFlow };
   const context = { ...syncContextOf(command, options), ...shared };
   const controls = new SyncControls(context, root);
   if (flags.has("limit-rate") && !given.isOnce && hasState(root)) {

@@ -103,7 +103,7 @@ async function listServices(home: string): Promise<string[]> {
   );
   if (listed === undefined) throw misuse("Cannot update: skyring service status has failed");
   const other = listed.items.find(({ name, scope }) =>
-    scope !== "user" || !/^skyring-(sync|backup)-/.test(name)
+    scope !== "user" || !/^skyring-(sync|backup|watch)-/.test(name)
   );
   if (other !== undefined) throw misuse(`Cannot update the service ${other.name}: ${advice}`);
   return listed.items.filter(({ state }) => state === "running").map(({ name }) => name);

@@ -52,3 +52,22 @@ Deno.test("sync makes no conflict copy of a file that a running save has truncat
     for (const side of [one, two]) assert.deepEqual(textsOf(side), { notes: "second" });
     assert.deepEqual(bench.warnings, []);
   }));
+
+Deno.test("sync makes no conflict copy of a save that ends during the repair of its file", () => {
+  let onDownload = () => {};
+  return withVerbs(
+    async (bench) => {
+      const [one, two] = [join(bench.folder, "one"), join(bench.folder, "two")];
+      change(one, "notes", "first");
+      await syncBoth(bench);
+      changeUnseen(join(one, "notes"), "");
+      onDownload = () => {
+        onDownload = () => {};
+        change(one, "notes", "second");
+      };
+      await syncBoth(bench);
+      for (const side of [one, two]) assert.deepEqual(textsOf(side), { notes: "second" });
+    },
+    ({ method, url }) => void (method === "GET" && /files.shared.notes/.test(url) && onDownload()),
+  );
+});

@@ -90,10 +90,15 @@ Deno.test("only a later login drops a user's refusal", () => {
 });
 
 Deno.test("a sync state without a user differs from one of the admin token", () => {
-  const format = syncStateFormat(v.pick(settingsShape, ["user", "folder", "excludes"]));
-  assertUpgrade(format, {}, { user: null, folder: null, excludes: [] }, { excludes: [] });
+  const format = syncStateFormat(
+    v.pick(settingsShape, ["user", "folder", "excludes", "direction"]),
+  );
+  const absent = { user: null, folder: null, excludes: [], direction: "two-way" };
+  assertUpgrade(format, {}, absent, { excludes: [] });
   const bound = { user: "", folder: "a", excludes: ["b"] };
-  assertUpgrade(format, bound, bound);
+  assertUpgrade(format, bound, { ...absent, ...bound });
+  const oneWay = { ...bound, direction: "upload-only" };
+  assertUpgrade(format, { ...oneWay, user: 'one-way:""' }, oneWay);
 });
 
 const later = { later: [1] };

@@ -57,6 +57,27 @@ Deno.test("planRound() gives up only common content, and touches no held name", 
   fc.assert(property, { numRuns: 3_000 });
 });
 
+Deno.test("planRound() changes only one side in a one-way sync, and loses no content", () => {
+  const property = fc.property(side, side, side, fc.boolean(), (...given) => {
+    const [here, there, common] = [onDisk(given[0]), filesOf(given[1]), filesOf(given[2])];
+    const cids = new Map([...here].map(([name, { cid }]) => [name, [cid]]));
+    const [held, beginnings] = [new Map(), new Map()];
+    const sides = { here, there, common, held, cids, beginnings, ignoresCase: () => given[3] };
+    const uploads = planRound(sides, { direction: "upload-only" }).steps;
+    const targets = uploads.map(({ name, to = name }) => to);
+    assert.deepEqual(uploads.filter(({ deed }) => deed !== "push"), []);
+    assert.deepEqual([...new Set(targets)].filter((name) => !there.has(name)), targets);
+    for (
+      const { deed, name, from = name } of planRound(sides, { direction: "download-only" }).steps
+    ) {
+      assert.match(deed, /^(pull|keep both|set aside|respell|.* here)$/);
+      if (!/^(pull|delete|move)/.test(deed) || isFolder(name) || !here.has(from)) continue;
+      assert.equal(here.get(from)?.cid, common.get(from)?.cid, `${deed} ${from}`);
+    }
+  });
+  fc.assert(property, { numRuns: 2_000 });
+});
+
 Deno.test("missingDisks() tells an absent disk from one that has a new number or place", () => {
   const common = filesOf([["m/a", "1"], ["m/b", "2"]]);
   const cases = [

@@ -129,6 +129,16 @@ Deno.test("planService() refuses a new backup without a key, whose runs would al
   assert.throws(() => plan(["backup", "b"]), /without a key.*--new-key.*--files-only/);
 });
 
+Deno.test("planService() gives a watch its program's PATH, and hides its token", () => {
+  const words = ["watch", "lab/runs/", "--exec", "analyze 'a b'", "--token", token];
+  const { name, command, secrets, environment } = plan(words, { environment: { PATH: "/opt" } });
+  assert.deepEqual(command.slice(1), ["watch", "--exec=analyze 'a b'", "--", "lab/runs"]);
+  assert.deepEqual([secrets, environment["PATH"]], [{ SKYRING_TOKEN: token }, "/opt"]);
+  assert.match(name, /^skyring-watch-runs-[0-9a-f]{6}$/);
+  assert.throws(() => plan([...words, "--once"]), /by hand/);
+  assert.throws(() => plan([...words, "--settle=soon"]), /expected a duration/);
+});
+
 Deno.test("planService() keeps the trusted certificates and the proxy of the shell", () => {
   const proxy = { https_proxy: "http://me:hush@proxy:3128", NO_PROXY: "attic" };
   const environment = { NODE_EXTRA_CA_CERTS: "ca.pem", ...proxy };
