@@ -4,6 +4,12 @@ import type { FlagsOf } from "../command/verb_flags.ts";
 import { excludeFlags } from "./local/ignore_rules.ts";
 import { staleFlags } from "../command/remote_file.ts";
 
+/** The flags of the commands that open a link. */
+export const linkPasswordFlags = {
+  "--password": "prompts for the link's password",
+  "--password-file FILE": "reads the link's password from a file",
+};
+
 /** The flags of `download`. */
 export const pullFlags = {
   "-r, --recursive":
@@ -12,7 +18,10 @@ export const pullFlags = {
   "--skip-existing": "keeps existing local files that differ",
   "--decrypt": "decrypts with a passphrase (SKYRING_PASSPHRASE or a prompt)",
   "--identity KEYS": "decrypts with the age private keys in this file",
+  ...linkPasswordFlags,
   ...staleFlags,
   ...excludeFlags,
 };
-export type PullFlags = FlagsOf<typeof pullFlags> & { "hide-names": true };
+export type PullFlags = Omit<FlagsOf<typeof pullFlags>, "password" | "password-file"> & {
+  "hide-names": true;
+};

@@ -16,7 +16,16 @@ const linkShape = v.object({
   id: text,
   kind: v.picklist(linkKinds),
   ...link,
-  cid: v.optional(v.pipe(text, v.description("The content of a new link to fixed versions"))),
+  cid: v.optional(
+    v.pipe(text, v.description("The content of a data set, or of a new link to fixed versions")),
+  ),
+  isDataSet: v.optional(v.pipe(v.boolean(), v.description("Set if the folder is a data set"))),
+  isPermanent: v.optional(
+    v.pipe(
+      v.boolean(),
+      v.description("Set if the link never expires, and outlives its creator's account"),
+    ),
+  ),
   names: v.pipe(texts, v.description("The first three files or folders that the link covers")),
   files: v.pipe(
     count,
@@ -73,6 +82,12 @@ export const linkListAnswer = answer("LinkList", listOf(linkShape));
 export const linkFileAnswer = answer(
   "LinkFile",
   v.object({ name: text, size: bytes, type: text, cid, crowd: v.boolean() }),
+);
+
+/** The answer to `?view=list` at the address of a link's folder: the files at any depth in it. */
+export const linkListingAnswer = answer(
+  "LinkListing",
+  listOf(v.object({ name: text, size: bytes, cid })),
 );
 
 /** What the sender of a file is told. */

@@ -81,6 +81,7 @@ const folders: readonly Sample[] = [
   ["GET /ui/freeze?folder=$dir/g/"],
   ["POST /ui/forms/files/freeze", { folder: "$dir/g/", name: "$dir/cited" }],
   ["POST /api/freeze", { from: "$dir/g/", to: "$dir/frozen/" }],
+  ["POST /ui/forms/links/publish", { folder: "$dir/frozen/" }],
   ["POST /api/copy", { from: "$dir/g/", to: "$dir/h/" }, { id: "job.id" }],
   ["GET /api/jobs/$id"],
   ["GET /ui/job?id=$id"],

@@ -15,6 +15,7 @@ import { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 import { residentBytesOf } from "../bench/process_meter.ts";
 import { rawSocket } from "../http/socket.ts";
+import { readDataSetAt } from "./data_set_step.ts";
 
 const mebibyte = 2 ** 20;
 const largeBytes = Number(Deno.env.get("SKYRING_TEST_LINE_BYTES") ?? 384 * mebibyte);
@@ -34,6 +35,7 @@ Deno.test({
           await scriptOver({ port, linePorts, auth: `AUTH ${testToken}\n` });
         });
         await test.step("the pool shows why it is slow", () => showLoad(pool));
+        await test.step("a stranger verifies a data set", () => readDataSetAt(gateway.url));
         await test.step("downloads through the gateway outlive the node that serves them", () =>
           outliveNodes(pool, gateway));
       }));

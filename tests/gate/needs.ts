@@ -45,6 +45,7 @@ export type Need =
   | "sshd"
   | "unzip"
   | "python3"
+  | "ipfs"
   | "javac"
   | "joplin"
   | "zsh"
@@ -112,6 +113,7 @@ const remedies: Readonly<Record<Need, string>> = {
   caddy: "the Debian package caddy",
   haproxy: "the Debian package haproxy",
   sshd: "the Debian package openssh-server",
+  ipfs: "the package kubo of conda-forge",
   javac: "the Debian package default-jdk-headless",
   joplin: "the npm package joplin",
   python3: "the Debian package python3",

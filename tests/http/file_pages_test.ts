@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import iconv from "iconv-lite";
-import { renderMarkdown } from "../../server/api/dashboard/views/markdown.ts";
+import { renderMarkdown } from "../../server/api/app/markdown.ts";
 import { now } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";
 import { postForm, sendForm, stamped } from "./html_forms.ts";

@@ -99,7 +99,7 @@ export class LinkDownload {
     try {
       const response = await askLink(target, "view=info", { signal });
       const file = checkAnswer(linkFileAnswer, await response.json());
-      if (file.cid !== (cidInPath.exec(target.path)?.[1] ?? file.cid)) throw wrongBlock();
+      if (file.cid !== (await cidNamedBy(target, signal) ?? file.cid)) throw wrongBlock();
       if (seed && !file.crowd) {
         throw new SkyringError("bad_setting", "Cannot seed the file: its link is not a crowd link");
       }
@@ -204,6 +204,16 @@ export class LinkDownload {
     if (!equals(await hashPieces([block]), digestOf(cid))) throw wrongBlock();
     return block;
   }
+}
+
+/** The CID that follows from a link's URL; undefined if the link serves the current version. */
+async function cidNamedBy(
+  target: LinkTarget,
+  signal: AbortSignal | undefined,
+): Promise<string | undefined> {
+  if (!target.path.includes("/s/frozen.")) return cidInPath.exec(target.path)?.[1];
+  const { provenCid } = await import("./data_set_proof.ts");
+  return await provenCid(target, signal);
 }
 
 /** The node's own error if there is one. Anything else is a failure of the network. */

@@ -3,15 +3,15 @@
 
 import { all, closest, loadScript } from "./page/elements.ts";
 import { onHtmx } from "./page/htmx.ts";
+import { startCopyButtons } from "./page/copy_buttons.ts";
 
 const downloads = "a[download], a[href*='download=1'], [formaction^='/ui/forms/files/archive']";
 const keyFileBytesMax = 16_384;
 
 /** Starts these behaviours, and shows the elements that need them. */
 export function startControls(): void {
+  startCopyButtons();
   document.addEventListener("click", (event) => {
-    const copy = closest(event, "[data-copy]");
-    if (copy !== null) void copyText(copy);
     closeMenus(event.target as Node);
     operateSheet(event);
   });
@@ -72,21 +72,6 @@ function operateSheet(event: MouseEvent): void {
   }
   // A click outside the sheet's content hits the dialog itself.
   if (event.target instanceof HTMLDialogElement) event.target.close();
-}
-
-async function copyText(button: HTMLElement): Promise<void> {
-  const label = button.textContent;
-  try {
-    await navigator.clipboard.writeText(button.dataset["copy"] ?? "");
-    button.textContent = "Copied";
-  } catch {
-    // Without permission, or over plain HTTP, only selected text can be copied.
-    const place = button.parentElement?.querySelector("input, code");
-    if (place instanceof HTMLInputElement) place.select();
-    else if (place) getSelection()?.selectAllChildren(place);
-    button.textContent = document.execCommand("copy") ? "Copied" : "Selected";
-  }
-  setTimeout(() => button.textContent = label, 1_500);
 }
 
 /**

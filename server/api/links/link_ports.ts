@@ -3,7 +3,13 @@
 import { Buffer } from "node:buffer";
 import { linkRefusalOf } from "../../../shared/api/endpoints/link_endpoints.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type Caller, makerOf, may, tokenHolder } from "../../../shared/access/people/rights.ts";
+import {
+  type Caller,
+  makerOf,
+  may,
+  tokenHolder,
+  whyNotShare,
+} from "../../../shared/access/people/rights.ts";
 import { isoTime } from "../../../shared/base/times.ts";
 import { formerKeysOf, marksOf, openingKeys } from "../../engine/access/auth/former_keys.ts";
 import { restoredSecrets } from "../../engine/access/auth/restored_secrets.ts";
@@ -73,11 +79,15 @@ export function accessPortsOf(services: Services): Services & AccessPorts {
 }
 
 /** The caller as the maker of a link. */
-export function linkMakerOf({ pool, caller }: Services, signal: AbortSignal): LinkMaker {
+export function linkMakerOf({ pool, caller, accounts }: Services, signal: AbortSignal): LinkMaker {
   return {
     ...rightsWith(pool, caller),
     user: makerOf(caller),
     expiresAt: caller.expiresAt,
+    async whyNotPublish(folder) {
+      const { membersShare } = await accounts.directory();
+      return whyNotShare(caller, { folder, access: "read", membersShare });
+    },
     signal,
   };
 }

@@ -1,11 +1,10 @@
-// Reading through a link: one file, a list of fixed versions, or a folder as it is now.
+// Reading through a link: one file, a list of fixed versions, a folder as it is now, or a data set.
 
 import { blockListView } from "../../../shared/api/edge_protocol.ts";
 import { bytesType, type Parsed } from "../../../shared/api/endpoint.ts";
 import { visitApi } from "../../../shared/api/endpoints/visit_endpoints.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
-import type { linkFileAnswer } from "../../../shared/api/link_answers.ts";
-import { pageLimitMax } from "../../../shared/api/parameters.ts";
+import type { linkFileAnswer, linkListingAnswer } from "../../../shared/api/link_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { encodeName } from "../../../shared/base/name.ts";
@@ -19,6 +18,7 @@ import { linkPath } from "../../engine/access/links/link_grant.ts";
 import { fileOfLink, filesOfLink } from "../../engine/access/links/open_link.ts";
 import {
   allLinkedFiles,
+  type LinkedPage,
   type LinkedPath,
   listLinkedFolder,
   openLinkedFile,
@@ -33,19 +33,34 @@ import { encodeCursor, pageIn } from "../http/requests.ts";
 import { bytesResponse, jsonResponse } from "../http/responses.ts";
 import { hasTokenSession } from "../app/login.ts";
 import { answerCrowd, crowdScript, isCrowdRequest, noCrowd } from "./link_crowd.ts";
-import { isLinkVisit } from "../../../shared/peer/link_request.ts";
+import { isLinkVisit, wantsBlocks } from "../../../shared/peer/link_request.ts";
 import { archiveOf } from "../rest/files/archive.ts";
 import { sendBlockList } from "../rest/files/block_list.ts";
 import { sendFile } from "../rest/files/file_pull.ts";
 import { isThumbnailView, thumbnailResponse } from "../rest/files/thumbnail.ts";
 import { type LinkVisit, usesPlainHttp, visitorPage } from "./link_visit.ts";
 import { canSeed } from "../app/tab_bundle.ts";
+import { requireDataSet } from "../../engine/access/links/data_set_links.ts";
+import { dataSetView } from "./data_set_view.ts";
+import { answerBlocks, belowCid } from "./link_data_set.ts";
+import { allPages } from "../../../shared/base/paging.ts";
 
 /** Rows on each page of a large folder. */
 const sortedRows = 250;
+const dataSetRows = 100;
 
 /** The page, the bytes or the archive. @throws {SkyringError} not_found, and others of the pool */
 export async function answerRead(visit: LinkVisit): Promise<Response> {
+  const { ports, link: { record, maker } } = visit;
+  if (record?.dataSet === undefined) return await answerNames(visit, undefined);
+  const below = belowCid(visit, record.dataSet);
+  const { id } = await requireDataSet({ ports, maker, top: record.folder }, record.dataSet);
+  return await (wantsBlocks(visit.request)
+    ? answerBlocks(below, record.dataSet)
+    : answerNames(below, id));
+}
+
+async function answerNames(visit: LinkVisit, frozenId: string | undefined): Promise<Response> {
   const { request: { signal }, ports, link, name } = visit;
   const { record, maker } = link;
   const isFile = name !== "" && !name.endsWith("/") && record?.kind !== "upload";
@@ -53,11 +68,17 @@ export async function answerRead(visit: LinkVisit): Promise<Response> {
   if (!isFile && queryOf(visit.request).view === "info") {
     throw new SkyringError("bad_request", "Cannot describe this item: it is not a single file");
   }
+  if (isFile && queryOf(visit.request).view === "list") {
+    throw new SkyringError(
+      "bad_request",
+      "Cannot list this item: a folder's URL ends with a slash",
+    );
+  }
   if (record?.kind !== "folder") {
     if (name.endsWith("/")) return await answerList(visit);
     return await answerFile(visit, await fileOfLink(ports, { link, signal }));
   }
-  const path = { ports, maker, top: record.folder, name };
+  const path = { ports, maker, top: record.folder, name, frozenId };
   if (name === "" || name.endsWith("/")) return await answerFolder(visit, path);
   const file = await openLinkedFile(path);
   if (file === undefined) throw missing(name);
@@ -99,7 +120,7 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
     size,
     cid,
     expiresAt: link.expiresAt,
-    above: link.subject === "folder" ? foldersAbove(visit) : [],
+    above: link.record?.kind === "folder" ? foldersAbove(visit) : [],
     preview: previewKind(name, size),
     bytes: `${pathname}?raw=1`,
     download: `${pathname}?download=1`,
@@ -116,6 +137,9 @@ async function answerList(visit: LinkVisit): Promise<Response> {
   const { signal } = request;
   const files = await filesOfLink(ports, { link, signal });
   const title = name.slice(0, -1);
+  if (queryOf(request).view === "list") {
+    return jsonResponse({ items: filesAmong(files), next: null });
+  }
   if (!isLinkVisit(request)) {
     return answerArchive(visit, { files, title });
   }
@@ -130,8 +154,11 @@ async function answerFolder(visit: LinkVisit, path: LinkedPath): Promise<Respons
   const [{ request, root }, { maker: { pool }, top, name }] = [visit, path];
   const folder = top + name;
   const title = baseOf(folder);
-  const { cursor: given, from } = queryOf(request);
-  const { after, limit } = pageIn({ limit: pageLimitMax, cursor: given });
+  const { from, ...query } = queryOf(request);
+  if (query.view === "list") return await answerListing(path, pageIn(query));
+  // The files of a data set share their page with its README.
+  const isShort = path.frozenId !== undefined;
+  const { after, limit } = pageIn({ ...query, ...isShort && { limit: dataSetRows } });
   const { rows, next, isSplit } = await listLinkedFolder(path, { after, limit });
   if (rows.length === 0 && name !== "" && after === undefined) throw missing(name);
   if (!isLinkVisit(request)) {
@@ -142,9 +169,11 @@ async function answerFolder(visit: LinkVisit, path: LinkedPath): Promise<Respons
   const rowOf = (whole: string, size: number | null): SharedRow => (
     { name: whole.slice(folder.length), size, href: root + encodeName(whole.slice(top.length)) }
   );
-  const view = { title, above: foldersAbove(visit), isWhole: next === null && after === undefined };
+  const isWhole = next === null && after === undefined;
+  const dataSet = after === undefined ? await dataSetView(visit, path) : undefined;
+  const view = { title, above: foldersAbove(visit), isWhole, dataSet };
   // Entries come in the order of bytes, so a folder of several pages is sorted as a whole.
-  if (!view.isWhole && after === undefined && !isSplit) {
+  if (!isWhole && after === undefined && !isSplit && !isShort) {
     const [level, to] = [await pool.level(folder, { from, limit: sortedRows }), from + sortedRows];
     const links = [...level.folders, ...level.files]
       .map((one) => "prefix" in one ? rowOf(one.prefix, null) : rowOf(one.name, one.size));
@@ -156,6 +185,30 @@ async function answerFolder(visit: LinkVisit, path: LinkedPath): Promise<Respons
   );
   const cursor = encodeCursor(next);
   return listPage(visit, { ...view, links, next: cursor && `?cursor=${cursor}` });
+}
+
+/** Only the last page can be empty, although the pool's pages also count folder markers. */
+async function answerListing(
+  path: LinkedPath,
+  page: { readonly after: string | undefined; readonly limit: number },
+): Promise<Response> {
+  const read = (after = page.after): Promise<LinkedPage> =>
+    listLinkedFolder(path, { ...page, after, isRecursive: true });
+  let exists = path.name === "" || page.after !== undefined;
+  for await (const { rows, next } of allPages(read)) {
+    const items = filesAmong(rows);
+    if (items.length > 0) return jsonResponse({ items, next: encodeCursor(next) });
+    exists ||= rows.length > 0;
+  }
+  if (!exists) throw missing(path.name);
+  return jsonResponse({ items: [], next: null });
+}
+
+/** Folders are not listed, since most have no record. */
+function filesAmong(rows: LinkedPage["rows"]): Shaped<typeof linkListingAnswer>["items"] {
+  return rows.flatMap(({ name, size, cid }) =>
+    size === null || cid === undefined || /(^|\/)$/.test(name) ? [] : { name, size, cid }
+  );
 }
 
 function answerArchive(
@@ -170,7 +223,7 @@ function listPage(
   visit: LinkVisit,
   view: Pick<
     Parameters<typeof SharedListPage>[0],
-    "title" | "links" | "above" | "next" | "isWhole"
+    "title" | "links" | "above" | "next" | "isWhole" | "dataSet"
   >,
 ): Response {
   const { request, link } = visit;

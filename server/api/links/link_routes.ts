@@ -19,6 +19,7 @@ import { jsonResponse, staleHeader } from "../http/responses.ts";
 import type { App } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { linkMakerOf, linkPortsOf } from "./link_ports.ts";
+import { isPermanent } from "../../../shared/api/data_set_urls.ts";
 
 /** Adds the routes. */
 export function routeLinks(app: App, services: Services): void {
@@ -29,10 +30,14 @@ export function routeLinks(app: App, services: Services): void {
         throw new SkyringError("bad_setting", "Cannot use body: expected either names or name");
       }
       const link = await createLink(ports, {
-        wish: { ...wish, names: names ?? [name ?? ""], expiresAt: timeOf(expires) },
+        wish: {
+          ...wish,
+          names: names ?? [name ?? ""],
+          expiresAt: expires === "never" ? expires : timeOf(expires),
+        },
         maker: linkMakerOf(services, request.signal),
       });
-      const fixed = wish.kind === "files" && !wish.follow && { cid: link.subject };
+      const fixed = link.kind === "files" && !wish.follow && { cid: link.subject };
       return jsonResponse({ ...answerOf(link, request, services), ...fixed }, created(link));
     });
   }
@@ -97,7 +102,9 @@ function answerOf(
     ...pausedBy === "no-access" && { lacksAccess: true },
     ...pausedBy && { pausedBy },
     crowd: link.crowd ?? false,
-    createdBy: link.maker?.name ?? null,
+    ...link.dataSet && { cid: link.dataSet, isDataSet: true },
+    ...isPermanent(link.expiresAt) && { isPermanent: true },
+    createdBy: link.maker?.name ?? link.publisher ?? null,
     createdAt,
     expires: link.expiresAt,
   };

@@ -45,8 +45,8 @@ export function visitorPage(
   } = {},
 ): Response {
   const text = String(html);
-  // Times, the grid of pictures and the move to HTTPS need the script of links.
-  const isActive = / UTC| id="photos"| data-https=/.test(text);
+  // Times, the grid of pictures, the move to HTTPS and copying need the script of links.
+  const isActive = / UTC| id="photos"| data-https=| data-copy=/.test(text);
   const common = isActive ? inlineScript("link.js") : "";
   const hashes = [script, common].filter((code) => code)
     .map((code = "") => `'sha256-${createHash("sha256").update(code).digest("base64")}'`);

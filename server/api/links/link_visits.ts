@@ -96,7 +96,7 @@ async function visitOf(
   },
 ): Promise<LinkVisit> {
   const ports = linkPortsOf(services);
-  const isLive = /^(folder|upload)\./.test(grant);
+  const isLive = /^(folder|frozen|upload)\./.test(grant);
   const link = await openLink(
     ports,
     await checkedGrant(ports, { grant, name: isLive ? "" : name }),

@@ -50,8 +50,8 @@ import { holdsVerb } from "./verbs/undo_verbs.ts";
 import { settingsVerb } from "./verbs/settings_verb.ts";
 import { revokeVerb } from "./verbs/revoke_verb.ts";
 import { recordsVerb } from "./verbs/records_verb.ts";
-import { verifyVerb } from "./verbs/verify_verb.ts";
 import { freezeVerb } from "./verbs/freeze_verb.ts";
+import { verifyVerb } from "./verbs/data_set_verbs.ts";
 
 /** All verbs by their names and aliases, in the order of the help text. */
 export const verbs: Readonly<Record<string, Verb>> = byName([

@@ -9,7 +9,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { checkedBytes, type ContentCheck } from "../../../shared/blocks/checked_content.ts";
 import { decodeSegments, parseCid } from "../../api/http/requests.ts";
 import { folderTag, formatOf, pathBelowCid, probePath } from "../../api/rest/ipfs/ipfs.ts";
-import { indexOf, nodeAt, resolvePath } from "../../api/rest/ipfs/ipfs_path.ts";
+import { indexOf, nodeAt, resolvePath } from "../../../shared/blocks/ipfs_path.ts";
 import { wantsContent } from "../../../shared/peer/link_request.ts";
 import { hashPieces } from "../../engine/blocks/block_hash.ts";
 import { cidOf, isContent, type Pin, pinOf } from "./resumed_body.ts";
@@ -63,7 +63,7 @@ async function cidNamedBy(
 ): Promise<Cid | undefined> {
   const { url } = request;
   const { pathname } = new URL(url);
-  if (/^\/(api\/files\/|dav\/|s\/(folder|file)\.)/.test(pathname)) return undefined;
+  if (/^\/(api\/files\/|dav\/|s\/(folder|file|frozen)\.)/.test(pathname)) return undefined;
   if (pathname.startsWith("/api/blocks/")) return parseCid(decodeSegments(url, 2)[0] ?? "");
   if (pathname.startsWith("/s/")) {
     return parseCid((decodeSegments(url, 1)[0] ?? "").split(".")[0] ?? "");

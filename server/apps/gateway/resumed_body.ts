@@ -21,6 +21,7 @@ import { formatOf } from "../../api/rest/ipfs/ipfs.ts";
 import { hashPieces } from "../../engine/blocks/block_hash.ts";
 import type { UpstreamAnswer } from "./upstream.ts";
 import { wantsBlockList } from "../../api/rest/files/block_list.ts";
+import { wantsBlocks } from "../../../shared/peer/link_request.ts";
 
 /** Bytes [start, end) of a content of `total` bytes. */
 export interface Pin extends Omit<CheckedPart, "cid" | "shows"> {
@@ -67,7 +68,7 @@ function isMember({ pathname }: URL): boolean {
 function namedBy(request: Request, tag: string): Pick<Pin, "tag" | "path" | "content"> | undefined {
   const url = new URL(request.url);
   const cid = cidOf(tag);
-  if (cid === undefined || !isContent(url)) return undefined;
+  if (cid === undefined || !isContent(url) || wantsBlocks(request)) return undefined;
   const isBlock = url.pathname.startsWith("/api/blocks/") ||
     (url.pathname.startsWith("/ipfs/") && formatOf(request) === "raw");
   const path = url.pathname.startsWith("/s/")

@@ -204,9 +204,14 @@ export interface Pool extends IndexedReads, TrashViews {
   ): Promise<BlockPage>;
   /**
    * One verified block from this node or from any holder. With `isSentOnce`, its buffer is reused
-   * as soon as the HTTP server has sent it as a piece (blocks/buffer_pool.ts).
+   * as soon as the HTTP server has sent it as a piece (blocks/buffer_pool.ts). `bySums` is as in
+   * openCid().
    */
-  block(cid: Cid, signal?: AbortSignal, use?: { readonly isSentOnce?: true }): Promise<Uint8Array>;
+  block(
+    cid: Cid,
+    signal?: AbortSignal,
+    use?: { readonly isSentOnce?: true; readonly bySums?: true },
+  ): Promise<Uint8Array>;
   /**
    * Reads verified blocks of at most `bytesMax` from this node's disk, with few queries and reads.
    * It may omit any of them, and the caller then uses block() or openCid().

@@ -158,9 +158,10 @@ export function createPool(given: PoolPorts): Pool {
       return { ...await blockRows(ports, { file, ...page, loadInner }), stale };
     },
 
-    async block(cid, signal, { isSentOnce } = {}) {
+    async block(cid, signal, { isSentOnce, bySums } = {}) {
       await ports.assertReadable();
-      const bytes = await fetchBlock(ports, cid, { signal });
+      const summed = bySums && await ports.getSummed?.({ cid });
+      const bytes = summed ?? await fetchBlock(ports, cid, { signal });
       if (isSentOnce) ports.buffers?.handOver(bytes);
       return bytes;
     },

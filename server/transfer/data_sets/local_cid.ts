@@ -63,7 +63,7 @@ export async function hashFolder(root: string, options: HashOptions): Promise<Fo
 }
 
 /** The root of one file, in the layout of data sets. @throws the system's error */
-export async function hashFile(
+async function hashFile(
   path: string,
   { signal, onRead }: Omit<HashOptions, "onEntry">,
 ): Promise<TreeLink & { readonly size: number }> {

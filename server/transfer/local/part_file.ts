@@ -165,7 +165,8 @@ function openLocked(
   );
 }
 
-function tryLock(file: Deno.FsFile): boolean {
+/** Takes an exclusive lock; false if another process holds it. @throws never */
+export function tryLock(file: Deno.FsFile): boolean {
   try {
     return file.tryLockSync(true);
   } catch {

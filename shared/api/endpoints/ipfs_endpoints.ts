@@ -3,10 +3,26 @@
 import * as v from "valibot";
 import { blockListView } from "../edge_protocol.ts";
 import { bytesType, declareApi } from "../endpoint.ts";
-import { text } from "../fields.ts";
-import { optional, required } from "../parameters.ts";
+import { text, whole } from "../fields.ts";
+import { optional, required, withDefault } from "../parameters.ts";
 import { blockListParameters, downloadParameter } from "../read_parameters.ts";
 import { providersAnswer } from "../ring_answers.ts";
+
+/** The parameters of a request for a raw block or a CAR. */
+export const blockParameters = {
+  format: optional(text, "`raw` for a block, or `car`"),
+  filename: optional(text, "The name under which browsers save the content"),
+  "dag-scope": optional(text, "For a CAR: `block`, `entity` or `all`"),
+  "entity-bytes": optional(text, "For a CAR: a range of the file, as FROM:TO"),
+  "car-version": optional(text, "For a CAR: 1"),
+  "car-order": optional(text, "For a CAR: the order of its blocks"),
+  "car-dups": optional(text, "For a CAR: `y` repeats duplicate blocks, and `n` does not"),
+  "skip-leaves": withDefault(
+    whole(0, Number.MAX_SAFE_INTEGER),
+    0,
+    "For a CAR: omits this many of its first raw blocks, to resume a download",
+  ),
+};
 
 /** The operations, by their IDs. */
 export const ipfsApi = declareApi("IPFS", {
@@ -23,16 +39,10 @@ export const ipfsApi = declareApi("IPFS", {
     access: "member",
     params: { path: required(text, "A CID, and optionally a path below it") },
     query: {
-      format: optional(text, "`raw` for a block, or `car`"),
-      filename: optional(text, "The name under which browsers save the content"),
+      ...blockParameters,
       download: downloadParameter,
       view: optional(v.picklist([blockListView]), "Returns a block list for an edge node"),
       ...blockListParameters,
-      "dag-scope": optional(text, "For a CAR: `block`, `entity` or `all`"),
-      "entity-bytes": optional(text, "For a CAR: a range of the file, as FROM:TO"),
-      "car-version": optional(text, "For a CAR: 1"),
-      "car-order": optional(text, "For a CAR: the order of its blocks"),
-      "car-dups": optional(text, "For a CAR: `y` repeats duplicate blocks, and `n` does not"),
     },
     answers: bytesType,
     statuses: [200, 206, 304],

@@ -6,9 +6,10 @@ import { blockListView } from "../edge_protocol.ts";
 import { bytesType, declareApi } from "../endpoint.ts";
 import { text, whole } from "../fields.ts";
 import { linkUploadAnswer } from "../link_answers.ts";
-import { optional, required, withDefault } from "../parameters.ts";
+import { optional, pageLimitMax, required, withDefault } from "../parameters.ts";
 import { blockListParameters, downloadParameter, thumbnailParameters } from "../read_parameters.ts";
 import { mtimeParameter, typeParameter } from "../upload_parameters.ts";
+import { blockParameters } from "./ipfs_endpoints.ts";
 
 const params = {
   grant: required(text, "The part of the link's URL after /s/"),
@@ -19,18 +20,29 @@ const params = {
 export const visitApi = declareApi("Link visits", {
   visitLink: {
     at: "GET /s/*",
-    summary: "The file that a link opens, or its files as a ZIP archive",
+    summary:
+      "The file that a link opens, its files as a ZIP archive, or the blocks of its data set",
     access: "public",
     isUnparsed: true,
     params,
     query: {
       download: downloadParameter,
       view: optional(
-        v.picklist(["info", "thumbnail", "preview", blockListView, "inner-block", "leaves"]),
-        "Returns this view of a file instead of its content",
+        v.picklist([
+          "info",
+          "list",
+          "thumbnail",
+          "preview",
+          blockListView,
+          "inner-block",
+          "leaves",
+        ]),
+        "Returns this view of a file instead of its content; `list` lists a folder's files",
       ),
       ...thumbnailParameters,
       ...blockListParameters,
+      ...blockParameters,
+      limit: withDefault(whole(1, pageLimitMax), pageLimitMax, "The most files to list"),
       block: withDefault(text, "", "For an inner block: its CID"),
       offset: withDefault(whole(0, Number.MAX_SAFE_INTEGER), 0, "For an inner block: a byte below"),
       cursor: optional(text, "The next page of a folder"),

@@ -57,8 +57,12 @@ const schema = v.object({
   movedAt: v.optional(v.number()),
   /** Set while the link opens nothing, because its folder was deleted. */
   pause: v.optional(pauseShape),
-  /** None for the admin token. */
+  /** None for the admin token, and for a permanent link. */
   maker: v.optional(storedObject({ id: v.string(), name: v.string() })),
+  /** The CID of the data set that a folder link opens. */
+  dataSet: v.optional(v.string()),
+  /** The user who created a permanent link, for display. The link does not depend on them. */
+  publisher: v.optional(v.string()),
   /** The key with which it was made. */
   makerKey: v.optional(v.string()),
   password: v.optional(v.string()),

@@ -24,6 +24,7 @@ import { erasure, gateway, https, node, s3, three } from "./s3_rows.ts";
 import { type Group, Scene } from "./scene.ts";
 import { sync } from "./sync_rows.ts";
 import { type Result, tableOf } from "./table.ts";
+import { dataSets } from "./data_set_rows.ts";
 
 export interface FeatureOptions {
   /** All by default. */
@@ -53,6 +54,7 @@ const groups: Readonly<Record<string, Group>> = {
   dav,
   keys,
   links,
+  "data-sets": dataSets,
   photos,
   s3,
   https,

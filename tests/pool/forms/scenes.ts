@@ -127,6 +127,12 @@ export const scenes: readonly Scene[] = [{
     return { member: ["/ui/files?prefix=anna/docs/"], admin: ["/ui/files?prefix=empty/"] };
   },
 }, {
+  name: "a data set",
+  async prepare(stage) {
+    await stage.must("member", "POST /api/freeze", { from: "anna/docs/", to: "anna/cited/" });
+    return { member: ["/ui/sharing?name=anna/cited/"] };
+  },
+}, {
   name: "a hold after an attack",
   async prepare(stage) {
     await changeMany(stage, (name) => Buffer.from(noise(name)).toString("base64"));

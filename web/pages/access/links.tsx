@@ -25,6 +25,7 @@ import {
 } from "./link_forms.tsx";
 import { Table } from "../base/table.tsx";
 import { counted, sizeOf } from "../base/words.ts";
+import { isPermanent } from "../../../shared/api/data_set_urls.ts";
 
 interface LinkRow extends PauseState {
   readonly id: string;
@@ -40,6 +41,9 @@ interface LinkRow extends PauseState {
   readonly hasPassword: boolean;
   readonly crowd?: boolean | undefined;
   readonly maker?: { readonly name: string } | undefined;
+  readonly publisher?: string | undefined;
+  /** The CID of the data set that it opens. */
+  readonly dataSet?: string | undefined;
   readonly createdAt: number;
   readonly expiresAt: number;
 }
@@ -92,7 +96,7 @@ export function LinksPage({ view, frame }: PageProps<LinksView>) {
               <CrowdCountsPart counts={view.crowd} />
             </Live>
           )}
-          <RenewLink link={shown.id} frame={frame} />
+          {!isPermanent(shown.expiresAt) && <RenewLink link={shown.id} frame={frame} />}
           <RevokeListed link={shown.id} title={titleOf(shown)} />
         </section>
       )}
@@ -119,7 +123,9 @@ function givesOf(link: LinkRow): string {
   if (!isInEffect(link)) return pauseText(link);
   const gives = {
     files: fileId ? "live view of the file" : `${counted(files, "file")}, ${formatSize(bytes)}`,
-    folder: "live view of the folder",
+    folder: link.dataSet
+      ? `data set, ${counted(files, "file")}, ${formatSize(bytes)}`
+      : "live view of the folder",
     upload: `${counted(files, "file")} received, ${sizeOf(bytes, bytesMax)}`,
   }[kind];
   const notes = (hasPassword ? ", with password" : "") + (crowd ? ", crowd" : "");
@@ -130,7 +136,8 @@ function LinkTable(
   { view, user }: { readonly view: LinksView; readonly user: string | undefined },
 ) {
   const { items, now } = view;
-  const showsMakers = view.seesAll || items.some(({ maker }) => maker?.name !== user);
+  const showsMakers = view.seesAll ||
+    items.some(({ maker, publisher }) => (maker?.name ?? publisher) !== user);
   return (
     <div class="block-s">
       <Table
@@ -156,12 +163,12 @@ function LinkTable(
             {showsMakers && (
               <td>
                 <span class="only-s">created by</span>
-                {link.maker?.name ?? "admin token"}
+                {link.maker?.name ?? link.publisher ?? "admin token"}
               </td>
             )}
             <td>
               <span class="only-s">expires</span>
-              <Until at={link.expiresAt} now={now} />
+              {isPermanent(link.expiresAt) ? "never" : <Until at={link.expiresAt} now={now} />}
             </td>
             <td class="num">
               <RevokeListed link={link.id} title={titleOf(link)} />

@@ -16,6 +16,7 @@ import { ActionButton, bindForm, buttonForm, Form } from "../base/form.tsx";
 import type { FormSpec, Shown } from "../base/form_spec.ts";
 import type { FrameView } from "../base/frame.tsx";
 import { invitationForm } from "./people_forms.ts";
+import { type PermanentLink, remainingText } from "./permanent_links.tsx";
 
 /** "Login policy". */
 export const loginPolicyForm = {
@@ -136,7 +137,11 @@ export function SecondFactorControls({ user }: { readonly user: UserRow }) {
 
 /** The dialogs behind "Reset password…" and "Suspend…". */
 export function AccountSheets(
-  { user: { name, role }, frame }: { readonly user: UserRow; readonly frame: FrameView },
+  { user: { name, role }, frame, published }: {
+    readonly user: UserRow;
+    readonly frame: FrameView;
+    readonly published: readonly PermanentLink[];
+  },
 ) {
   const reset = bindForm(frame, invitationForm, {
     subject: { name },
@@ -163,7 +168,8 @@ export function AccountSheets(
         id="suspend"
         form={buttonForm(suspendForm, { name })}
         title={`Suspend ${name}?`}
-        says={`Their login, links and keys${others} stop working until you reinstate them. Their files and shared folders stay as they are.`}
+        says={`Their login, links and keys${others} stop working until you reinstate them. ` +
+          `Their files and shared folders stay as they are.${remainingText(published)}`}
         deed={`Suspend ${name}`}
         risky
       />

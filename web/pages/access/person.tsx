@@ -34,6 +34,7 @@ import {
   userForm,
   userValues,
 } from "./people_forms.ts";
+import { type PermanentLink, PermanentLinks, remainingText } from "./permanent_links.tsx";
 
 export interface PersonView {
   readonly now: number;
@@ -44,6 +45,7 @@ export interface PersonView {
   readonly sso: { readonly label: string } | undefined;
   /** The keys of others that this user has made. They end with the user. */
   readonly madeKeys: readonly ShownKey[];
+  readonly published: readonly PermanentLink[];
   /** Who could take over the folder. */
   readonly others: readonly string[];
   /** What is attached to the user's folder. */
@@ -112,12 +114,13 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
           now={now}
         />
       </Section>
+      <PermanentLinks links={view.published} survives="a suspension or a removal" />
       <SecondFactorControls user={user} />
       <Section id="logins" title="Sessions" small={failedLoginsText(user)}>
         <LoginTable logins={view.logins} now={now} name={name} />
       </Section>
       {view.sso && <SsoLink user={user} label={view.sso.label} now={now} frame={frame} />}
-      <AccountSheets user={user} frame={frame} />
+      <AccountSheets user={user} frame={frame} published={view.published} />
       <Removal view={view} frame={frame} />
     </Page>
   );
@@ -192,7 +195,9 @@ function Settings({ view: { user, groups }, frame }: PageProps<PersonView>) {
   );
 }
 
-function Removal({ view: { user, others, attached, madeKeys }, frame }: PageProps<PersonView>) {
+function Removal(
+  { view: { user, others, attached, madeKeys, published }, frame }: PageProps<PersonView>,
+) {
   const { name, folder } = user;
   const lasting = attachedWithin(attached, folder).filter((item) => item.user !== name);
   const form = bindForm(frame, removeUserForm, { subject: { name } });
@@ -201,7 +206,7 @@ function Removal({ view: { user, others, attached, madeKeys }, frame }: PageProp
       id="remove"
       form={form.props}
       title={`Remove ${name}?`}
-      says="Their sessions, keys and links stop working at once."
+      says={`Their sessions, keys and links stop working at once.${remainingText(published)}`}
       deed={`Remove ${name}`}
       risky
     >

@@ -22,6 +22,8 @@ export interface ShareLink extends LinkAddress {
   readonly kind: "files" | "folder" | "upload";
   /** Whether the link always serves its file's latest version, instead of a fixed one. */
   readonly follow?: boolean | undefined;
+  /** The CID of the data set that it opens. */
+  readonly dataSet?: string | undefined;
   readonly hasPassword: boolean;
   /** Whether its visitors pass files to each other. */
   readonly crowd?: boolean | undefined;

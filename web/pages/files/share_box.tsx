@@ -17,6 +17,7 @@ import { CopyField, Glyph, Notice, Picture } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { exactTime } from "../base/words.ts";
 import { type FrameView } from "../base/frame.tsx";
+import { isPermanent } from "../../../shared/api/data_set_urls.ts";
 
 /** The file behind a link, and the number of nodes. */
 interface SharedFile {
@@ -144,6 +145,7 @@ const linkWords = {
   follow: "The link shows the file's latest version, even after a rename, until it is deleted.",
   files: "The link always shows the files as they are now, even if they are renamed or changed.",
   folder: "The link always shows the folder's current contents.",
+  dataSet: "Visitors can verify every file against the CID in the link.",
   upload: "Visitors can add files to the folder but cannot see its contents.",
 } as const;
 
@@ -152,8 +154,9 @@ export function ShareAddress({ share }: { readonly share: ShareLink }) {
   const needs = share.hasPassword ? "with its password" : "without a login";
   return (
     <Address {...share} label="Share link">
-      Works {needs} until {exactTime(share.expires)}.{" "}
-      {linkWords[share.follow ? "follow" : share.kind]}
+      Works {needs} until {isPermanent(share.expires) ? "it is revoked" : exactTime(share.expires)}.
+      {" "}
+      {linkWords[share.dataSet ? "dataSet" : share.follow ? "follow" : share.kind]}
       {share.crowd && " Visitors in the same network pass files of 4 MiB or more to each other."}
     </Address>
   );

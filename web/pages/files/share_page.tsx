@@ -13,6 +13,8 @@ import { Details, MediaPreview } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { counted, exactTime, plainDownloadAdvice } from "../base/words.ts";
 import { shortTrail } from "./trail.ts";
+import { isPermanent } from "../../../shared/api/data_set_urls.ts";
+import { DataSetCommands, DataSetIdentity, type DataSetView, Readme } from "./data_set_parts.tsx";
 
 /** A file in a list, or a folder, which has no size. */
 export interface SharedRow {
@@ -60,7 +62,7 @@ export function SharePage(
             <>
               {formatSize(size)}.{" "}
               <span id={crowdScript && "crowd-expiry"}>
-                The link works until {exactTime(expiresAt)}.
+                {lifetimeText(expiresAt)}
               </span>
             </>
           }
@@ -105,21 +107,27 @@ export function SharedListPage({ title, links, expiresAt, download, ...place }: 
   /** Whether there is no other page. */
   readonly isWhole: boolean;
   readonly isGrid: boolean;
+  readonly dataSet?: DataSetView | undefined;
 }) {
-  const { isGrid } = place;
+  const { isGrid, dataSet } = place;
   const hasPictures = links.some(({ name }) => isPictureOrVideo(name));
-  const sum = place.isWhole ? `${sumOf(links, title)}. ` : "";
+  const whole = dataSet?.isRoot ? dataSet : undefined;
+  const ownSum = place.isWhole ? `${sumOf(links, title)}. ` : "";
+  const sum = whole
+    ? `A data set of ${counted(whole.files, "file")}, ${formatSize(whole.bytes)}. `
+    : ownSum;
   return (
     <LonePage title={title} isHidden>
       <main class={`main on-page ${isGrid ? "" : "shared"}`}>
         <Head
           above={<Way above={place.above} />}
           title={title}
-          says={`${sum}The link works until ${exactTime(expiresAt)}.`}
+          says={sum + lifetimeText(expiresAt)}
         >
           {links.length > 0 && <a class="btn btn-main" href={download}>Download all</a>}
         </Head>
         {place.isPlainHttp && <p class="caption">{plainDownloadAdvice}</p>}
+        {whole && <DataSetIdentity {...whole} />}
         {hasPictures && (
           <nav class="list-tools" aria-label="View">
             <span class="choice">
@@ -134,9 +142,17 @@ export function SharedListPage({ title, links, expiresAt, download, ...place }: 
             <a class="btn" rel="next" href={place.next}>Next page</a>
           </div>
         )}
+        {dataSet && <Readme {...dataSet} />}
+        {whole && <DataSetCommands {...whole} />}
       </main>
     </LonePage>
   );
+}
+
+function lifetimeText(expiresAt: number): string {
+  return isPermanent(expiresAt)
+    ? "The link never expires."
+    : `The link works until ${exactTime(expiresAt)}.`;
 }
 
 function Rows({ links }: { readonly links: readonly SharedRow[] }) {

@@ -18,6 +18,7 @@ import { filesHref, Folders, folderTitle } from "./file_list.tsx";
 import { required } from "../base/field_shapes.ts";
 import { ActionButton, bindForm, buttonForm, Form, FormNotice } from "../base/form.tsx";
 import type { FormSpec } from "../base/form_spec.ts";
+import { PublishBox } from "./publish_box.tsx";
 
 /** Something that opens the folder, and whether the visitor can end it. */
 type Way = FolderView["attached"][number] & { readonly mayEnd: boolean };
@@ -27,6 +28,7 @@ export interface SharingView extends Pick<Sharing, "users" | "groups"> {
   /** Why the visitor cannot share it with people; undefined if they can. */
   readonly whyNot: string | undefined;
   readonly mayWrite: boolean;
+  readonly isDataSet: boolean;
   readonly ways: readonly Way[];
   readonly people: People;
 }
@@ -63,9 +65,12 @@ export function SharingPage({ view, frame }: PageProps<SharingView>) {
       <Section id="link" title="With people who have no account" look="block-s">
         <div class="acts">
           <a class="btn" href={linkHref("folder")}>Create a link…</a>
-          {view.mayWrite && <a class="btn" href={linkHref("upload")}>Request files…</a>}
+          {view.mayWrite && !view.isDataSet && (
+            <a class="btn" href={linkHref("upload")}>Request files…</a>
+          )}
         </div>
       </Section>
+      {view.isDataSet && view.whyNot === undefined && <PublishBox folder={folder} frame={frame} />}
       <Section id="reach" title="Who has access" small="Admins can access every folder.">
         {ways.length > 0 && (
           <Table
@@ -150,7 +155,7 @@ function Row({ way, view: { folder, people }, user }: {
     ? `${who}: owner`
     : isUser || isWholeGroup
     ? `${who}: ${accessWords[access]}`
-    : capital(way.text.replace(`link ${id}`, "a link"));
+    : capital(way.text.replace(`link ${id}`, "link").replace(/^(permanent )?link/, "a $&"));
   return (
     <tr class={isInEffect(way) ? undefined : "quiet"}>
       <td class="wraps said">{withPauseText(text, way)}</td>

@@ -28,6 +28,7 @@ import { type FormContext, type FormDone, type FormInput, serveForm } from "../b
 import { folderSuggestions, fullNameOf, typedFolder } from "../base/typed_folders.ts";
 import { linkAddress } from "../../app/shared_urls.ts";
 import { page, part, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { publishForm } from "../../../../web/pages/files/publish_box.tsx";
 
 const dayMs = 86_400_000;
 
@@ -44,6 +45,16 @@ export function routeLinkPage(app: App, ui: Ui): void {
     return part(req.raw, CrowdCountsPart({ counts: crowdOf(ui, id) }));
   });
   serveForm(app, { ui, spec: newLinkForm, access: "member", run: (input) => addLink(ui, input) });
+  serveForm(app, {
+    ui,
+    spec: publishForm,
+    access: "member",
+    async run({ subject: { folder }, values: { crowd }, request }) {
+      const wish = { kind: "folder", names: [folder], days: "never", crowd } as const;
+      const { id } = await linkByForm(ui, { request, ...wish });
+      return { next: `/ui/links?id=${id}` };
+    },
+  });
   serveForm(app, {
     ui,
     spec: renewLinkForm,
@@ -102,7 +113,7 @@ export async function linkByForm(
   ui: Ui,
   { request, days, password, crowd, ...what }:
     & Pick<LinkWish, "kind" | "names" | "bytesMax" | "follow" | "password" | "crowd">
-    & { readonly request: Request; readonly days: number },
+    & { readonly request: Request; readonly days: number | "never" },
 ): Promise<ListedLink & { readonly share: ShareLink }> {
   const { services } = ui;
   const wish = {
@@ -110,8 +121,8 @@ export async function linkByForm(
     password: password || undefined,
     // The form hides the checkbox for an upload link, but still sends it.
     crowd: crowd && what.kind !== "upload",
-    expiresAt: services.now() + days * dayMs,
-  };
+    expiresAt: days === "never" ? days : services.now() + days * dayMs,
+  } as const;
   const maker = linkMakerOf(services, request.signal);
   const create = (follow: boolean): Promise<ListedLink> =>
     createLink(linkPortsOf(services), { wish: { ...wish, follow }, maker });
@@ -136,7 +147,7 @@ function withAddress(
   link: ListedLink,
   { ui, request }: { readonly ui: Ui; readonly request: Request },
 ): ListedLink & { readonly share: ShareLink } {
-  const { url, kind, hasPassword, crowd, expiresAt: expires } = link;
+  const { url, kind, hasPassword, crowd, dataSet, expiresAt: expires } = link;
   return {
     ...link,
     share: {
@@ -144,6 +155,7 @@ function withAddress(
       kind,
       hasPassword,
       crowd,
+      dataSet,
       expires,
       follow: link.fileId !== undefined,
     },

@@ -21,6 +21,7 @@ import { keysCreatedBy } from "./key_rows.ts";
 import { serveLoginControls } from "./login_controls.ts";
 import { serveSsoForms } from "./sso_forms.ts";
 import { serveUserForms } from "./user_forms.ts";
+import { permanentLinks } from "../../../engine/access/links/data_set_links.ts";
 
 /** Adds the pages and their forms. */
 export function routePeoplePages(app: App, ui: Ui): void {
@@ -46,6 +47,7 @@ export function routePeoplePages(app: App, ui: Ui): void {
       groups: await listGroups(services),
       others: (await userNames()).filter((other) => other !== name),
       attached: (await knownAttachments(accessPortsOf(services), user.folder)).attached,
+      published: await permanentLinks(services.own, name),
       logins: await listLogins(services, name),
       madeKeys: await keysCreatedBy(services, name),
       sso: (await services.accounts.waysIn()).sso,

@@ -36,6 +36,7 @@ import { currentFolder } from "../files/file_pages.ts";
 import { visitorOf } from "../views/file_views.ts";
 import { permissionWarning } from "../../../../shared/access/people/access_losses.ts";
 import { type FormContext, serveForm } from "../base/serve_form.ts";
+import { markerLabelOf } from "../../../../shared/files/frozen.ts";
 
 const revocationNotices = {
   own: {
@@ -141,6 +142,8 @@ async function sharingView(
     folder,
     whyNot,
     mayWrite: may(caller, "write", folder),
+    isDataSet: may(caller, "read", folder) &&
+      markerLabelOf(await services.pool.peek(folder))?.content !== undefined,
     users: users.filter((user) => !owns(user, folder)),
     groups,
     ways,

@@ -4,7 +4,7 @@
 import type { Token } from "markdown-it";
 import { headingPrefix, helpPath } from "../../../../web/pages/base/help_topics.ts";
 import { isManualPath } from "../../../platform/program/manual_files.ts";
-import { alignCells, nameAt, nameHeadings } from "../views/markdown.ts";
+import { alignCells, nameAt, nameHeadings } from "../../app/markdown.ts";
 
 /** Returns the title and the HTML of the page at `path`, whose links then stay in the dashboard. */
 export async function renderManualPage(

@@ -17,6 +17,7 @@ import { describeUnconfirmed } from "../../../../shared/words/revocation_words.t
 import { type Services } from "../../app/services.ts";
 import { serveForm } from "../base/serve_form.ts";
 import { sessionAfterChange } from "./settings.ts";
+import { permanentLinks } from "../../../engine/access/links/data_set_links.ts";
 
 const remainingPath = "/ui/revocation";
 const decided = {
@@ -29,7 +30,8 @@ const decided = {
 export function routeRevocationPages(app: App, ui: Ui): void {
   const { services } = ui;
   app.get("/ui/revoke", async ({ req }) => {
-    const view = await planOf(services, new URL(req.url).searchParams);
+    const plan = await planOf(services, new URL(req.url).searchParams);
+    const view = { ...plan, published: await permanentLinks(services.own) };
     return page(ui, req.raw, (frame) => RevokePage({ frame, view }));
   });
   serveForm(app, {

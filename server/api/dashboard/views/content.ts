@@ -10,12 +10,10 @@ import type { FileInfo } from "../../../engine/files/read_results.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import { mayBeText, readTextStart, textBytesMax } from "../../http/previews.ts";
-import { renderMarkdown } from "./markdown.ts";
+import { markdownBytesMax, renderMarkdown } from "../../app/markdown.ts";
 
 const ageHeader = "age-encryption.org/v1\n";
 const waitMs = 3_000;
-/** Rendering holds up the node. A longer file is shown as plain text. */
-const markdownBytesMax = 128 * 1_024;
 
 interface Source {
   readonly pool: Pool;

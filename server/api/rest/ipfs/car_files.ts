@@ -11,7 +11,7 @@ import {
   carRepeatsMax,
 } from "../../../../shared/base/request_limits.ts";
 import type { FolderLink } from "../../../../shared/blocks/folder_node.ts";
-import { itemsOf, nodeAt } from "./ipfs_path.ts";
+import { itemsOf, nodeAt } from "../../../../shared/blocks/ipfs_path.ts";
 
 type LoadBlock = (cid: Cid) => Promise<Uint8Array>;
 

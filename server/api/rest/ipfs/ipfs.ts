@@ -16,13 +16,21 @@ import { sendBlockList } from "../files/block_list.ts";
 import { rawBlockType } from "./blocks.ts";
 import { lasting } from "../../http/caching.ts";
 import { sendFile, type SentFile } from "../files/file_pull.ts";
-import { carType, sendCar } from "./ipfs_car.ts";
-import { indexOf, itemsOf, nodeAt, resolvePath } from "./ipfs_path.ts";
+import { type BlockQuery, carType, sendCar } from "./ipfs_car.ts";
+import {
+  indexOf,
+  itemsOf,
+  nodeAt,
+  type ResolvedPath,
+  resolvePath,
+} from "../../../../shared/blocks/ipfs_path.ts";
 import { contentHeaders, dispositionOf } from "../../../../shared/files/media_types.ts";
 import { problemResponse } from "../../http/problems.ts";
 import { decodeSegments, parseCid, refuseServiceWorker } from "../../http/requests.ts";
 import { bytesResponse, textResponse } from "../../http/responses.ts";
 import type { Services } from "../../app/services.ts";
+import type { ExportSource } from "../../../engine/blocks/dag_export.ts";
+import { gatewayBlocks } from "./gateway_blocks.ts";
 
 type Query = Parsed<typeof ipfsApi.getIpfsPath>["query"];
 type Format = "raw" | "car" | "file" | "refused";
@@ -44,16 +52,15 @@ export function routeIpfs(app: App, services: Services): void {
   serve(app, ipfsApi.getIpfsPath, async ({ request, query }) => {
     refuseServiceWorker(request.headers);
     const format = formatOf(request);
-    if (format === "refused") {
-      const text = "Cannot serve that format: expected raw or car; omit the format to get the file";
-      return problemResponse(new SkyringError("bad_request", text), 406);
-    }
+    if (format === "refused") return formatRefusal();
     const path = new URL(request.url).pathname;
     const open = lasting({ open: services.config.isPublic });
     if (path === probePath) return answerProbe(format, open);
     const { root, segments } = pathBelowCid(request.url);
     refuseUncached(request, { root, services });
-    const block = (cid: Cid) => orNotFound(cid, services.pool.block(cid, request.signal));
+    const readsDataSets = services.caller.kind !== "user" || services.caller.role === "admin";
+    const source = gatewayBlocks(services, { signal: request.signal, readsDataSets });
+    const block = (cid: Cid) => orNotFound(cid, source.block(cid));
     const resolved = await resolvePath(root, { segments, block });
     const { cid, roots } = resolved;
     refuseUncached(request, { root: cid, services });
@@ -64,12 +71,8 @@ export function routeIpfs(app: App, services: Services): void {
       ...locationOf(request, format),
     };
     const options = { request, query, headers, block };
-    if (format === "raw") return await sendRaw(cid, options);
-    if (format === "car") {
-      return await sendCar(resolved, {
-        ...options,
-        name: fileNameOf(query) ?? `${cid}.car`,
-      });
+    if (format !== "file") {
+      return await sendBlocks(resolved, { ...options, format, source: { ...source, block } });
     }
     const node = await nodeAt(cid, block);
     const name = segments.at(-1) ?? cid;
@@ -81,6 +84,38 @@ export function routeIpfs(app: App, services: Services): void {
     if (index === undefined) return await sendFolder({ cid, node }, options);
     const page = { cid: index, node: await nodeAt(index, block) };
     return await sendContent(page, { ...options, services, name: "index.html" });
+  });
+}
+
+/** The response to a format that no gateway serves. */
+export function formatRefusal(): Response {
+  const text = "Cannot serve that format: expected raw or car; omit the format to get the file";
+  return problemResponse(new SkyringError("bad_request", text), 406);
+}
+
+/** Answers with the raw block or the CAR at a path. @throws as `source` */
+export async function sendBlocks(
+  resolved: ResolvedPath,
+  options: Omit<SendOptions, "query"> & {
+    readonly format: "raw" | "car";
+    readonly query: BlockQuery;
+    readonly source: ExportSource;
+  },
+): Promise<Response> {
+  const { cid } = resolved;
+  const { request, format, query, headers, source } = options;
+  const name = fileNameOf(query) ?? `${cid}.${format === "car" ? "car" : "bin"}`;
+  if (format === "car") return await sendCar(resolved, { ...options, name });
+  return await sendFile(blockAsFile(cid, await source.block(cid)), {
+    request,
+    // A file and its root block are different answers of one address.
+    tag: `${cid}.raw`,
+    headers: {
+      ...headers,
+      "content-type": rawBlockType,
+      "x-content-type-options": "nosniff",
+      "content-disposition": dispositionOf("attachment", name),
+    },
   });
 }
 
@@ -153,27 +188,6 @@ interface SendOptions {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-async function sendRaw(
-  cid: Cid,
-  options: SendOptions & { readonly block: (cid: Cid) => Promise<Uint8Array> },
-): Promise<Response> {
-  const bytes = await options.block(cid);
-  return await sendFile(blockAsFile(cid, bytes), {
-    request: options.request,
-    // A file and its root block are different answers of one address.
-    tag: `${cid}.raw`,
-    headers: {
-      ...options.headers,
-      "content-type": rawBlockType,
-      "x-content-type-options": "nosniff",
-      "content-disposition": dispositionOf(
-        "attachment",
-        fileNameOf(options.query) ?? `${cid}.bin`,
-      ),
-    },
-  });
-}
-
 /** A directory's page has relative links, which need the slash at the end. */
 function redirectTo(path: string, request: Request): Response {
   const location = path + new URL(request.url).search;
@@ -234,7 +248,7 @@ async function sendContent(
   return await sendFile(file, { request, headers });
 }
 
-function fileNameOf({ filename = "" }: Query): string | undefined {
+function fileNameOf({ filename = "" }: BlockQuery): string | undefined {
   return filename === "" || filename.length > 255 ? undefined : filename;
 }
 

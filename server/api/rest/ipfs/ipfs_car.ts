@@ -3,28 +3,39 @@
 // Source: specs.ipfs.tech/http-gateways/trustless-gateway
 
 import type { Parsed } from "../../../../shared/api/endpoint.ts";
-import type { ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
+import type { blockParameters, ipfsApi } from "../../../../shared/api/endpoints/ipfs_endpoints.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { encodeCarHeader, encodeCarSection } from "../../../../shared/blocks/car.ts";
-import { streamOf } from "../../../../shared/peer/byte_stream.ts";
-import { exportBlocks, type ExportOptions } from "../../../engine/blocks/dag_export.ts";
+import {
+  exportBlocks,
+  type ExportOptions,
+  type ExportSource,
+  smallLeafBytesMax,
+} from "../../../engine/blocks/dag_export.ts";
 import { isNotModified } from "../../http/conditions.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
-import type { ResolvedPath } from "./ipfs_path.ts";
+import type { ResolvedPath } from "../../../../shared/blocks/ipfs_path.ts";
+import { joined } from "../../../../shared/base/bytes.ts";
+import { cidBytes } from "../../../../shared/blocks/cid.ts";
+import { piecesResponse, responsePieceBytes } from "../../http/responses.ts";
 
 export const carType = "application/vnd.ipld.car";
 const scopes = ["block", "entity", "all"] as const;
 
-type Query = Parsed<typeof ipfsApi.getIpfsPath>["query"];
+/** The parameters of a request for a raw block or a CAR. */
+export type BlockQuery = Pick<
+  Parsed<typeof ipfsApi.getIpfsPath>["query"],
+  keyof typeof blockParameters
+>;
 
-interface CarRequest extends Pick<ExportOptions, "scope" | "range" | "repeats"> {
+interface CarRequest extends Pick<ExportOptions, "scope" | "range" | "repeats" | "skippedLeaves"> {
   /** What tells this answer from other ones about the same CID. */
   readonly variant: string;
 }
 
 /** Reads the parameters of a CAR request. @throws {SkyringError} bad_request */
-function carRequestOf(query: Query, headers: Headers): CarRequest {
+function carRequestOf(query: BlockQuery, headers: Headers): CarRequest {
   const accepted = parametersOf(headers.get("accept") ?? "");
   const asked = (name: "dups" | "version" | "order") => query[`car-${name}`] ?? accepted.get(name);
   const { "entity-bytes": bytes, "dag-scope": named = "all" } = query;
@@ -39,21 +50,23 @@ function carRequestOf(query: Query, headers: Headers): CarRequest {
     throw new SkyringError("bad_request", text);
   }
   const range = bytes === undefined ? {} : { range: rangeOf(bytes) };
-  return { scope, repeats: dups === "y", ...range, variant: `${scope}.${dups}.${bytes ?? ""}` };
+  const { "skip-leaves": skippedLeaves } = query;
+  const variant = `${scope}.${dups}.${bytes ?? ""}${skippedLeaves > 0 ? `.${skippedLeaves}` : ""}`;
+  return { scope, repeats: dups === "y", skippedLeaves, ...range, variant };
 }
 
-/** Answers with a CAR. A failure on the way breaks the connection. @throws of `block` */
+/** Answers with a CAR. A failure on the way breaks the connection. @throws of `source` */
 export async function sendCar(
   { cid, trail }: ResolvedPath,
   options: {
     readonly request: Request;
-    readonly query: Query;
+    readonly query: BlockQuery;
     readonly headers: Readonly<Record<string, string>>;
-    readonly block: (cid: Cid) => Promise<Uint8Array>;
+    readonly source: ExportSource;
     readonly name: string;
   },
 ): Promise<Response> {
-  const { request, block } = options;
+  const { request, source } = options;
   const { variant, ...asked } = carRequestOf(options.query, options.request.headers);
   const tag = `${cid}.car.${variant}`;
   const headers = {
@@ -67,21 +80,30 @@ export async function sendCar(
     return new Response(null, { status: 304, headers });
   }
   // Without its root there is nothing to send, and the status can still say so.
-  await block(cid);
+  await source.block(cid);
   if (request.method === "HEAD") return new Response(null, { headers });
-  const blocks = exportBlocks(cid, { ...asked, trail, fetch: block });
-  return new Response(streamOf(carBytes(cid, blocks)), { headers });
+  const blocks = exportBlocks(cid, { ...asked, trail, source });
+  return piecesResponse(carBytes(cid, blocks), { status: 200, headers });
 }
 
+/** Small blocks are joined, because each piece of a response costs a write. */
 async function* carBytes(
   root: Cid,
-  blocks: ReturnType<typeof exportBlocks>,
+  groups: ReturnType<typeof exportBlocks>,
 ): AsyncGenerator<Uint8Array, void, void> {
-  yield encodeCarHeader(root);
-  for await (const { cid, bytes } of blocks) {
-    yield encodeCarSection(cid, bytes.length);
-    yield bytes;
+  let [pieces, length] = [[encodeCarHeader(root)], 0];
+  for await (const blocks of groups) {
+    for (const { cid, bytes } of blocks) {
+      const isLarge = bytes.length > smallLeafBytesMax;
+      pieces.push(encodeCarSection(cid, bytes.length), ...isLarge ? [] : [bytes]);
+      length += cidBytes + bytes.length;
+      if (!isLarge && length < responsePieceBytes) continue;
+      yield joined(pieces);
+      [pieces, length] = [[], 0];
+      if (isLarge) yield bytes;
+    }
   }
+  if (pieces.length > 0) yield joined(pieces);
 }
 
 /** The parameters of the CAR type in an Accept header. */

@@ -7,10 +7,11 @@ import { misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { askHidden } from "../../../command/secrets.ts";
 
-/** The password; undefined if no flag asks for one. @throws {CliFailure} */
+/** The password; undefined if no flag asks for one. `ask` prompts for it. @throws {CliFailure} */
 export function newPassword(
   { args: { flags }, userFolder }: Command<{ password: true; "password-file": string }>,
   question: string,
+  ask: (question: string) => string = askNewPassword,
 ): string | undefined {
   const file = flags.get("password-file");
   if (file !== undefined) {
@@ -29,7 +30,7 @@ export function newPassword(
   if (!Deno.stdin.isTerminal()) {
     throw misuse("Cannot ask for a password without a terminal: use --password-file");
   }
-  return askNewPassword(question);
+  return ask(question);
 }
 
 /** Asks twice at the terminal. @throws {CliFailure} */

@@ -28,12 +28,13 @@ import { ifKnown } from "../../../command/folder_reports.ts";
 import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 import { tryEach } from "../../../command/each_operand.ts";
+import { endCommand } from "./permanent_links.ts";
 
 const tableHead = ["id", "expires", "by", "link"];
 const anyLinkFlags = ["--for | --expires", "--password | --password-file"] as const;
 
 const shareFlags = {
-  "--for TIME": "lifetime of the link (default 1d)",
+  "--for TIME": "lifetime of the link (default 1d); `ever` publishes a data set permanently",
   "--expires TIME": "alias for --for",
   "--follow": "serves the current content of one file, or of a folder of any size",
   "--upload SIZE": "accepts uploads to a folder, up to this total size",
@@ -69,6 +70,7 @@ export const shareVerb: Verb = defineVerb({
     "share --follow prices.pdf",
     "share --follow --password photos/",
     "share --crowd lecture.mp4",
+    "share --for ever survey-2026/",
     "share --upload 2GB inbox/",
     "share --with ben --write anna/trip",
   ],
@@ -146,18 +148,26 @@ async function share(
   { crowd, ...content }: LinkContent & { readonly crowd?: true | undefined },
 ): Promise<void> {
   const { client, terminal, args: { flags } } = command;
-  const ms = parseLifetime(flags.get("for") ?? flags.get("expires") ?? "1d");
-  const { names } = content;
+  const lifetime = flags.get("for") ?? flags.get("expires") ?? "1d";
+  const ms = lifetime === "ever" ? undefined : parseLifetime(lifetime);
+  // Only a folder can be permanent, so its slash is optional.
+  const names = content.names.map((one) => ms === undefined ? one.replace(/\/?$/, "/") : one);
   const isLive = (content.kind ?? content.follow) !== undefined;
   const [name = ""] = names;
   const what = names.length === 1 && !name.endsWith("/") ? { name } : { names };
   const password = newPassword(command, "Password for the link");
-  const json = { ...content, password, crowd, expires: await client.now() + ms };
+  const asked = ms === undefined ? undefined : await client.now() + ms;
+  const json = { ...content, names, password, crowd, expires: asked ?? "never" };
   const answer = await callApi(client, linkApi.createLink, { json }).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
   const link = sharedLinkIn(answer, command);
-  remarkOnExpiry(terminal, { asked: json.expires, got: answer.expires });
+  if (asked !== undefined) remarkOnExpiry(terminal, { asked, got: answer.expires });
+  else {
+    terminal.remark(
+      `this link outlives your key and account; revoke it with ${endCommand(answer)}`,
+    );
+  }
   if (crowd && !isLive && Number(answer.bytes) < crowdFileBytesMin) {
     terminal.remark("--crowd has no effect here: files below 4 MiB are always downloaded directly");
   }
@@ -247,12 +257,13 @@ function rowOf(link: LinkInfo): string[] {
   const { kind, files, bytes, bytesMax } = link;
   const notes = [
     pauseText({ pausedBy: link.pausedBy ?? reasonFromFlags(link) }),
-    (kind === "folder" || link.follow) && "live view",
+    link.isDataSet ? "data set" : (kind === "folder" || link.follow) && "live view",
     kind === "upload" && `uploads, ${formatSize(bytes)} of ${formatSize(bytesMax ?? 0)}`,
     kind === "files" && files > 1 && counted(files, "file"),
     link.hasPassword && "password",
     link.crowd && "crowd",
   ].filter(Boolean).join(", ");
   const what = link.names.join(" ") + (notes && ` (${notes})`);
-  return [link.id, timeText(link.expires), link.createdBy ?? "admin token", what];
+  const expires = link.isPermanent ? "never" : timeText(link.expires);
+  return [link.id, expires, link.createdBy ?? "admin token", what];
 }

@@ -47,7 +47,7 @@ const readingFlags = ["--decrypt", "--identity", "--stale", "--hide-names"] as c
 export const pullVerb: Verb = defineVerb({
   name: "download",
   group: "Files",
-  help: "downloads a file, or a folder with -r",
+  help: "downloads a file, a folder with -r, or a data set from its link",
   aliases: ["pull"],
   examples: ["download photo.jpg", "download -r Pictures back", "download letters/monday.txt -"],
   flags: pullFlags,
@@ -59,13 +59,27 @@ export const pullVerb: Verb = defineVerb({
     }),
     mode({
       operands: "NAME -",
-      when: ([, target]) => target === "-",
+      when: ([source = "", target]) => target === "-" && !isUrl(source),
       flags: readingFlags,
       printsContent: () => true,
       run: withStaleFlag(pullToStdout),
     }),
+    mode({
+      operands: "URL DIR",
+      when: ([source = ""]) => isUrl(source),
+      flags: ["--password | --password-file"],
+      isLocal: true,
+      async run(command, operands) {
+        const { downloadLink } = await import("./data_set_verbs.ts");
+        await downloadLink(command, operands);
+      },
+    }),
   ],
 });
+
+function isUrl(operand: string): boolean {
+  return /^https?:\/\//i.test(operand);
+}
 
 function pull(command: Command<PullFlags>): Promise<void> {
   return command.args.flags.has("recursive") ? pullFolder(command) : pullSingle(command);

@@ -27,6 +27,7 @@ import type { Terminal } from "../../../command/terminal.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { permanentLinkLines } from "./permanent_links.ts";
 
 const previewRowsMax = 10;
 /** A node sends nothing while it checks the files and waits for the other nodes. */
@@ -75,6 +76,7 @@ async function revoke(command: Command<RevokeFlags>): Promise<void> {
   const { terminal, client, args: { flags } } = command;
   const plan = await send(command, { dryRun: true });
   showPlan(terminal, plan);
+  showList(terminal, "Still public:", await permanentLinkLines(command));
   if (flags.has("dry-run")) return terminal.give(plan);
   if (plan.risks.length > 0 && !flags.has("force")) {
     throw new CliFailure(

@@ -14,6 +14,7 @@ import type { Command } from "../../../command/command.ts";
 import { defineVerb, type Verb } from "../../../command/verb.ts";
 import { timeText } from "../../../command/terminal.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
+import { permanentLinkLines } from "./permanent_links.ts";
 
 const userKeyFlags = {
   "--user NAME": "key owner, for admins (default: you)",
@@ -107,6 +108,8 @@ async function revoke(command: Command<{ user: string }>, [id]: [string]): Promi
   const user = await ownerOf(command, id);
   const end = () =>
     command.client.request(...requestFor(userApi.revokeUserKey, { params: { name: user, id } }));
+  const published = await permanentLinkLines(command, user);
   await namingEndedKeys(command, { user, key: id, end });
   command.terminal.report(`revoked ${id} and the links that were created with it`, { revoked: id });
+  published.forEach(command.terminal.warn);
 }

@@ -20,6 +20,7 @@ import { askNewPassword } from "../base/new_password.ts";
 import { askHidden } from "../../../command/secrets.ts";
 import type { UserFlags } from "./user_flags.ts";
 import { tryEach } from "../../../command/each_operand.ts";
+import { permanentLinkLines } from "./permanent_links.ts";
 
 /** Prints a link with which a user chooses a password. */
 export async function invite(
@@ -31,6 +32,7 @@ export async function invite(
   const { hasPassword, sso } = await callApi(client, userApi.getUser, { params: { name } });
   // Read this first, since the reset may revoke the caller's own key.
   const attached = revokeSessions && revokeKeys ? await accessToHome(command, name) : [];
+  const published = revokeKeys ? await permanentLinkLines(command, name) : [];
   const json = { revokeSessions, revokeKeys };
   const answer = revokeSessions || revokeKeys
     ? await callApi(client, userApi.resetPassword, { params: { name }, json })
@@ -46,6 +48,7 @@ export async function invite(
         "again with --revoke-sessions --revoke-keys",
     );
   }
+  published.forEach(terminal.warn);
   if (answer.revokedLinks === undefined) return;
   terminal.remark(`revoked ${counted(answer.revokedLinks, "link")} of ${name}`);
   if (sso) terminal.remark(`unlinked the single sign-on account of ${name}`);
@@ -60,6 +63,7 @@ export async function setSuspended(
   name: string,
   suspended: boolean,
 ): Promise<void> {
+  const published = suspended ? await permanentLinkLines(command, name) : [];
   const user = await callApi(command.client, userApi.changeUser, {
     params: { name },
     json: { suspended },
@@ -69,6 +73,7 @@ export async function setSuspended(
     ? `suspended ${name}; their login, links and keys no longer work${others}`
     : `reinstated ${name}; their login, links and keys work again`;
   command.terminal.report(line, user);
+  published.forEach(command.terminal.warn);
 }
 
 /** Ends the sessions of these users, or of all. */

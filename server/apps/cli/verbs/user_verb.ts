@@ -41,6 +41,7 @@ import {
   showOrSetPolicy,
 } from "./user_login_orders.ts";
 import { type UserFlags, userFlags } from "./user_flags.ts";
+import { permanentLinkLines } from "./permanent_links.ts";
 
 const accountFlags = ["--name", "--quota", "--force", "--password | --password-file"] as const;
 type AccountFlag = NamesIn<typeof accountFlags[number]>;
@@ -235,6 +236,7 @@ async function remove(command: Command<RemoveFlags>, [name]: [string]): Promise<
   const ended = before.filter((one) => !attached.includes(one));
   for (const one of ended) terminal.remark(`removed: ${one}`);
   for (const one of attached) terminal.remark(`still attached: ${one}`);
+  (await permanentLinkLines(command, name)).forEach(terminal.warn);
 }
 
 async function fateOfFolder(

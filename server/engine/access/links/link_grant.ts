@@ -1,7 +1,7 @@
-// The grant in a link: `<subject>.<id>.<mac>`. The subject is a CID, `file`, `folder` or `upload`.
-// The id is the initial expiry, in seconds in base 36, a hyphen and a random part. The MAC covers
-// the name too, so nobody can show the content under another name. All nodes share the key, so
-// each can reject a forged URL without reading a record.
+// The grant in a link: `<subject>.<id>.<mac>`. The subject is a CID, `file`, `folder`, `upload`, or
+// `frozen` for a data set. The id is the initial expiry, in seconds in base 36, a hyphen and a
+// random part. The MAC covers the name too, so nobody can show the content under another name. All
+// nodes share the key, so each can reject a forged URL without reading a record.
 //
 // An unlisted link, which a pool that cannot store a record issues, has only the expiry as its id.
 
@@ -10,6 +10,7 @@ import { isSame, sign } from "../auth/signing.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { encodeName } from "../../../../shared/base/name.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
+import { dataSetPath } from "../../../../shared/api/data_set_urls.ts";
 
 /** What a link grants. */
 export interface Grant {
@@ -75,8 +76,13 @@ export function linkIdIn(text: string): string | undefined {
 }
 
 /** The path of a link. */
-export function linkPath(grant: Grant, key: Uint8Array): string {
-  return `/s/${grant.subject}.${grant.id}.${macOf(grant, key)}/${encodeName(grant.name)}`;
+export function linkPath(
+  grant: Grant & { readonly dataSet?: string | undefined },
+  key: Uint8Array,
+): string {
+  const { subject, id, name, dataSet } = grant;
+  const below = dataSet === undefined ? encodeName(name) : dataSetPath(dataSet);
+  return `/s/${subject}.${id}.${macOf(grant, key)}/${below}`;
 }
 
 /**

@@ -30,6 +30,7 @@ import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { readLinkList } from "./open_link.ts";
 import { withStates } from "./link_states.ts";
 import type { PauseState } from "../../../../shared/access/people/pause_reasons.ts";
+import { isPermanent } from "../../../../shared/api/data_set_urls.ts";
 
 /** A link as its maker sees it. */
 export interface ListedLink extends Omit<LinkRecord, "password">, PauseState {
@@ -138,6 +139,12 @@ export async function changeExpiry(
   checkExpiry(requested, ports.now());
   const old = await findLink(ports, { id: linkIdIn(link) ?? "", caller });
   if (old.expiresAt <= ports.now()) throw unknownLink();
+  if (isPermanent(old.expiresAt)) {
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot set an expiry: that link is permanent until it is revoked",
+    );
+  }
   const [{ id }, expiresAt] = [old, Math.floor(expiryWithin(caller, requested))];
   // A link grants access with its creator's permissions, so only the creator or an admin may extend
   // it. The owner of the shared folder may only make it expire sooner.

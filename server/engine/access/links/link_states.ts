@@ -9,6 +9,7 @@ import type { SoughtContent } from "./kept_contents.ts";
 import { linkLists, type LinkPorts, type LinkRecord, makerOfLink } from "./link_records.ts";
 import { lacksAccess, mayFollow, readLinkList, soughtFiles } from "./open_link.ts";
 import type { PickedFile } from "./picked_files.ts";
+import { markerLabelOf } from "../../../../shared/files/frozen.ts";
 
 type Link = Omit<LinkRecord, "password"> & { readonly id: string; readonly hasPassword: boolean };
 
@@ -51,6 +52,11 @@ async function stateOfTarget(ports: LinkPorts, link: Link): Promise<PauseState |
     return { pausedBy: await reasonOfPause(ports.own, { folder, pause, mayRead }) };
   }
   if (lacksAccess(rights, link)) return { pausedBy: "no-access" };
+  if (link.dataSet !== undefined) {
+    const label = markerLabelOf(await rights.pool.peek(folder));
+    const isThere = label?.content?.cid === link.dataSet || await ports.findSplit(folder);
+    return isThere ? {} : { pausedBy: "folder-deleted" };
+  }
   if (link.kind !== "files") return {};
   if (link.fileId !== undefined) {
     const name = await ports.files.nameOf(link);

@@ -28,13 +28,15 @@ import { restoredSecretRecords } from "../auth/restored_secrets.ts";
 import { assertStorable } from "../../../../shared/names/unreadable_record.ts";
 import { linkListShape } from "./open_link.ts";
 import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
+import { neverMs } from "../../../../shared/api/data_set_urls.ts";
+import { dataSetTarget } from "./data_set_links.ts";
 
 /** A wish for a link. A slash ends the names of folders. */
 export interface LinkWish {
   readonly kind: LinkRecord["kind"];
   readonly names: readonly string[];
-  /** In ms since the epoch. */
-  readonly expiresAt: number;
+  /** In ms since the epoch. Only a link to a data set can be permanent. */
+  readonly expiresAt: number | "never";
   readonly password?: string | undefined;
   /** All that may be uploaded through it, in bytes. */
   readonly bytesMax?: number | undefined;
@@ -48,6 +50,8 @@ export interface LinkMaker extends MakerRights {
   readonly user: Maker | undefined;
   /** When the key of the request expires. */
   readonly expiresAt?: number | undefined;
+  /** Why they may not share a folder with everyone, permanently; undefined if they may. */
+  readonly whyNotPublish: (folder: string) => Promise<string | undefined>;
   readonly signal: AbortSignal;
 }
 
@@ -58,41 +62,34 @@ type Target = Pick<
 
 const cleanedAtOnce = 100;
 
-/** Creates a link. @throws {SkyringError} bad_setting, not_found */
+/** Creates a link. @throws {SkyringError} bad_setting, not_found, forbidden, conflict */
 export async function createLink(
   ports: LinkPorts,
   { wish, maker }: { readonly wish: LinkWish; readonly maker: LinkMaker },
 ): Promise<ListedLink> {
-  const { kind, password, bytesMax, crowd, follow = false } = wish;
-  const expiresAt = expiryWithin(maker, wish.expiresAt);
+  const { password, bytesMax, crowd, follow = false } = wish;
+  const isPermanent = wish.expiresAt === "never";
+  const expiresAt = wish.expiresAt === "never" ? neverMs : expiryWithin(maker, wish.expiresAt);
   const createdAt = ports.now();
   checkWish(wish, createdAt);
   const picked = pickedAs(wish.names);
   const id = newLinkId(expiresAt);
-  const target = kind === "files"
-    ? await sharedFiles(ports, { picked, maker, id, follow })
-    : await liveFolder(kind, { picked, maker });
-  if (kind === "upload") await keepFolder(target.folder.slice(0, -1), maker.pool);
-  if (kind === "folder") {
-    // The folder stays visible if it is emptied. A creator who may only read cannot ensure that.
-    await undefinedIf(
-      isRefusal,
-      keepFolder(target.folder.slice(0, -1), maker.pool, { implied: true }),
-    );
-  }
+  const target = await targetOf(ports, { wish, picked, maker, id });
+  const { kind } = target;
   const showsSince = kind === "folder" ? ports.own.clock.tick() : createdAt;
   const record: LinkRecord = {
-    kind,
     ...target,
     names: picked.picks.slice(0, linkNamesMax),
     bytesMax,
     crowd: crowd || undefined,
     createdAt,
     ...showsSince > createdAt && { movedAt: showsSince },
-    maker: maker.user && { id: maker.user.id, name: maker.user.name },
+    ...isPermanent ? { publisher: maker.user?.name } : {
+      maker: maker.user && { id: maker.user.id, name: maker.user.name },
+      makerKey: maker.user?.key,
+    },
     keyMark: ports.keyMark(),
     lacksFileIds: false,
-    makerKey: maker.user?.key,
     password: password && await hashLinkPassword(password, { id, key: await ports.keyOf(id) }),
   };
   try {
@@ -112,11 +109,39 @@ export async function createLink(
   return { ...await listedLink(ports, { id, value: record }), expiresAt };
 }
 
+async function targetOf(
+  ports: LinkPorts,
+  { wish, picked, maker, id }: { wish: LinkWish; picked: Picked; maker: LinkMaker; id: string },
+): Promise<Target & Pick<LinkRecord, "kind">> {
+  const { kind, expiresAt, follow = false } = wish;
+  const [first = ""] = picked.picks;
+  const refusal = expiresAt === "never" ? await maker.whyNotPublish(first) : undefined;
+  if (refusal) throw new SkyringError("forbidden", `Cannot publish ${first}: ${refusal}`);
+  const dataSet = await dataSetTarget(picked.picks, {
+    maker,
+    kind,
+    isExpected: expiresAt === "never",
+  });
+  if (dataSet !== undefined) return dataSet;
+  if (expiresAt === "never") {
+    const text = "Cannot create a permanent link: it needs one data set, with a slash at the end " +
+      "of its name; freeze the folder first";
+    throw new SkyringError("bad_setting", text);
+  }
+  if (kind === "files") return { kind, ...await sharedFiles(ports, { picked, maker, id, follow }) };
+  const target = await liveFolder(kind, { picked, maker });
+  const folder = target.folder.slice(0, -1);
+  if (kind === "upload") await keepFolder(folder, maker.pool);
+  // The folder stays visible if it is emptied. A creator who may only read cannot ensure that.
+  else await undefinedIf(isRefusal, keepFolder(folder, maker.pool, { implied: true }));
+  return { kind, ...target };
+}
+
 function checkWish(
   { kind, names, expiresAt, password, bytesMax, crowd, follow }: LinkWish,
   now: number,
 ): void {
-  checkExpiry(expiresAt, now);
+  if (expiresAt !== "never") checkExpiry(expiresAt, now);
   if (follow && (kind !== "files" || names.length !== 1 || names[0]?.endsWith("/"))) {
     throw new SkyringError("bad_setting", "Cannot use follow: it applies only to a single file");
   }

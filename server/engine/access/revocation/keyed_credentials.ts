@@ -102,11 +102,12 @@ function linkOf(ports: CredentialPorts, { id, value }: OwnRecord<LinkRecord>): K
     await own.changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, keyMark }) });
   };
   return {
-    row: { id, kind: "link", label, owner: maker?.name ?? null, mayKeep: true },
+    row: { id, kind: "link", label, owner: maker?.name ?? value.publisher ?? null, mayKeep: true },
     ownerId: maker?.id,
     madeAt: value.createdAt,
     marks: marksOf(value),
-    isHarmless: password !== undefined || (kind !== "folder" && fileId === undefined),
+    isHarmless: password !== undefined || value.dataSet !== undefined ||
+      (kind !== "folder" && fileId === undefined),
     worksWithAnyKey: password === undefined,
     setMark,
     carryOver: (former) =>

@@ -13,6 +13,7 @@ import type { OwnRecord, RecordIndex } from "../../files/own/record_index.ts";
 import { callerOfMaker, type Directory } from "../../access/people/directory.ts";
 import { folderOf, lastSegment } from "../../../../shared/base/paths.ts";
 import type { PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
+import { isPermanent } from "../../../../shared/api/data_set_urls.ts";
 
 /** The accounts and the current time, used to skip expired links and those of removed users. */
 interface LinkContext {
@@ -122,7 +123,10 @@ function ofLink(
   const name = `link ${id}${maker === undefined ? "" : ` of ${maker.name}`}`;
   const common = { id, users: maker === undefined ? [] : [maker.name] };
   if (kind !== "files") {
-    const text = `${name} ${kind === "upload" ? "accepts uploads" : "shows the folder"}`;
+    const shown = link.dataSet === undefined ? "shows the folder" : "shows the data set";
+    const text = isPermanent(expiryOf(id, link))
+      ? `permanent ${name}${link.publisher ? `, published by ${link.publisher},` : ""} ${shown}`
+      : `${name} ${kind === "upload" ? "accepts uploads" : shown}`;
     const showsSince = kind === "upload" ? undefined : link.movedAt ?? link.createdAt;
     return [{ ...common, kind: "link", folder: link.folder, text, showsSince }];
   }

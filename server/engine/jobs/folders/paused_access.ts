@@ -36,6 +36,7 @@ import { editPauses } from "./pause_edits.ts";
 import { findSplit } from "./split_folders.ts";
 import { recordUsedKeys } from "./unrecorded_keys.ts";
 import { hasFrozenFiles } from "../../files/frozen_folders.ts";
+import { hasItsDataSet } from "../../access/links/data_set_links.ts";
 
 /** The deletion of one folder. */
 export interface FolderDeletion {
@@ -130,6 +131,19 @@ export async function pauseForClient(
   return await pauseAccess(ports, { folder, wasMissing });
 }
 
+/** Omits the links to a data set that their folder is not, or only in part. */
+export async function resumable(
+  { own, pool }: FolderPorts,
+  items: readonly PausedAttachment[],
+): Promise<PausedAttachment[]> {
+  const found: PausedAttachment[] = [];
+  for (const item of items) {
+    const link = item.kind === "link" && await own.peek(linkRecords, item.id, { tolerate: true });
+    if (!link || await hasItsDataSet(pool, link.value)) found.push(item);
+  }
+  return found;
+}
+
 /** Resumes paused items of one folder. It does not check the caller's permissions. */
 export async function resumeAccess(
   ports: FolderPorts,
@@ -152,7 +166,14 @@ export async function shareAsBefore(ports: FolderPorts, folder: string): Promise
   const { own, caller, accounts } = ports;
   const { membersShare } = await accounts.directory();
   const isAllowed = (item: Attachment): boolean => mayShareAgain(caller, { item, membersShare });
-  const items = await requirePaused(ports, { folder, verb: "resume", isAllowed });
+  const items = await resumable(
+    ports,
+    await requirePaused(ports, { folder, verb: "resume", isAllowed }),
+  );
+  if (items.length === 0) {
+    const text = `Cannot resume the link to ${folder}: that folder is not its complete data set`;
+    throw new SkyringError("conflict", text);
+  }
   // Nobody saw the files that were deleted or replaced during the pause. A new start time keeps
   // them hidden, and makes their restore ask for a confirmation.
   const movedAt = await timeOfNewAccess(ports);

@@ -20,7 +20,7 @@ import { filePages, requireWhole } from "../../files/pool_reads.ts";
 import { isCounted } from "../bulk/work.ts";
 import { type FolderPorts, pausedAttachments } from "./attachments.ts";
 import type { CheckPorts } from "./operation_kind.ts";
-import { resumeAccess } from "./paused_access.ts";
+import { resumable, resumeAccess } from "./paused_access.ts";
 
 /** The names that a restore covers, and the deletion that it undoes, if any. */
 export interface RestoreScope extends Pick<TrashSelection, "picks" | "operation"> {
@@ -61,7 +61,8 @@ export async function withResumedAccess(
     if (!await candidate.isRestored()) continue;
     // Undoing one author's changes can also bring back files that others stored after the pause.
     if (scope.author !== undefined && await isReused(check, candidate)) continue;
-    await resumeAccess(ports, candidate);
+    const items = await resumable(ports, candidate.items);
+    if (items.length > 0) await resumeAccess(ports, { ...candidate, items });
   }
 }
 

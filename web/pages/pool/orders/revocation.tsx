@@ -19,6 +19,7 @@ import { listed } from "../../base/words.ts";
 import { bindForm, buttonForm, Form, FormNotice } from "../../base/form.tsx";
 import type { FormSpec } from "../../base/form_spec.ts";
 import { ticked, trimmed } from "../../base/field_shapes.ts";
+import { type PermanentLink, PermanentLinks } from "../../access/permanent_links.tsx";
 
 export interface RevokeView {
   readonly request: RevokeRequest;
@@ -56,7 +57,9 @@ const previewRowsMax = 20;
 const pausedRowsMax = 200;
 
 /** The plan of a revocation, with the form that confirms it. */
-export function RevokePage({ view, frame }: PageProps<RevokeView>) {
+export function RevokePage(
+  { view, frame }: PageProps<RevokeView & { readonly published: readonly PermanentLink[] }>,
+) {
   const { request, names, plan, refusal } = view;
   const title = names.length > 0
     ? `Revoke access for ${listed(names)}?`
@@ -86,6 +89,7 @@ export function RevokePage({ view, frame }: PageProps<RevokeView>) {
           </Section>
           <Preview id="paused" title="Paused until the owner decides" rows={plan.paused} />
           <Preview id="kept" title="Kept, even for whoever has the disk" rows={plan.kept} />
+          <PermanentLinks links={view.published} survives="this revocation" />
           <Section id="steps" title="Left for you to do">
             {plan.checklist.map(({ action }) => <p class="block-end">{withCode(action)}</p>)}
           </Section>

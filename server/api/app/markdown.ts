@@ -3,10 +3,12 @@
 // lead to the web or to other files.
 
 import type { MarkdownIt, Token } from "markdown-it";
-import { bytesHref, filesHref } from "../../../../web/pages/files/file_list.tsx";
-import { fileHref } from "../../../../web/pages/base/words.ts";
-import { urlComponent } from "../../../../shared/base/well_formed.ts";
+import { bytesHref, filesHref } from "../../../web/pages/files/file_list.tsx";
+import { fileHref } from "../../../web/pages/base/words.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 
+/** Rendering holds up the node, so a longer file is not rendered. */
+export const markdownBytesMax: number = 128 * 1_024;
 /** Short rows of a table are filled up, so a text of 128 KiB can have five million cells. */
 const tokensMax = 100_000;
 /** Each `[^` may be searched to the end of its line, so many of them would take seconds. */
@@ -16,11 +18,20 @@ const idPrefix = "user-content-";
 /** Its first line is a field, or it is a rule and a heading like any other. */
 const frontMatter = /^---[ \t]*\r?\n(?=[\w"'#-].*:)([^]*?)\r?\n(?:---|\.\.\.)[ \t]*(?:\r?\n|$)/;
 
+/** The addresses of the files that a text refers to, by their names. */
+interface Hrefs {
+  readonly page: (name: string) => string;
+  readonly picture: (name: string) => string;
+}
+
 /** Safe HTML for the file with this name; undefined if it would be too large. */
 export async function renderMarkdown(
   text: string,
   name: string,
-  { stale = false } = {},
+  { stale = false, hrefs = dashboardHrefs(stale) }: {
+    readonly stale?: boolean;
+    readonly hrefs?: Hrefs;
+  } = {},
 ): Promise<string | undefined> {
   const parser = await newParser(text);
   // The parser asks the rules of "blockquote" before each row whether the table ends there.
@@ -38,8 +49,8 @@ export async function renderMarkdown(
   await nameHeadings(blocks, idPrefix);
   alignCells(blocks);
   for (const token of inner) {
-    if (token.type === "link_open") pointLink(token, name);
-    if (token.type === "image") pointPicture(token, { from: name, stale });
+    if (token.type === "link_open") pointLink(token, { from: name, hrefs });
+    if (token.type === "image") pointPicture(token, { from: name, hrefs });
   }
   const table = fields === undefined ? "" : fieldTable(fields, parser);
   return table + parser.renderer.render(blocks, parser.options, notes);
@@ -106,7 +117,18 @@ function lowerHeadings(blocks: readonly Token[]): void {
   }
 }
 
-function pointLink(token: Token, from: string): void {
+function dashboardHrefs(stale: boolean): Hrefs {
+  return {
+    page: (name) =>
+      name === "" || name.endsWith("/") ? filesHref({ prefix: name }) : fileHref(name),
+    picture: (name) => bytesHref(name) + (stale ? "?stale=1" : ""),
+  };
+}
+
+function pointLink(
+  token: Token,
+  { from, hrefs }: { readonly from: string; readonly hrefs: Hrefs },
+): void {
   const address = String(token.attrGet("href"));
   const name = nameAt(address, from);
   const heading = /#(.+)/.exec(address)?.[1]?.toLowerCase();
@@ -114,7 +136,7 @@ function pointLink(token: Token, from: string): void {
   if (address.startsWith("#")) token.attrSet("href", place || "#main");
   else if (name !== undefined) {
     const isFolder = name === "" || name.endsWith("/");
-    token.attrSet("href", isFolder ? filesHref({ prefix: name }) : fileHref(name) + place);
+    token.attrSet("href", hrefs.page(name) + (isFolder ? "" : place));
   } else if (/^(https?:\/\/|mailto:)/i.test(address)) token.attrSet("rel", "noreferrer");
   else token.attrs = null;
 }
@@ -122,12 +144,12 @@ function pointLink(token: Token, from: string): void {
 /** A picture from elsewhere would tell its server who reads the file, so its words stand for it. */
 function pointPicture(
   token: Token,
-  { from, stale }: { readonly from: string; readonly stale: boolean },
+  { from, hrefs }: { readonly from: string; readonly hrefs: Hrefs },
 ): void {
   const name = nameAt(String(token.attrGet("src")), from);
   if (name === undefined || /(^|\/)\.{0,2}(\/|$)/.test(name)) token.type = "text";
   else {
-    token.attrSet("src", bytesHref(name) + (stale ? "?stale=1" : ""));
+    token.attrSet("src", hrefs.picture(name));
     token.attrSet("loading", "lazy");
   }
 }

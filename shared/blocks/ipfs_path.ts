@@ -2,17 +2,17 @@
 // are cut into shards.
 // Source: UnixFS specification (specs.ipfs.tech/unixfs), IPFS path gateway
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { Cid } from "../../../../shared/base/ids.ts";
-import { folderDepthMax, ipfsPathSegmentsMax } from "../../../../shared/base/limits.ts";
-import { codecOf } from "../../../../shared/blocks/cid.ts";
+import { SkyringError } from "../base/errors.ts";
+import type { Cid } from "../base/ids.ts";
+import { folderDepthMax, ipfsPathSegmentsMax } from "../base/limits.ts";
+import { codecOf } from "./cid.ts";
 import {
   type FolderLink,
   type FolderNode,
   linkInShard,
   nameInShard,
   readFolderNode,
-} from "../../../../shared/blocks/folder_node.ts";
+} from "./folder_node.ts";
 
 type LoadBlock = (cid: Cid) => Promise<Uint8Array>;
 

@@ -1,0 +1,27 @@
+// Permanent links outlive keys, accounts and the pool's secret. Whoever takes one of those away
+// learns here what is still public, and how to end it.
+
+import { undefinedIf } from "../../../../shared/base/errors.ts";
+import type { LinkInfo } from "../../../../web/client/links.ts";
+import type { Command } from "../../../command/command.ts";
+
+/** The command that revokes a link. */
+export function endCommand({ id }: Pick<LinkInfo, "id">): string {
+  return `\`skyring links end ${id}\``;
+}
+
+/**
+ * A line for each permanent link, or for those that `user` has published or has in their folder.
+ * Call it before a change that may revoke the caller's own key.
+ */
+export async function permanentLinkLines(
+  { client }: Pick<Command, "client">,
+  user?: string,
+): Promise<string[]> {
+  const links = await undefinedIf("forbidden", Array.fromAsync(client.links.list())) ?? [];
+  const concerns = ({ createdBy, names: [name] }: LinkInfo): boolean =>
+    user === undefined || createdBy === user || name?.startsWith(`${user}/`) === true;
+  return links.filter((link) => link.isPermanent && concerns(link)).map((link) =>
+    `the permanent link to ${link.names[0]} remains; revoke it with ${endCommand(link)}`
+  );
+}
