@@ -3,6 +3,7 @@
 // whole leaves. The pool encodes those of coded files, or keeps copies if it has too few nodes.
 
 import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
+import { lacksContent } from "../../shared/names/key_record.ts";
 import { nodeApi } from "../../shared/api/endpoints/node_endpoints.ts";
 import { shrunkFilesMin } from "../../shared/backup/keep_rule.ts";
 import { type Cid, lineageBeginning } from "../../shared/base/ids.ts";
@@ -18,7 +19,6 @@ import { versionsOfPage } from "../engine/upkeep/rescue/rescued_items.ts";
 import {
   allContentsOf,
   jsonOfRecord,
-  lacksContent,
   type SavedRecord,
   tooFewNodesFor,
   withNeedUpTo,

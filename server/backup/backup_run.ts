@@ -5,6 +5,7 @@
 // version. So if content is missing, the run lists the pool again, and saves its newer state.
 
 import { savedRecordsAnswer } from "../../shared/api/backup_answers.ts";
+import { lacksContent } from "../../shared/names/key_record.ts";
 import { backupApi } from "../../shared/api/endpoints/backup_endpoints.ts";
 import { hasCode, messageOf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
@@ -17,7 +18,6 @@ import { batchesOf, blocksOf, type DagBlock } from "../engine/blocks/dag_blocks.
 import type { BackupWriter, RunTotals } from "../engine/upkeep/rescue/backup_port.ts";
 import {
   allContentsOf,
-  lacksContent,
   recordOfJson,
   type SavedRecord,
 } from "../engine/upkeep/rescue/saved_record.ts";

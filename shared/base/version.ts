@@ -48,6 +48,9 @@ export const checksumsFeature = "checksums";
 /** The feature of data sets, whose files the previous release would let anybody change. */
 export const frozenFeature = "frozen";
 
+/** The feature of stored rosters and council votes with checksums. */
+export const rosterChecksumsFeature = "roster-checksums";
+
 /** The features that `oldestPeerVersion` has, and therefore every node that may join. */
 export const oldestPeerFeatures: readonly string[] = [
   "versions",
@@ -82,10 +85,18 @@ export const knownFeatures: readonly string[] = [
   ...oldestPeerFeatures,
   zonesFirstFeature,
   frozenFeature,
+  rosterChecksumsFeature,
 ];
 
+/** Features that a pool has from its founding, or enables as soon as all members know them. */
+export const automaticFeatures: readonly string[] = [checksumsFeature, rosterChecksumsFeature];
+
 /** Features that only members use. A tab or an edge node that lacks them is still admitted. */
-export const memberOnlyFeatures: readonly string[] = [zonesFirstFeature, frozenFeature];
+export const memberOnlyFeatures: readonly string[] = [
+  zonesFirstFeature,
+  frozenFeature,
+  rosterChecksumsFeature,
+];
 
 /** Compares major and minor numbers. False if either text is not a version. */
 export function isOlderRelease(one: string, { than }: { readonly than: string }): boolean {

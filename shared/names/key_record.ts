@@ -8,7 +8,7 @@ import { asCid, type Cid } from "../base/ids.ts";
 import { keyBytesMax, replicasMax, valueBytesMax } from "../base/limits.ts";
 import { controlCharacter } from "../base/visible.ts";
 import { isCid } from "../blocks/cid.ts";
-import type { RecordKey } from "../cluster/consensus/value.ts";
+import type { RecordKey, Written } from "../cluster/consensus/value.ts";
 
 /** The blocks of a large value. */
 export interface KeyBlocks {
@@ -70,4 +70,13 @@ export function decodeKeyRecord(body: Uint8Array): KeyRecord | undefined {
   if (root === undefined) return { type, size };
   const namesRoot = isText(root, 128) && isCid(root) && isWhole(replicas, 1, replicasMax);
   return namesRoot ? { type, size, blocks: { root: asCid(root), replicas } } : undefined;
+}
+
+/** Whether this is a small key without its value. Catalogs hold such copies. */
+export function lacksContent(
+  { key, value }: { readonly key: RecordKey; readonly value: Written },
+): boolean {
+  if (key.kind !== "key" || value.deleted || value.content !== undefined) return false;
+  const record = decodeKeyRecord(value.body);
+  return record !== undefined && record.blocks === undefined;
 }

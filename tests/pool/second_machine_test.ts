@@ -42,7 +42,7 @@ async function rescueFrom(pool: LocalPool, nodes: readonly LocalNode[]) {
 simulatedTest("every file can be rescued from a second machine alone", async () => {
   await using pool = await LocalPool.start({ nodes: 4 });
   const files = await storeFiles(pool.node(0), 30);
-  assert.deepEqual(pool.node(0).report().status.roster.features, ["checksums"]);
+  assert.deepEqual(pool.node(0).report().status.roster.features, ["checksums", "roster-checksums"]);
   const second = await pool.add(["--zone=second"]);
   await pool.settled();
   const { code, text } = await run(pool, "heal");

@@ -385,6 +385,7 @@ export const samples = {
       ...profile,
       report: { badBlocks: { found: 2, unrepaired: 0, lastAt: at, emptied: 2 }, noService: true },
     },
+    "about a rollback": { ...profile, report: { rollback: { at } } },
     "about the index": { ...profile, report: { indexFailed: true } },
     "about the name": {
       ...profile,

@@ -27,6 +27,8 @@ export interface Request {
   readonly asEdit?: boolean;
   /** Tried in one round trip if the node's catalog does not have the key (P8). */
   readonly isNew?: boolean;
+  /** Whether a catalog's value is useless without its content (B2). */
+  readonly needsContent?: boolean;
 }
 
 /** Asks `node`. `then` gets the answered operation, but nothing after a crash. */
@@ -71,6 +73,7 @@ export function ask(
     key: request.key,
     change,
     known,
+    needsContent: request.needsContent === true,
     isNew: request.isNew === true && known === undefined,
     deadlineAt: steadyOf(world, node) + world.profile.deadlineMs,
   });

@@ -251,6 +251,9 @@ function observe(world: World, node: SimNode, output: ConsensusOutput): void {
     node.epoch = output.roster.epoch;
     return checkRoster(world, output.roster);
   }
+  if (output.kind === "forgotten" && world.wiped.size + world.counts.givenUp === 0) {
+    complain(world, `${node.id} reports a rollback, but no disk has forgotten anything`);
+  }
   if (output.kind === "persist") return countWrites(world, output.writes);
   if (output.kind !== "send") return;
   const { body, lineage } = output.message;

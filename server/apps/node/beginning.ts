@@ -2,7 +2,7 @@
 
 import { toHex } from "../../../shared/base/hash.ts";
 import { secretRefusals } from "../../../shared/peer/admission.ts";
-import { checksumsFeature } from "../../../shared/base/version.ts";
+import { automaticFeatures } from "../../../shared/base/version.ts";
 import type { ConsensusBeginning } from "../../engine/cluster/consensus/consensus_driver.ts";
 import { isLoopback } from "../../platform/net/addresses/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -31,7 +31,7 @@ export function beginningOf(
 ): ConsensusBeginning {
   const { capacityBytes: capacity } = disk.blocks.use();
   const salt = toHex(crypto.getRandomValues(new Uint8Array(16)));
-  return { kind: "begin", capacity, zone: seat.zone, salt, founds, features: [checksumsFeature] };
+  return { kind: "begin", capacity, zone: seat.zone, salt, founds, features: automaticFeatures };
 }
 
 /**

@@ -2,7 +2,7 @@
 // activity, what the other nodes are told, and when the node restarts itself.
 
 import { expelledIn } from "../../../shared/upkeep/health/expelled.ts";
-import { checksumsFeature } from "../../../shared/base/version.ts";
+import { automaticFeatures } from "../../../shared/base/version.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import { safeCouncilMin } from "../../../shared/upkeep/health/vote_wait.ts";
@@ -139,10 +139,11 @@ export function refresh(parts: NodeParts): void {
  * previous release, which could then no longer return. So it is waited for, but not forever.
  */
 function askForChecksums({ network: { features, consensus }, disk }: NodeParts): void {
-  if (features.isOn(checksumsFeature)) return;
+  const missing = automaticFeatures.find((name) => !features.isOn(name));
+  if (missing === undefined) return;
   const isAwaited = disk.awake.now() < expelledWaitMs &&
     expelledIn(consensus.history(), () => undefined).length > 0;
-  if (!isAwaited) features.ask(checksumsFeature);
+  if (!isAwaited) features.ask(missing);
 }
 
 /**

@@ -154,9 +154,11 @@ export async function makeParts(
     assertClock: () => clock.assertRight(),
     clockCatchUp: () => clock.caughtUp(),
     clockIsRight,
-    // No node may collect blocks that a damaged record could name.
+    // No node may collect blocks that a damaged or overwritten record could name.
     quietMs: (): number | undefined =>
-      engines.recordUpkeep.hasDamage ? undefined : recordSweep.quietMs(),
+      engines.recordUpkeep.hasDamage || engines.rollbacks.isSaving
+        ? undefined
+        : recordSweep.quietMs(),
   });
   const { catalog, sync, offers, records } = engines;
   const recordSweep: RecordSweep = new RecordSweep({

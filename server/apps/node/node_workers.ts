@@ -49,6 +49,7 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
     }),
     parts.recordSweep.worker(),
     engines.recordUpkeep.worker(),
+    engines.rollbacks.worker(),
     parts.secondContents.worker,
     parts.snapshots.worker,
     createTombstoneTask({

@@ -57,19 +57,20 @@ import {
   readRebuilding,
   readSummary,
 } from "./catalog_table.ts";
-import { isIntactEntry } from "../cluster/consensus/row_sums.ts";
+import { findGaps, rebuildCatalog } from "./catalog_rebuild.ts";
 import {
   hasVersionOf,
+  isGap,
   mayReplace,
   outvotedSum,
   readWholeEntry,
-  reindexCatalog,
   standInOf,
   unlessDamaged,
 } from "./catalog_damage.ts";
 import type { Database, Statement } from "../../platform/disk/database.ts";
 import { CatalogJournal, type JournalPage } from "./catalog_journal.ts";
 import { type Merge, MergeQueue } from "./merge_queue.ts";
+import { isFork, saveOverwritten } from "./overwritten_table.ts";
 import type { SummaryFile } from "./summary_file.ts";
 import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
 import { FileIndex, type IndexFile } from "./index/file_index.ts";
@@ -195,12 +196,34 @@ export class Catalog extends CatalogRows implements CatalogView {
     this.index.invalidate();
   }
 
-  /** Runs statements that move, remove or condemn the damaged row of a register key. */
+  /**
+   * Rebuilds the table (catalog_rebuild.ts), if `isNeeded` still holds when merges have paused.
+   * @returns the number of damaged rows
+   */
+  rebuild(isNeeded: () => boolean = () => true): Promise<number> {
+    return this.#queue.inTurn(async () => {
+      if (!isNeeded()) return 0;
+      await this.#saveAll();
+      await this.#options.summaryFile?.drop();
+      const damaged = await rebuildCatalog(this.#options.database, (key) => this.#known.add(key));
+      this.#cache.clear();
+      this.#cleared++;
+      this.#ownRevision++;
+      await this.#recount();
+      return damaged;
+    });
+  }
+
+  /** The first gaps that a rebuild has left open. Once there are none, the old rows are dropped. */
+  findGaps(): Promise<RecordKey[]> {
+    return this.#queue.inTurn(() => findGaps(this.#options.database));
+  }
+
+  /** Runs statements that turn the row of a register key into a gap, or remove its gap. */
   rewrite(register: string, statements: readonly Statement[]): Promise<void> {
     return this.#queue.inTurn(async () => {
       await this.#saveAll();
       const key = recordKeyOf(register);
-      if (key !== undefined) this.#known.add(key);
       await this.#recount(statements);
       this.#cache.clear();
       if (key === undefined || !isOwnName(key.name)) return;
@@ -211,32 +234,38 @@ export class Catalog extends CatalogRows implements CatalogView {
     });
   }
 
-  /** Replaces a damaged row by an entry that the caller knows to be current. */
-  async restore(entry: CatalogEntry, era: number): Promise<void> {
-    await this.#queue.inTurn(async () => era === this.#era && await this.#restore(entry, true));
+  /** Fills a gap with an entry that the caller knows to be current. */
+  async fill(entry: CatalogEntry, era: number): Promise<void> {
+    await this.#queue.inTurn(async () => era === this.#era && await this.#fill(entry, true));
   }
 
-  /** @returns the change, if the row was replaced by something that listeners have not seen */
-  async #restore(whole: CatalogEntry, isCurrent: boolean): Promise<CatalogChange | undefined> {
+  /** @returns the change, if the gap was filled with something that listeners have not seen */
+  async #fill(whole: CatalogEntry, isCurrent: boolean): Promise<CatalogChange | undefined> {
     const { database } = this.#options;
     const [entry, mark, row] = [headOf(whole), markOf(whole), readWholeEntry(database, whole.key)];
-    if (row === undefined || isIntactEntry(row) || !this.isSaved) return undefined;
+    if (row === undefined || !isGap(row) || !this.isSaved) return undefined;
     if (!isCurrent && !mayReplace(entry, row)) return undefined;
     const isSame = hasVersionOf(entry, row);
     // A second copy must not lose its content to an entry that has none.
     if (isSame && row.content && !whole.value.content && !isCurrent) return undefined;
-    const statements = [
-      ...row.isIndexed ? [] : [reindexCatalog],
-      putEntry(entry, mark, this.hasSums()),
-      ...row.content ? [putContent(whole, mark, this.hasSums())] : [],
-    ];
-    await (isSame && row.isIndexed ? database.write(statements) : this.#recount(statements));
-    this.#cache.delete(registerKey(entry.key));
+    const { key } = entry;
+    const change = { entry, mark, before: undefined };
+    const live = row.deleted === 0 ? key.kind : undefined;
+    const rows = [...rowChangesOf(change), { point: row.point, id: row.id, isAdded: false, live }];
+    await this.#commit(rows, () =>
+      database.write([
+        putEntry(entry, mark, this.hasSums()),
+        ...row.content ? [putContent(whole, mark, this.hasSums())] : [],
+      ]));
+    for (const one of rows) this.#summary.apply(one);
+    this.#cache.delete(registerKey(key));
+    if (key.kind === "file") this.index.record([indexedRecord(entry, mark)]);
+    const isOwn = key.kind === "file" && isOwnName(key.name);
+    if (isOwn) this.#ownFiles += Number(!entry.value.deleted) - Number(live !== undefined);
     // A row without a checksum was believed while it was wrong, also by the derived tables.
     const wasBelieved = row.sum === outvotedSum;
     if (wasBelieved) this.index.rebuild();
-    if (isSame && !wasBelieved && !isOwnName(entry.key.name)) return undefined;
-    const change = { entry, mark, before: undefined };
+    if (isSame && !wasBelieved && !isOwn) return undefined;
     this.#ownRevision++;
     this.#journal.add([entry.key]);
     this.#tell([change]);
@@ -424,7 +453,7 @@ export class Catalog extends CatalogRows implements CatalogView {
     return this.#era;
   }
 
-  /** How often it was emptied since the start. */
+  /** How often it was emptied or rebuilt since the start. Each time, derived data is outdated. */
   get cleared(): number {
     return this.#cleared;
   }
@@ -512,12 +541,12 @@ export class Catalog extends CatalogRows implements CatalogView {
     return await (changes === undefined ? this.#mergeOverDamage(entries) : this.#apply(changes));
   }
 
-  /** Replaces the damaged rows that these entries prove to be no newer, and skips the others. */
+  /** Fills the gaps that these entries prove to be no newer, and skips other damaged rows. */
   async #mergeOverDamage(entries: readonly CatalogEntry[]): Promise<readonly CatalogChange[]> {
     const isReadable = ({ key }: CatalogEntry) => unlessDamaged(() => [this.getAny(key)]);
     const restored: CatalogChange[] = [];
     for (const entry of entries.filter((entry) => !isReadable(entry))) {
-      const change = await this.#restore(entry, false);
+      const change = await this.#fill(entry, false);
       if (change !== undefined) restored.push(change);
     }
     return [...restored, ...await this.#apply(this.#newerOf(entries.filter(isReadable)))];
@@ -551,6 +580,9 @@ export class Catalog extends CatalogRows implements CatalogView {
     const { database, summaryFile } = this.#options;
     if (this.isSaved) {
       const statements = changes.map(({ entry, mark }) => putEntry(entry, mark, this.hasSums()));
+      for (const { before } of changes.filter(isFork)) {
+        if (before !== undefined) statements.push(saveOverwritten(database, before));
+      }
       try {
         return await this.#commit(rows, () => database.write(statements, { synced: false }));
       } catch (error) {

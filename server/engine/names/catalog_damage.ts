@@ -1,5 +1,8 @@
 // Catalog rows that fail their checksums: the error of a read that meets one, and what such a row
 // still proves. Its `point` is a hash of its key, and its `id` a hash of its key and version.
+//
+// A *gap* is a row that a rebuild has left in place of a lost one. It has the key and the ID, and
+// fails every read that meets it, so that no listing silently omits the record.
 
 import { Buffer } from "node:buffer";
 import { decode } from "cborg";
@@ -13,17 +16,21 @@ import {
   markOf,
   pointOf,
 } from "../../../shared/names/catalog_entry.ts";
-import type { Statement } from "../../platform/disk/database.ts";
 import type { Tables } from "../../platform/disk/memory_tables.ts";
 import { decoded, isIntactEntry, type StoredEntry } from "../cluster/consensus/row_sums.ts";
 
-/** All columns of a catalog row, unchecked, and whether the indexes agree with them. */
-export interface WholeEntry extends StoredEntry, EntryMark {
+/** All columns of a catalog row, unchecked. */
+export interface MarkedEntry extends StoredEntry, EntryMark {}
+
+/** The same, and whether the indexes agree with them. */
+export interface WholeEntry extends MarkedEntry {
   readonly isIndexed: number;
 }
 
 /** The `sum` of a row that had none, and that the other copies of its record contradict. */
 export const outvotedSum = -1;
+/** The `sum` of any other gap. */
+export const gapSum = -2;
 
 const inIndex = (index: string, where: string) => `EXISTS (SELECT 1 FROM catalog INDEXED BY ${index}
      WHERE ${where} AND kind = own.kind AND name = own.name)`;
@@ -35,8 +42,16 @@ export const selectWholeEntries = `SELECT *,
     AND (deleted <> 1 OR ${inIndex("catalog_deleted", "deleted = 1 AND stamp_ms = own.stamp_ms")})
     AS isIndexed FROM catalog AS own NOT INDEXED`;
 
-/** SQLite refuses to change a row that differs from its index entries, until this has run. */
-export const reindexCatalog: Statement = { sql: "REINDEX catalog", params: [] };
+/** Whether a row passes the checksums that it has, and its marks match its key and version. */
+export function isSound(row: MarkedEntry): boolean {
+  const mark = hashedMark(row);
+  return mark?.point === row.point && hasId(row, mark) && isIntactEntry(row);
+}
+
+/** Whether a row is a gap, which can be overwritten without another rebuild. */
+export function isGap({ sum, isIndexed }: WholeEntry): boolean {
+  return (sum === gapSum || sum === outvotedSum) && isIndexed === 1;
+}
 
 /** Checks a row. @throws {SkyringError} record_damaged */
 export function assertIntact(row: StoredEntry): void {
@@ -89,29 +104,23 @@ export function hashedMark(row: StoredEntry): EntryMark | undefined {
 }
 
 /** Whether an entry has the version that a row was written with. */
-export function hasVersionOf(entry: CatalogEntry, row: WholeEntry): boolean {
+export function hasVersionOf(entry: CatalogEntry, row: MarkedEntry): boolean {
   return hasId(row, markOf(entry));
 }
 
 /** Whether an entry is provably no older than a damaged row. */
-export function mayReplace(entry: CatalogEntry, row: WholeEntry): boolean {
+export function mayReplace(entry: CatalogEntry, row: MarkedEntry): boolean {
   if (hasVersionOf(entry, row)) return true;
   return hasId(row, hashedMark(row)) &&
     compareBallots(entry.value.version, decode(row.version) as Ballot) > 0;
 }
 
 /** Whether a row's key is the one that it was written with. */
-export function hasOwnKey(row: WholeEntry): boolean {
+export function hasOwnKey(row: MarkedEntry): boolean {
   return hasId(row, hashedMark(row)) || pointOf(row as RecordKey) === row.point;
 }
 
 /** Whether a row has the ID of a mark. */
-export function hasId({ id }: WholeEntry, mark: EntryMark | undefined): boolean {
+export function hasId({ id }: MarkedEntry, mark: EntryMark | undefined): boolean {
   return mark !== undefined && id instanceof Uint8Array && Buffer.compare(id, mark.id) === 0;
-}
-
-/** Deletes a row that a search by its key may not find. */
-export function removeWholeEntry({ point, id }: WholeEntry): Statement[] {
-  const sql = "DELETE FROM catalog NOT INDEXED WHERE +point = ? AND +id = ?";
-  return [reindexCatalog, { sql, params: [point, id] }];
 }

@@ -228,7 +228,10 @@ export class CatalogRows {
   /** A page of both places. Hidden rows take places on the disk's page, so it may have to grow. */
   #merged(
     read: (tables: Tables, limit: number) => CatalogEntry[],
-    { limit, order = byKey }: { readonly limit: number; readonly order?: typeof byKey },
+    { limit, order = byKey }: {
+      readonly limit: number;
+      readonly order?: (one: CatalogEntry, other: CatalogEntry) => number;
+    },
   ): CatalogEntry[] {
     if (this.#memory === undefined) return this.reporting(() => read(this.#disk, limit));
     for (let asked = limit;; asked *= 2) {
@@ -241,7 +244,10 @@ export class CatalogRows {
 }
 
 /** The order of SQLite, which compares bytes. */
-function byKey({ key: one }: CatalogEntry, { key: other }: CatalogEntry): number {
+export function byKey(
+  { key: one }: Pick<CatalogEntry, "key">,
+  { key: other }: Pick<CatalogEntry, "key">,
+): number {
   if (one.kind !== other.kind) return one.kind < other.kind ? -1 : 1;
   return Buffer.compare(Buffer.from(one.name), Buffer.from(other.name));
 }

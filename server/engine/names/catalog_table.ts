@@ -24,12 +24,20 @@ import type { Database, Migrations, SqlValue, Statement } from "../../platform/d
 import type { Tables } from "../../platform/disk/memory_tables.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
 import {
+  type CatalogColumns,
   entrySumOf,
   isIntactEntry,
   type StoredEntry,
   sumOf,
 } from "../cluster/consensus/row_sums.ts";
 import { assertIntact } from "./catalog_damage.ts";
+
+/** The columns that entryOf() needs. */
+export const columns =
+  "kind, name, version, n, stamp_ms, stamp_counter, deleted, recent, body, sum";
+/** Every column, in the order in which a rescue expects them on a page. */
+export const allColumns = "kind, name, point, id, version, n, stamp_ms, stamp_counter, deleted, " +
+  "recent, body, content, sum, content_sum";
 
 /** The catalog's table, for openDatabase(). */
 export const catalogMigrations: Migrations = {
@@ -56,9 +64,17 @@ export const catalogMigrations: Migrations = {
      CREATE INDEX catalog_content ON catalog (kind, name) WHERE content IS NOT NULL;`,
   ],
   columns: { catalog: ["sum", "content_sum"] },
+  // catalog_rebuild.ts uses `catalog_old`. Triggers ignore inserts while `catalog_refill` has a
+  // row.
   additions: `CREATE TABLE IF NOT EXISTS catalog_renewal (
     one INTEGER PRIMARY KEY CHECK (one = 1), at INTEGER NOT NULL, stopped_at INTEGER
-  )`,
+  );
+  CREATE TABLE IF NOT EXISTS catalog_old (${allColumns}, replaced_by);
+  CREATE TABLE IF NOT EXISTS overwritten (key BLOB NOT NULL, value BLOB NOT NULL, sum INTEGER);
+  CREATE TABLE IF NOT EXISTS rollback_noticed (
+    one INTEGER PRIMARY KEY CHECK (one = 1), at INTEGER NOT NULL
+  );
+  CREATE TEMP TABLE catalog_refill (one)`,
 };
 
 /** When an outdated catalog was last put back into use. Times are in ms since the epoch. */
@@ -79,10 +95,6 @@ const rowsInTurn = 2_000;
 const inKeyRange = "(kind, name) > (?1, ?2) AND (kind, name) <= (?3, ?4)";
 /** After a range with more marks than these, other work gets a turn. */
 const markBytesInTurn = 16_384;
-
-/** The columns that entryOf() needs. */
-export const columns =
-  "kind, name, version, n, stamp_ms, stamp_counter, deleted, recent, body, sum";
 
 /** As hasVersions() of value.ts. */
 const hasVersions = `substr(body, 2, 3) IS x'${toHex(Uint8Array.from(versionsFlag))}'`;
@@ -240,14 +252,9 @@ export function* keyPages(database: Database): Generator<readonly RecordKey[]> {
   }
 }
 
-/** Writes an entry over whatever its key holds. */
-export function putEntry(
-  { key, value }: CatalogEntry,
-  mark: EntryMark,
-  hasSums = false,
-): Statement {
-  // In the order of `columns`.
-  const row = {
+/** The columns of an entry, in the order of `columns`. */
+export function rowOf({ key, value }: CatalogEntry): CatalogColumns {
+  return {
     kind: key.kind,
     name: key.name,
     version: encodePlain(value.version),
@@ -258,6 +265,11 @@ export function putEntry(
     recent: encodePlain(value.recent),
     body: value.body,
   };
+}
+
+/** Writes an entry over whatever its key holds. */
+export function putEntry(entry: CatalogEntry, mark: EntryMark, hasSums = false): Statement {
+  const row = rowOf(entry);
   return {
     sql: `INSERT OR REPLACE INTO catalog (point, id, ${columns})
             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
@@ -379,6 +391,7 @@ export function putCatalogLineage(lineage: Lineage): Statement {
 /** Empties the catalog: another lineage, or copies that are too old. */
 export const clearCatalog: readonly Statement[] = [
   { sql: "DELETE FROM catalog", params: [] },
+  { sql: "DELETE FROM overwritten", params: [] },
   { sql: "INSERT OR IGNORE INTO catalog_rebuilding (one) VALUES (1)", params: [] },
 ];
 

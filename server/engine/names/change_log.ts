@@ -41,6 +41,8 @@ const staysDeleted = `new.deleted = 1 AND ifnull(
   (SELECT deleted = 1 AND (n + 1 = new.n OR version = new.version)
      FROM catalog WHERE kind = 'file' AND name = new.name),
   new.n = 1)`;
+/** A rebuild inserts every row of the catalog again, but changes no file. */
+const isChange = "new.kind = 'file' AND NOT EXISTS (SELECT 1 FROM catalog_refill)";
 
 /** The change log's schema. Pass it to openDatabase() after the catalog's migrations. */
 export const changeLogMigrations: Migrations = {
@@ -54,12 +56,12 @@ export const changeLogMigrations: Migrations = {
       number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, run TEXT NOT NULL, start INTEGER NOT NULL
     );
     CREATE TEMP TRIGGER log_file_change BEFORE INSERT ON main.catalog
-      WHEN new.kind = 'file' AND new.name NOT GLOB '${ownFolder}*' AND NOT (${staysDeleted})
+      WHEN ${isChange} AND new.name NOT GLOB '${ownFolder}*' AND NOT (${staysDeleted})
       BEGIN
         INSERT INTO change_log (seq, name) VALUES (${lastSeq} + ${weightOf("new.name")}, new.name);
       END;
     CREATE TEMP TRIGGER log_rename BEFORE INSERT ON main.catalog
-      WHEN new.kind = 'file' AND new.name GLOB '${renameFolder}*' AND new.deleted = 0
+      WHEN ${isChange} AND new.name GLOB '${renameFolder}*' AND new.deleted = 0
       BEGIN
         INSERT INTO change_log SELECT ${lastSeq} + ${entryWeight}, * FROM (SELECT new.name AS name,
           (SELECT body FROM catalog WHERE kind = 'file' AND name = new.name AND deleted = 0)

@@ -18,7 +18,7 @@ function check(path: string): Failure | null {
   try {
     database = new DatabaseSync(path, { readOnly: true });
     database.exec("PRAGMA busy_timeout = 5000; PRAGMA cell_size_check = ON");
-    const message = findDamage(database, false);
+    const message = findDamage(database, false).damage;
     return message === undefined ? null : { kind: "corrupt", message };
   } catch (thrown) {
     return failureOf(thrown);

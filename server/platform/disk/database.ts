@@ -119,6 +119,8 @@ export interface Database {
   readonly wasUnclean: boolean;
   /** Whether all pages were checked before the first use. */
   readonly wasChecked: boolean;
+  /** Whether that check found an index that only a rebuild of the catalog repairs. */
+  readonly hasMiscount: boolean;
   /**
    * Checks all pages on another thread, while reads and writes continue. Run one at a time.
    * @returns what cleared the file: the sequential scan, or SQLite's much slower check
@@ -222,6 +224,7 @@ function assemble({ thread, checking, options, opened }: Parts): Database {
     isSlow: () => seekWaits.areLong,
     wasUnclean: opened.wasUnclean,
     wasChecked: opened.wasChecked,
+    hasMiscount: opened.hasMiscount,
     check: (onProgress = () => {}) =>
       checkPages({ checking, readAhead, options, queue, reader, ended: ended.promise }, onProgress),
     stop() {

@@ -79,6 +79,7 @@ export type Opened =
     readonly sizes: DatabaseSizes;
     readonly wasUnclean: boolean;
     readonly wasChecked: boolean;
+    readonly hasMiscount: boolean;
   }
   | { readonly kind: "refused"; readonly failure: Failure };
 

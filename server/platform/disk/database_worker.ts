@@ -19,11 +19,11 @@ import {
   type Opening,
 } from "./database_messages.ts";
 import { hasRoomBeside, ifExists } from "./disk_errors.ts";
-import { featureOfMark } from "./feature_marks.ts";
 import { HeldFiles } from "./held_files.ts";
+import { migrate } from "./migration.ts";
 import { findDamage } from "./page_check.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
-import { addColumns, bindable, prepareOnce } from "./sqlite_statement.ts";
+import { bindable, prepareOnce } from "./sqlite_statement.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 import { threadMain, type ThreadScope } from "../work/thread.ts";
 
@@ -102,21 +102,22 @@ class Writer {
     const { checkAll, checksLarge } = message;
     const wasChecked = !message.isDerived && (checkAll || isSmall || checksLarge === "always" ||
       checksLarge === "after a crash" && wasUnclean);
-    const damage = wasChecked ? findDamage(opened, checkAll) : undefined;
+    const { damage, hasMiscount = false } = wasChecked ? findDamage(opened, checkAll) : {};
     if (damage !== undefined) throw new Refusal({ kind: "corrupt", message: damage });
     this.#checking = new Int32Array(message.checking);
     // Rare writes each get a new thread, which would never reach the count for a checkpoint.
     if (message.isResumed) this.#unchecked = uncheckedMax;
     else {
       opened.exec("BEGIN IMMEDIATE");
-      migrate(opened, message);
+      const refusal = migrate(opened, message);
+      if (refusal !== undefined) throw new Refusal(refusal);
       this.#commitTransaction(opened);
       this.#checkpoint(opened);
       freezeAccessTime(`${this.#path}-wal`);
     }
     this.#known = this.#sizes();
     this.#files = new HeldFiles({ database: this.#path, log: `${this.#path}-wal` });
-    return { kind: "opened", sizes: this.#known, wasUnclean, wasChecked };
+    return { kind: "opened", sizes: this.#known, wasUnclean, wasChecked, hasMiscount };
   }
 
   #commit(question: readonly SqlValue[]): Answer {
@@ -336,33 +337,6 @@ function freezeAccessTime(file: string): void {
     Deno.utimeSync(file, new Date(Date.now() + frozenAccessTimeMs), new Date());
   } catch {
     // The database also works on file systems that do not allow setting times.
-  }
-}
-
-function migrate(opened: DatabaseSync, { migrations, features }: Opening): void {
-  opened.exec(
-    "CREATE TABLE IF NOT EXISTS schema_versions (name TEXT PRIMARY KEY, version INTEGER NOT NULL)",
-  );
-  const found = new Map<string, number>();
-  for (const row of opened.prepare("SELECT name, version FROM schema_versions").all()) {
-    found.set(String(row["name"]), Number(row["version"]));
-  }
-  const known = new Map(migrations.map((each) => [each.name, each.steps.length]));
-  for (const [name, version] of found) {
-    const ours = known.get(name) ?? 0;
-    const feature = featureOfMark(name);
-    if (feature === undefined ? version <= ours : features.includes(feature)) continue;
-    const why = feature === undefined
-      ? `tables "${name}" have version ${version}, but this release supports only ${ours}`
-      : `its pool uses the feature ${feature}, which this release does not support`;
-    const message = `${why}. Upgrade Skyring on this machine; the data folder is unchanged`;
-    throw new Refusal({ kind: "newer", message });
-  }
-  for (const { name, steps, additions, columns } of migrations) {
-    for (const step of steps.slice(found.get(name) ?? 0)) opened.exec(step);
-    addColumns(opened, columns);
-    if (additions !== undefined) opened.exec(additions);
-    opened.prepare("INSERT OR REPLACE INTO schema_versions VALUES (?, ?)").run(name, steps.length);
   }
 }
 

@@ -15,6 +15,11 @@ export function markFeature(name: string): Statement {
   };
 }
 
+/** SQL for whether a feature is marked. Its name must be a constant. */
+export function hasFeatureMark(name: string): string {
+  return `EXISTS (SELECT 1 FROM schema_versions WHERE name GLOB 'feature ${name} *')`;
+}
+
 /** The feature that a row of `schema_versions` marks; undefined for the row of some tables. */
 export function featureOfMark(rowName: string): string | undefined {
   return markPattern.exec(rowName)?.[1];

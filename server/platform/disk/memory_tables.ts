@@ -25,11 +25,12 @@ export const inMemoryBytesMax = 128 * MiB;
 const pageBytes = 4_096;
 
 /** Empty tables in the memory of this thread. A write has happened when its call returns. */
-export function tablesInMemory({ steps, columns }: Migrations): Tables {
+export function tablesInMemory({ steps, columns, additions = "" }: Migrations): Tables {
   const database = new DatabaseSync(":memory:");
   database.exec(`PRAGMA max_page_count = ${inMemoryBytesMax / pageBytes}`);
   for (const step of steps) database.exec(step);
   addColumns(database, columns);
+  database.exec(additions);
   const prepared = cacheStatements(database);
   return {
     read: <Row>(sql: string, ...params: SqlValue[]) => prepared(sql).all(...params) as Row[],

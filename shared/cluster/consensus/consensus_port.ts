@@ -322,6 +322,8 @@ export type ConsensusInput =
     readonly change: Change;
     /** This node's catalog value. It was decided, so the register must not show less (H5). */
     readonly known?: Value | undefined;
+    /** Whether `known` lacks a content that only registers have (B2). */
+    readonly needsContent?: boolean;
     /** The key is probably new: this node's catalog is complete, and does not have it (P8). */
     readonly isNew?: boolean;
     readonly deadlineAt: number;
@@ -369,6 +371,8 @@ export type ConsensusOutput =
    * living members. The machine repeats this until `catalog rows` answers.
    */
   | { readonly kind: "catalog read"; readonly ask: number; readonly slots: readonly SlotQuestion[] }
+  /** A majority of the voters showed less than this version, which the catalog has (B1). */
+  | { readonly kind: "forgotten"; readonly version: Ballot }
   /** A decided value, for the catalog. Only the node that saw the majority gets this. */
   | { readonly kind: "decided"; readonly key: string; readonly value: Value };
 

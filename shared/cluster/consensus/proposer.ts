@@ -43,6 +43,7 @@ import {
   type OperationRequest,
   type VoteRequest,
 } from "./running_operation.ts";
+import { noteForgotten, recallKnown } from "./rollback.ts";
 import { answerOf, highestOf, showsLess } from "./shown.ts";
 import type { Ballot, Value } from "./value.ts";
 import { VoteTimes } from "./vote_times.ts";
@@ -227,6 +228,7 @@ export function createProposer(
   function onHave(operation: Operation): void {
     const { seen, deciders, unasked, known } = operation;
     const answers = [...seen.values()];
+    noteForgotten(core, operation);
     const shown = answerOf(answers, shownAt(core, operation));
     if (shown === undefined) {
       if (answers.some((one) => one.sole) || seen.size === deciders.length) return start(operation);
@@ -249,8 +251,9 @@ export function createProposer(
     if (isExpired(core, operation)) return start(operation);
     const highest = highestOf([...operation.seen.values()]);
     const lacks = showsLess(highest, known);
-    const found = lacks ? known : highest;
-    propose(operation, { ballot, value: found, lacks, sole });
+    noteForgotten(core, operation);
+    const found = lacks ? recallKnown(core, operation, known) : highest;
+    if (found !== undefined) propose(operation, { ballot, value: found, lacks, sole });
   }
 
   /** Applies the change to the last value, and asks the deciders to accept the result. */
@@ -297,10 +300,17 @@ export function createProposer(
     if (body.kind === "arriving") {
       if (operation.phase === "create") return endCreate(operation, from);
       operation.arriving.add(from);
+      if (operation.phase === "prepare") return onPromises(operation);
       return askRest(core, operation) ? undefined : endIfMostArrive(operation);
     }
     if (body.kind === "have") {
-      if (operation.phase !== "fast" || body.ask !== operation.ask) return;
+      if (body.ask !== operation.ask) return;
+      if (operation.phase === "prepare") {
+        // It is no promise, so it can only supply the content of a decided value (B2).
+        operation.shown.set(from, body.value);
+        return operation.isRecalling ? onPromises(operation) : undefined;
+      }
+      if (operation.phase !== "fast") return;
       noteSeen(operation, { from, answer: body });
       return onHave(operation);
     }

@@ -15,6 +15,7 @@ export interface OperationRequest {
   readonly key: string;
   readonly change: Change;
   readonly known?: Value | undefined;
+  readonly needsContent?: boolean;
   readonly isNew?: boolean;
   readonly deadlineAt: number;
 }
@@ -26,6 +27,7 @@ export interface Operation {
   readonly slot: Slot;
   readonly change: Change;
   readonly known: Value | undefined;
+  readonly needsContent: boolean;
   deadlineAt: number;
   /** The time from the operation's submission to its original deadline. */
   readonly budgetMs: number;
@@ -54,6 +56,8 @@ export interface Operation {
   refusals: number;
   round: number;
   fastTried: boolean;
+  /** Whether it has asked the remaining voters for a value that a majority lacks (B2). */
+  isRecalling: boolean;
   /** Whether it may try to create the register. */
   isNew: boolean;
   phase: "wait" | "fast" | "create" | "prepare" | "accept";
@@ -96,7 +100,7 @@ export function clearVotes({ accepted, refused, arriving }: Operation): void {
 
 /** An operation that has not begun. @throws never */
 export function createOperation(
-  { id, key, change, known, isNew = false, deadlineAt }: OperationRequest,
+  { id, key, change, known, needsContent = false, isNew = false, deadlineAt }: OperationRequest,
   { slot, now }: { readonly slot: Slot; readonly now: number },
 ): Operation {
   return {
@@ -104,6 +108,7 @@ export function createOperation(
     key,
     change,
     known,
+    needsContent,
     deadlineAt,
     budgetMs: deadlineAt - now,
     hasMetHandover: false,
@@ -119,6 +124,7 @@ export function createOperation(
     refusals: 0,
     round: 0,
     fastTried: false,
+    isRecalling: false,
     isNew,
     phase: "wait",
     until: now,

@@ -136,6 +136,8 @@ export const nodeReportShape = v.object({
   damagedRecords: fact(
     v.object({ count, first: v.pipe(v.string(), v.maxLength(reportedRecordCharactersMax)) }),
   ),
+  /** Present for a day after it noticed that voters had forgotten decided changes. */
+  rollback: fact(v.object({ at: time })),
   /** When all blocks had last been read back (null: never), and whether that is too long ago. */
   scrub: fact(
     v.object({ lastAt: v.nullable(time), isOverdue: v.boolean(), periodDays: v.optional(count) }),

@@ -167,7 +167,21 @@ export function nodeProblems(pool: Survey, room: Room): Problem[] {
       return [problem(code as ProblemCode, { nodes: [node], message, action, link })];
     })
   );
-  return [...ofEach, ...space(pool, room), ...oldKeys(pool), ...versions(pool), ...underWay(pool)];
+  const ofAll = [oldKeys, versions, rollback, underWay].flatMap((find) => find(pool));
+  return [...ofEach, ...space(pool, room), ...ofAll];
+}
+
+function rollback({ present, now }: Survey): Problem[] {
+  const nodes = present.filter(({ report }) => report?.rollback);
+  if (nodes.length === 0) return [];
+  const at = Math.min(...nodes.map(({ report }) => report?.rollback?.at ?? now));
+  return [problem("rollback", {
+    nodes,
+    message: "Some nodes have forgotten changes, probably because they were restored from " +
+      `snapshots. ${namesOf(nodes)} noticed this ${sinceText(now - at)} ago.`,
+    action: "Start any stopped nodes. Overwritten files are kept as earlier versions. Check " +
+      "recent changes to users, keys and permissions. This warning ends after a day.",
+  })];
 }
 
 /** The problem that keeps this node from serving, unless `others` name it already. */

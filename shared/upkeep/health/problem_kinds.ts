@@ -164,6 +164,10 @@ export const problemKinds = {
     meaning: "a node cannot repair a [damaged record](disasters.md#a-record-is-damaged)",
     link: links.records,
   }),
+  rollback: warning("Nodes were rolled back", {
+    meaning: "nodes were [restored from snapshots](disasters.md#a-snapshot-was-rolled-back)",
+    link: links.nodes,
+  }),
   record_unreadable: warning("Unreadable record", {
     meaning: "an [internal record](disasters.md#a-record-is-unreadable) is unreadable",
     link: links.records,

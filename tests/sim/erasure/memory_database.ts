@@ -9,6 +9,7 @@ export function createMemoryDatabase(migrations: readonly Migrations[]): Databas
   const tables = tablesInMemory({
     name: "all",
     steps: migrations.flatMap(({ steps }) => steps),
+    additions: migrations.flatMap(({ additions }) => additions ?? []).join(";"),
     columns: Object.assign({}, ...migrations.map(({ columns }) => columns)),
   });
   return {

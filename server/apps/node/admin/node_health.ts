@@ -119,6 +119,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   report.add(network.absences.report);
   report.add(stallReport(parts));
   report.add(() => ({ damagedRecords: engines.recordUpkeep.report() }));
+  report.add(() => ({ rollback: engines.rollbacks.report() }));
   report.add(() => ({
     links: linksOf(network.host.peers()),
     noRelay: config.noRelay || undefined,

@@ -37,6 +37,7 @@ import { cutoffsOf } from "../../../engine/files/past_files.ts";
 import { openSweepFile } from "../../../engine/names/sweep_file.ts";
 import { recordChannelLimits } from "../../../engine/upkeep/records/record_talk.ts";
 import { RecordUpkeep } from "../../../engine/upkeep/records/record_upkeep.ts";
+import { RollbackWatch } from "../../../engine/upkeep/records/rollback_watch.ts";
 import { checksumsFeature, poolSettingsFeature } from "../../../../shared/base/version.ts";
 import { asStrictTime } from "../../../../shared/base/trusted_time.ts";
 
@@ -60,6 +61,7 @@ export interface NodeCatalog {
   readonly offers: Offers;
   readonly records: Records;
   readonly recordUpkeep: RecordUpkeep;
+  readonly rollbacks: RollbackWatch;
   /** Adds the changes of these members to the catalog, as far as this node voted on them. */
   readonly settle: Settle;
   readonly freshCatalog: FreshCatalog;
@@ -133,14 +135,14 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
     );
     if (entry !== undefined) await Promise.all(gives.map((give) => give(entry, self)));
   };
-  const recordUpkeep = makeRecordUpkeep(options, { catalog, sync, records });
-  return { catalog, recovery, sync, offers, records, recordUpkeep, settle, freshCatalog, spread };
+  const upkeep = makeRecordUpkeep(options, { catalog, sync, records, offers });
+  return { catalog, recovery, sync, offers, records, ...upkeep, settle, freshCatalog, spread };
 }
 
 function makeRecordUpkeep(
   { network: { self, host, netmap, consensus, features }, disk: { database }, log }: EngineParts,
-  { catalog, sync, records }: Pick<NodeCatalog, "catalog" | "sync" | "records">,
-): RecordUpkeep {
+  { catalog, sync, records, offers }: Pick<NodeCatalog, "catalog" | "sync" | "records" | "offers">,
+): Pick<NodeCatalog, "recordUpkeep" | "rollbacks"> {
   const upkeep = new RecordUpkeep({
     self,
     database,
@@ -157,7 +159,8 @@ function makeRecordUpkeep(
   });
   catalog.onDamage(upkeep.noteDamage);
   consensus.onDamage(upkeep.noteDamage);
-  return upkeep;
+  const ports = { database, catalog, consensus, operate: offers.operate, now: Date.now, log };
+  return { recordUpkeep: upkeep, rollbacks: new RollbackWatch(ports) };
 }
 
 function makeSync(

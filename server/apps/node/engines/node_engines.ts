@@ -100,6 +100,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     catalog,
     recovery,
     recordUpkeep: names.recordUpkeep,
+    rollbacks: names.rollbacks,
     sync,
     offers,
     records,

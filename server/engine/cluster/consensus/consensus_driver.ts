@@ -36,6 +36,7 @@ import type {
   Value,
 } from "../../../../shared/cluster/consensus/value.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
+import { lacksContent } from "../../../../shared/names/key_record.ts";
 import { idlePollMs, IdleScheduler } from "../../../platform/work/idle_scheduler.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { withDailyTombstones } from "./daily_tombstones.ts";
@@ -152,6 +153,7 @@ export class ConsensusDriver {
   readonly #decidedListeners: ((key: RecordKey, value: Value) => void)[] = [];
   #catalog: CatalogWitness | undefined;
   #onDamage: (key: string) => void = () => {};
+  #onForgotten: (version: Ballot) => void = () => {};
   readonly #timer: TickTimer;
   #opinionsAt = 0;
   #inTouchSince: number;
@@ -270,10 +272,11 @@ export class ConsensusDriver {
     const deadlineAt = this.#options.now() + deadlineMs;
     const known = this.#catalog?.known(key);
     const isNew = known === undefined && this.#catalog?.isWhole() === true;
-    const register = registerKey(key);
+    const needsContent = known !== undefined && lacksContent({ key, value: known });
+    const request = { id, key: registerKey(key), change, known, needsContent, isNew, deadlineAt };
     return new Promise((resolve) => {
       this.#open.set(id, resolve);
-      this.#input({ kind: "operation", id, key: register, change, known, isNew, deadlineAt });
+      this.#input({ kind: "operation", ...request });
     });
   }
 
@@ -341,6 +344,11 @@ export class ConsensusDriver {
   /** Sets the listener for rows that fail their checksums. It runs inside a step. */
   onDamage(listener: (key: string) => void): void {
     this.#onDamage = listener;
+  }
+
+  /** Sets the listener for decided versions that a majority of their voters lacks. */
+  onForgotten(listener: (version: Ballot) => void): void {
+    this.#onForgotten = listener;
   }
 
   /** Sets the catalog. Slots that need it wait until then. */
@@ -519,6 +527,8 @@ export class ConsensusDriver {
         this.#timer.moved();
         for (const listener of this.#rosterListeners) listener(output.roster);
         return;
+      case "forgotten":
+        return this.#onForgotten(output.version);
       case "decided": {
         const key = recordKeyOf(output.key);
         if (key === undefined) return;

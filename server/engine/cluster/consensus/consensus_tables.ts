@@ -102,6 +102,9 @@ export const consensusMigrations: readonly Migrations[] = [{
   ],
   // The checksums of row_sums.ts. An offer keeps the columns that its checksums cover.
   columns: {
+    roster: ["sum"],
+    ended_chain: ["sum"],
+    agreement_node: ["council_sum"],
     register_row: ["ballots_sum", "value_sum"],
     register_stage: ["ballots_sum", "value_sum"],
     offer: ["version", "n", "recent", "sum", "content_sum"],

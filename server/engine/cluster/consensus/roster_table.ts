@@ -1,9 +1,13 @@
 // The state of consensus on disk, without the registers: rosters, council votes, slot states and
 // the count of starts. It also detects a lost or restored database: it is missing, or has seen
 // fewer starts than the identity file. Such a node must take a new identity.
+//
+// Rosters and council votes have checksums once the database is marked with their feature. An
+// earlier release would change a vote without its checksum, but it refuses such a database.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { endedChainsMax } from "../../../../shared/base/limits.ts";
+import { rosterChecksumsFeature } from "../../../../shared/base/version.ts";
 import { asSlot } from "../../../../shared/base/ids.ts";
 import type {
   ConsensusWrite,
@@ -17,15 +21,33 @@ import {
   encodeRoster,
 } from "../../../../shared/cluster/consensus/roster_codec.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
-import type { Database, Statement } from "../../../platform/disk/database.ts";
-import { markFeature } from "../../../platform/disk/feature_marks.ts";
+import type { Database, SqlValue, Statement } from "../../../platform/disk/database.ts";
+import { hasFeatureMark, markFeature } from "../../../platform/disk/feature_marks.ts";
+import { damageAdvice } from "../../../platform/disk/renewal.ts";
 import { setAside } from "./offer_table.ts";
+import { sumOf } from "./row_sums.ts";
 
 /** The writes that change these tables. */
 export type RosterWrite = Extract<
   ConsensusWrite,
   { kind: "roster" | "trim" | "council" | "slots" | "node" | "end" }
 >;
+
+/** A stored roster or council vote. */
+interface Summed {
+  readonly body: Uint8Array;
+  readonly sum: number | null;
+}
+
+const hasSums = hasFeatureMark(rosterChecksumsFeature);
+/** The SQL for a checksum parameter, which is stored only with the feature. */
+const sumParam = `iif(${hasSums}, ?, NULL)`;
+/** The table, the column and the checksum of everything that has one. */
+const summedColumns = [
+  ["roster", "body", "sum"],
+  ["ended_chain", "last", "sum"],
+  ["agreement_node", "council", "council_sum"],
+] as const;
 
 /** The saved state without the registers. @throws {SkyringError} corrupt */
 export function loadConsensus(database: Database): SavedConsensus {
@@ -36,39 +58,65 @@ export function loadConsensus(database: Database): SavedConsensus {
 
 /** The saved state without its thousands of slot rows. @throws {SkyringError} corrupt */
 export function loadChain(database: Database): Omit<SavedConsensus, "slots"> {
-  const node = database.readOne<{ leaving: number; council: Uint8Array | null }>(
-    "SELECT leaving, council FROM agreement_node",
-  );
+  const node = database.readOne<{ leaving: number }>("SELECT leaving FROM agreement_node");
   if (node === undefined) throw corrupt("this node's entry is missing from the database");
-  const rosters = database.read<{ body: Uint8Array }>("SELECT body FROM roster ORDER BY epoch");
-  const ended = database.read<{ last: Uint8Array }>("SELECT last FROM ended_chain ORDER BY id");
+  const [rosters = [], ended = [], [council] = []] = summedColumns.map(([table, body, sum]) =>
+    database.read<Summed>(
+      `SELECT ${body} AS body, ${sum} AS sum FROM ${table}
+         WHERE ifnull(${body}, ${sum}) IS NOT NULL ORDER BY rowid`,
+    ).map(intactBodyOf)
+  );
   try {
     return {
       leaving: node.leaving === 1,
-      council: node.council === null ? null : decodeCouncilState(node.council),
-      rosters: rosters.map(({ body }) => decodeRoster(body)),
-      ended: ended.map(({ last }) => decodeRoster(last)),
+      council: council === undefined ? null : decodeCouncilState(council),
+      rosters: rosters.map(decodeRoster),
+      ended: ended.map(decodeRoster),
     };
   } catch (cause) {
     throw corrupt("a roster cannot be read", cause);
   }
 }
 
+function intactBodyOf({ body, sum }: Summed): Uint8Array {
+  if (sum === null || sum === sumOf("", body)) return body;
+  throw corrupt("a roster or a vote for one fails its checksum");
+}
+
+/** Gives checksums to the rosters and the vote from before the feature. Call it before voting. */
+export async function addRosterSums(database: Database): Promise<void> {
+  const statements = summedColumns.flatMap(([table, body, sum]) =>
+    database.read<{ id: number; body: Uint8Array }>(
+      `SELECT rowid AS id, ${body} AS body FROM ${table}
+         WHERE ${sum} IS NULL AND ${body} IS NOT NULL AND ${hasSums}`,
+    ).map((row) => ({
+      sql: `UPDATE ${table} SET ${sum} = ? WHERE rowid = ?`,
+      params: [sumOf("", row.body), row.id],
+    }))
+  );
+  if (statements.length > 0) await undefinedIf("metadata_full", database.write(statements));
+}
+
+/** The parameters for a body and `sumParam`. */
+function withSum(body: Uint8Array | null): SqlValue[] {
+  return [body, body && sumOf("", body)];
+}
+
 /** The statements of one write. @throws never */
 export function rosterStatements(write: RosterWrite): Statement[] {
   switch (write.kind) {
     case "roster":
-      return [{
-        sql: "INSERT OR REPLACE INTO roster (epoch, body) VALUES (?, ?)",
-        params: [write.roster.epoch, encodeRoster(write.roster)],
-      }, ...marksOf(write.roster)];
+      return [...marksOf(write.roster), {
+        sql: `INSERT OR REPLACE INTO roster (epoch, body, sum) VALUES (?, ?, ${sumParam})`,
+        params: [write.roster.epoch, ...withSum(encodeRoster(write.roster))],
+      }];
     case "trim":
       return [{ sql: "DELETE FROM roster WHERE epoch < ?", params: [write.before] }];
     case "council":
-      return [{
-        sql: "UPDATE agreement_node SET council = ?",
-        params: [write.state === null ? null : encodeCouncilState(write.state)],
-      }, ...marksOf(write.state?.accepted?.roster)];
+      return [...marksOf(write.state?.accepted?.roster), {
+        sql: `UPDATE agreement_node SET council = ?, council_sum = ${sumParam}`,
+        params: withSum(write.state && encodeCouncilState(write.state)),
+      }];
     case "node":
       return [{
         sql: "UPDATE agreement_node SET leaving = ?",
@@ -116,7 +164,10 @@ export async function forgetConsensus(database: Database): Promise<void> {
   await database.write([
     ...emptyChain,
     { sql: "DELETE FROM ended_chain", params: [] },
-    { sql: "UPDATE agreement_node SET boot = 0, leaving = 0, council = NULL", params: [] },
+    {
+      sql: "UPDATE agreement_node SET boot = 0, leaving = 0, council = NULL, council_sum = NULL",
+      params: [],
+    },
   ]);
 }
 
@@ -135,8 +186,8 @@ function endStatements({ last, late }: Extract<RosterWrite, { kind: "end" }>): S
     ...emptyChain,
     ...marksOf(last ?? undefined),
     ...(last === null ? [] : [{
-      sql: "INSERT INTO ended_chain (last) VALUES (?)",
-      params: [encodeRoster(last)],
+      sql: `INSERT INTO ended_chain (last, sum) VALUES (?, ${sumParam})`,
+      params: withSum(encodeRoster(last)),
     }]),
     {
       sql: `DELETE FROM ended_chain
@@ -176,7 +227,6 @@ function slotStatement({ slots, state }: Extract<RosterWrite, { kind: "slots" }>
 }
 
 function corrupt(reason: string, cause?: unknown): SkyringError {
-  return new SkyringError("corrupt", `Cannot read the pool's saved membership: ${reason}`, {
-    cause,
-  });
+  const text = `Cannot read the pool's saved membership: ${reason}. ${damageAdvice}`;
+  return new SkyringError("corrupt", text, { cause, data: { reason } });
 }

@@ -13,7 +13,13 @@ import {
   readStarts,
   renewIdentity,
 } from "../../../platform/disk/identity.ts";
-import { checkStarts, countStart, forgetConsensus, startsSeen } from "./roster_table.ts";
+import {
+  addRosterSums,
+  checkStarts,
+  countStart,
+  forgetConsensus,
+  startsSeen,
+} from "./roster_table.ts";
 
 /** The table of the marks, for openDatabase(). */
 export const startMarkMigrations: Migrations = {
@@ -82,6 +88,7 @@ export async function beginStart(
   if (lost) await beforeForgetting(counted?.id).then(() => forgetConsensus(database));
   const identity = lost ? await renewIdentity(folder) : await begin(folder, counted, database);
   await countStart(database, identity.boot);
+  await addRosterSums(database);
   return { identity, renewed: lost, wasBehind: lost && counted !== undefined };
 }
 

@@ -1,7 +1,7 @@
-// Repairs the damaged rows of this node, which reads and the scrub report. It first reads the
-// record through a quorum, which rewrites both its register and its catalog row. Without a quorum,
-// it takes a catalog's copy of the same version. Anything else could undo an acknowledged change,
-// so it waits for an admin's reset (CONSENSUS.md D3).
+// Repairs the damaged rows of this node, which reads and the scrub report. A damaged catalog is
+// rebuilt, which may leave a gap. A read of the record through a quorum then rewrites its register
+// and fills that gap. Without a quorum, a catalog's copy of the same version does. Anything else
+// could undo an acknowledged change, so it waits for an admin's reset (CONSENSUS.md D3).
 
 import { backoffMs } from "../../../../shared/base/backoff.ts";
 import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
@@ -12,6 +12,7 @@ import { recordKeyOf } from "../../../../shared/cluster/consensus/register_key.t
 import type { RecordKey, Value } from "../../../../shared/cluster/consensus/value.ts";
 import { decodeValue, decodeValueStart } from "../../../../shared/cluster/consensus/value_codec.ts";
 import { isLostValue } from "../../../../shared/names/record_copies.ts";
+import { lacksContent } from "../../../../shared/names/key_record.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
 import type { Log } from "../../../platform/work/log.ts";
@@ -26,20 +27,15 @@ import {
   registerOf,
 } from "../../cluster/consensus/row_sums.ts";
 import type { Catalog } from "../../names/catalog.ts";
-import {
-  hasOwnKey,
-  hasVersionOf,
-  readWholeEntry,
-  removeWholeEntry,
-} from "../../names/catalog_damage.ts";
+import { hasOwnKey, hasVersionOf, isGap, readWholeEntry } from "../../names/catalog_damage.ts";
+import { dropEntry, readMarks } from "../../names/catalog_table.ts";
 import type { Records } from "../../names/records.ts";
-import { lacksContent } from "../rescue/saved_record.ts";
 import type { AskMember, DamagedRecord } from "./record_talk.ts";
 
 export interface RecordRepairPorts {
   readonly self: NodeId;
   readonly database: Database;
-  readonly catalog: Pick<Catalog, "restore" | "rewrite" | "era">;
+  readonly catalog: Pick<Catalog, "rebuild" | "findGaps" | "fill" | "rewrite" | "era">;
   readonly consensus: Pick<ConsensusDriver, "repair" | "roster" | "answers">;
   readonly read: Records["read"];
   readonly ask: AskMember;
@@ -122,9 +118,12 @@ export class RecordRepair {
 
   /** Tries every repair again, until it has succeeded or counts as failed. */
   async repairAll(signal: AbortSignal): Promise<void> {
-    for (const finding of this.#findings.values()) finding.dueAt = 0;
+    // Findings that appear meanwhile do not count, or a read that keeps failing would never end
+    // this.
+    const findings = [...this.#findings];
+    for (const [, finding] of findings) finding.dueAt = 0;
     await this.repairDue();
-    while (this.unrepaired().length < this.count) {
+    while (findings.some(([key, one]) => this.#findings.get(key) === one && one.tries < triesMin)) {
       await this.#ports.clock.sleep(Math.max(retry.firstMs, this.dueInMs), signal);
       signal.throwIfAborted();
       await this.repairDue();
@@ -163,6 +162,17 @@ export class RecordRepair {
   }
 }
 
+/** Has the catalog rebuilt, as Catalog.rebuild() does, and logs that. */
+export async function rebuildCatalog(
+  { catalog, log }: RecordRepairPorts,
+  isNeeded: () => boolean = () => true,
+): Promise<number> {
+  let wasNeeded = false;
+  const damaged = await catalog.rebuild(() => wasNeeded = isNeeded());
+  if (wasNeeded) log.warn("catalog_rebuilt", { damaged });
+  return damaged;
+}
+
 interface Target {
   readonly key: string;
   readonly record: RecordKey;
@@ -178,6 +188,19 @@ async function repairRecord(
   const { key, record, isReset } = target;
   const isIntact = () => !damagedRegister(database, key) && !damagedEntry(database, record);
   if (isIntact()) return undefined;
+  const needsRebuild = () => {
+    const row = damagedEntry(database, record);
+    return row !== undefined && !isGap(row);
+  };
+  if (needsRebuild()) await rebuildCatalog(ports, needsRebuild);
+  const gap = damagedEntry(database, record);
+  if (gap !== undefined && !hasOwnKey(gap)) {
+    // Nobody knows whose gap it is, until a comparison or the record sweep brings the record.
+    const isFilled = readMarks(database, { from: gap.point, to: gap.point + 1 }).length > 1;
+    if (!isFilled && !isReset) return "nothing";
+    await catalog.rewrite(key, [dropEntry(gap)]);
+  }
+  if (isIntact()) return undefined;
   const { era } = catalog;
   if (damagedRegister(database, key) && ports.hasSums()) await consensus.repair(key);
   await readThroughQuorum(ports, target);
@@ -190,7 +213,7 @@ async function repairRecord(
   }
   const row = damagedEntry(database, record);
   const same = row && copies.find((value) => hasVersionOf({ key: record, value }, row));
-  if (same !== undefined) await catalog.restore({ key: record, value: same }, era);
+  if (same !== undefined) await catalog.fill({ key: record, value: same }, era);
   if (isIntact()) return undefined;
   const [newest] = copies;
   return newest === undefined
@@ -208,11 +231,9 @@ async function readThroughQuorum(ports: RecordRepairPorts, { key, record }: Targ
   const reading = ports.read(record, { settle: isVoteLost, deadlineMs: quorumMs });
   const decided = await undefinedIf(isSkyringError, reading);
   const row = damagedEntry(database, record);
-  if (decided === undefined || decided.stale || row === undefined) return;
-  // The quorum was asked about the wrong name. The scrub finds the right one.
-  if (!hasOwnKey(row)) return;
-  if (decided.last === undefined) await catalog.rewrite(key, removeWholeEntry(row));
-  else await catalog.restore({ key: record, value: decided.last }, era);
+  if (decided === undefined || decided.stale || row === undefined || !isGap(row)) return;
+  if (decided.last === undefined) await catalog.rewrite(key, [dropEntry(row)]);
+  else await catalog.fill({ key: record, value: decided.last }, era);
 }
 
 /** The intact copies in all catalogs, newest first, and of one version first those with content. */

@@ -1,9 +1,9 @@
 // One pass over all registers and catalog rows of this node. It reports damaged rows to the repair,
-// and puts misplaced ones back. A row from before the pool had checksums gets them once the other
-// copies of its record confirm it. Each row shows whether that has happened, so a pass that is
-// killed loses nothing.
+// puts misplaced registers back, and has a damaged catalog rebuilt. A row from before the pool had
+// checksums gets them once the other copies of its record confirm it. Each row shows whether that
+// has happened, so a pass that is killed loses nothing.
 
-import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { recordKeyOf } from "../../../../shared/cluster/consensus/register_key.ts";
 import { type CopyDigest, judgeCopy } from "../../../../shared/names/record_copies.ts";
@@ -12,8 +12,14 @@ import { readRegister, readStoredRegister } from "../../cluster/consensus/commit
 import { ringPlacement } from "../../cluster/consensus/ring_placement.ts";
 import { readWholeEntry, unlessDamaged } from "../../names/catalog_damage.ts";
 import { readEntry } from "../../names/catalog_table.ts";
-import type { RecordRepair, RecordRepairPorts } from "./record_repair.ts";
-import { type CheckedRow, checkTable, digestOf, type TableName } from "./stored_rows.ts";
+import { rebuildCatalog, type RecordRepair, type RecordRepairPorts } from "./record_repair.ts";
+import {
+  checkCatalog,
+  type CheckedRow,
+  checkRegisters,
+  digestOf,
+  type TableName,
+} from "./stored_rows.ts";
 
 type Ports = RecordRepairPorts & { readonly repair: Pick<RecordRepair, "note"> };
 type Unverified = Extract<CheckedRow, { state: "unverified" }>;
@@ -25,19 +31,45 @@ export interface ScrubCounts {
   waiting: number;
 }
 
+interface Pass {
+  readonly table: TableName;
+  readonly counts: ScrubCounts;
+  readonly silent: Set<NodeId>;
+}
+
 /** Checks a page of rows at each step, and adds to `counts`. @throws as Database.read() */
 export async function* scrubRecords(ports: Ports, counts: ScrubCounts): AsyncGenerator<void> {
   const silent = new Set<NodeId>();
-  for (const table of ["registers", "catalog"] as const) {
-    for await (const rows of checkTable(ports.database, table)) {
-      const unverified = rows.filter((row) => row.state === "unverified");
-      const damaged = rows.filter(({ state }) => state !== "intact" && state !== "unverified");
-      counts.rows += rows.length;
-      counts.damaged += damaged.length;
-      for (const row of damaged) await report(ports, { table, row });
-      if (unverified.length > 0) await verify(ports, unverified, { table, counts, silent });
-      yield;
-    }
+  const { database } = ports;
+  yield* scrubTable(ports, checkRegisters(database), { table: "registers", counts, silent });
+  const pass = { table: "catalog", counts, silent } as const;
+  const { rows, damaged } = counts;
+  if (yield* scrubTable(ports, checkCatalog(database), pass)) return;
+  const found = await rebuildCatalog(ports);
+  counts.rows = rows;
+  if (!(yield* scrubTable(ports, checkCatalog(database), pass))) {
+    throw new SkyringError("record_damaged", "Cannot repair the catalog: it is damaged again");
+  }
+  // If no row was damaged, an index was.
+  counts.damaged = damaged + Math.max(1, found);
+}
+
+async function* scrubTable<Result>(
+  ports: Ports,
+  pages: AsyncGenerator<readonly CheckedRow[], Result>,
+  pass: Pass,
+): AsyncGenerator<void, Result> {
+  const { table, counts } = pass;
+  for (;;) {
+    const { done, value: rows } = await pages.next();
+    if (done) return rows;
+    const unverified = rows.filter((row) => row.state === "unverified");
+    const damaged = rows.filter(({ state }) => state !== "intact" && state !== "unverified");
+    counts.rows += rows.length;
+    counts.damaged += damaged.length;
+    for (const row of damaged) await report(ports, { table, row });
+    if (unverified.length > 0) await verify(ports, unverified, pass);
+    yield;
   }
 }
 
@@ -86,7 +118,7 @@ async function rewrite(
 async function verify(
   ports: Ports,
   rows: readonly Unverified[],
-  pass: { readonly table: TableName; readonly counts: ScrubCounts; readonly silent: Set<NodeId> },
+  pass: Pass,
 ): Promise<void> {
   const { table, counts } = pass;
   const copies = await askWitnesses(ports, rows, pass.silent);

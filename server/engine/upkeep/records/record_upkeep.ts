@@ -10,12 +10,13 @@ import {
   type NodeReport,
   reportedRecordCharactersMax,
 } from "../../../../shared/cluster/membership/node_report.ts";
-import { recordKeyOf } from "../../../../shared/cluster/consensus/register_key.ts";
+import { recordKeyOf, registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
 import { encodeValue } from "../../../../shared/cluster/consensus/value_codec.ts";
 import { describeRecord } from "../../../../shared/words/record_words.ts";
 import type { Channel } from "../../../platform/net/network.ts";
 import type { StepReport, TaskState, WorkerOptions } from "../../../platform/work/workers.ts";
 import { unlessDamaged } from "../../names/catalog_damage.ts";
+import { hasOldCatalog } from "../../names/catalog_rebuild.ts";
 import { readEntry } from "../../names/catalog_table.ts";
 import { RecordRepair, type RecordRepairPorts } from "./record_repair.ts";
 import { readDigests, type ScrubCounts, scrubRecords } from "./record_scrub.ts";
@@ -67,12 +68,13 @@ export class RecordUpkeep {
   /** When the last complete pass ended, and when the next one is due. */
   #passedAt: number | undefined;
   #dueAt: number | undefined;
-  #isUrgent = false;
+  #isUrgent: boolean;
   /** Passes in a row after which rows were still waiting for their checksums. */
   #incomplete = 0;
   #check: Check | undefined;
 
   constructor(ports: RecordUpkeepPorts) {
+    this.#isUrgent = ports.database.hasMiscount;
     const ask = openRecordTalk(ports, {
       copy: (key) => this.#readCopy(key),
       digests: (keys) => readDigests(ports, keys),
@@ -107,7 +109,7 @@ export class RecordUpkeep {
 
   /** Whether this node knows of a damaged record, whose blocks nobody can list. */
   get hasDamage(): boolean {
-    return this.#ports.repair.count > 0;
+    return this.#ports.repair.count > 0 || hasOldCatalog(this.#ports.database);
   }
 
   /** The records of this node whose repair keeps failing. */
@@ -186,8 +188,11 @@ export class RecordUpkeep {
   }
 
   async #step(isDiskResting: boolean, task: TaskState | undefined): Promise<StepReport> {
-    const { repair, hasSums, clock } = this.#ports;
+    const { repair, hasSums, clock, catalog } = this.#ports;
     await repair.repairDue();
+    if (repair.count === 0 && this.hasDamage) {
+      for (const key of await catalog.findGaps()) repair.note(registerKey(key));
+    }
     // A time in the future comes from a wrong clock.
     const saved = task?.position;
     if (typeof saved === "number" && saved <= clock.now()) this.#passedAt ??= saved;
@@ -212,7 +217,7 @@ export class RecordUpkeep {
     if (position !== (task?.position ?? null)) task?.savePosition(position);
     return {
       more: false,
-      restMs: this.#pass || this.#isUrgent && hasSums()
+      restMs: this.#pass || this.#isUrgent && hasSums() || this.hasDamage && repair.count === 0
         ? everyMs
         : Math.min(idleMs, repair.dueInMs),
       isPolling: !this.#pass && !this.hasDamage,

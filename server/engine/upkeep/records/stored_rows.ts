@@ -1,14 +1,13 @@
 // The registers and the catalog as the record scrub sees them: two tables of rows that can be
-// checked, given checksums, and put back in their place.
+// checked and given checksums.
 //
-// A row is *misplaced* if its key or an index entry is damaged, so that searches miss it. The true
-// key is one that matches the row's hashes: the copy in an index, or the key with one bit flipped.
+// A register is *misplaced* if its key or an index entry is damaged, so that searches miss it. The
+// true key is one that matches the row's hashes: the copy in an index, or the key with one bit
+// flipped. Any such fault in the catalog ends its check, because only a rebuild can repair it.
 
-import { Buffer } from "node:buffer";
 import { decode } from "cborg";
-import { recordKeyOf, registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
+import { registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
 import type { RecordKey, Value } from "../../../../shared/cluster/consensus/value.ts";
-import { pointOf } from "../../../../shared/names/catalog_entry.ts";
 import { type CopyDigest, flipsOf } from "../../../../shared/names/record_copies.ts";
 import type { Database, SqlValue, Statement } from "../../../platform/disk/database.ts";
 import { keyBytes, keyText } from "../../cluster/consensus/register_rows.ts";
@@ -16,21 +15,19 @@ import { ringPlacement } from "../../cluster/consensus/ring_placement.ts";
 import {
   decoded,
   entrySumOf,
-  isIntactEntry,
   registerColumns,
   registerOf,
   type StoredRegister,
   sumOf,
 } from "../../cluster/consensus/row_sums.ts";
 import {
-  hashedMark,
-  hasId,
-  hasOwnKey,
+  isGap,
+  isSound,
   outvotedSum,
-  removeWholeEntry,
   selectWholeEntries,
   type WholeEntry,
 } from "../../names/catalog_damage.ts";
+import { byKey } from "../../names/catalog_rows.ts";
 
 /** One row, and what it needs. */
 export type CheckedRow =
@@ -66,25 +63,44 @@ const selectRegisters = `SELECT rowid, slot, key, ${registerColumns},
     own.rowid IS (SELECT rowid FROM register_row WHERE slot = own.slot AND key = own.key)
     AS isIndexed
   FROM register_row AS own WHERE rowid > ? AND rowid <= ? ORDER BY rowid LIMIT ?`;
+/** Has a row if an index has entries that belong to no row of the catalog. */
+const miscounted = `SELECT 1 FROM (SELECT count(*) AS rows, total(deleted = 0) AS live,
+    total(deleted = 1) AS gone FROM catalog NOT INDEXED)
+  WHERE rows <> (SELECT count(point) FROM catalog INDEXED BY catalog_point)
+    OR live <> (SELECT count(*) FROM catalog INDEXED BY catalog_names WHERE deleted = 0)
+    OR gone <> (SELECT count(*) FROM catalog INDEXED BY catalog_deleted WHERE deleted = 1)`;
 
-/** Checks a table page by page. @throws as Database.read() */
-export async function* checkTable(
+/**
+ * Checks the catalog page by page.
+ * @returns whether it got to the end, without a fault that needs a rebuild @throws as the reads
+ */
+export async function* checkCatalog(
   database: Database,
-  table: TableName,
-): AsyncGenerator<readonly CheckedRow[]> {
-  if (table === "catalog") {
-    const sql = `${selectWholeEntries} WHERE (kind, name) > (?, ?) ORDER BY kind, name LIMIT ?`;
-    for (let after = ["", ""];;) {
-      const rows = await database.whenCached(() =>
-        database.read<WholeEntry>(sql, ...after, pageRows)
-      );
-      yield rows.map((row) => checkEntry(database, row));
-      // A damaged key would lead anywhere.
-      const last = rows.findLast(hasOwnKey) ?? rows.at(-1);
-      if (last === undefined || rows.length < pageRows) return;
-      after = [last.kind, last.name];
-    }
+): AsyncGenerator<readonly CheckedRow[], boolean> {
+  const sql = `${selectWholeEntries} WHERE (kind, name) >= (?, ?) ORDER BY kind, name LIMIT ?`;
+  const marked = "SELECT 1 FROM catalog INDEXED BY catalog_point WHERE point = ? AND id = ?";
+  for (let last: WholeEntry | undefined;;) {
+    const from = last;
+    const rows = await database.whenCached(() => {
+      const page = database.read<WholeEntry>(sql, from?.kind ?? "", from?.name ?? "", pageRows);
+      if (from === undefined || page[0]?.point === from.point) return page;
+      // A damaged key has misled the search, unless the row that it sought was dropped meanwhile.
+      return database.readOne(marked, from.point, from.id) === undefined ? page : undefined;
+    });
+    if (!rows?.every((row, at) => isInPlace(row, rows[at - 1]))) return false;
+    yield rows.filter(({ point }) => point !== from?.point).map(checkEntry);
+    if (rows.length < pageRows) return (await database.readAsync(miscounted)).length === 0;
+    last = rows.at(-1);
   }
+}
+
+function isInPlace(row: WholeEntry, before: WholeEntry | undefined): boolean {
+  if (!isGap(row) && !(row.isIndexed && isSound(row))) return false;
+  return before === undefined || byKey({ key: before as RecordKey }, { key: row as RecordKey }) < 0;
+}
+
+/** Checks the registers page by page. @throws as Database.read() */
+export async function* checkRegisters(database: Database): AsyncGenerator<readonly CheckedRow[]> {
   const newest = "SELECT max(rowid) AS end FROM register_row";
   const end = await database.whenCached(() => database.readOne<{ end: number }>(newest)?.end ?? 0);
   for (let after = 0; after < end;) {
@@ -156,15 +172,10 @@ function placeRegister(database: Database, row: WholeRegister): CheckedRow {
   return { key, state: "misplaced", statements };
 }
 
-function checkEntry(database: Database, row: WholeEntry): CheckedRow {
+function checkEntry(row: WholeEntry): CheckedRow {
   const { kind, name, n, body, content = null } = row;
   const key = registerKey(row as RecordKey);
-  const mark = hashedMark(row);
-  const isIntact = isIntactEntry(row);
-  const isMarked = mark?.point === row.point && hasId(row, mark);
-  if (!isMarked && !hasOwnKey(row) || !isMarked && isIntact) return placeEntry(database, row);
-  if (!isIntact) return { key, state: "damaged" };
-  if (!row.isIndexed) return placeEntry(database, row);
+  if (isGap(row)) return { key, state: "damaged" };
   if (row.sum !== null && (content === null || row.content_sum !== null)) {
     return { key, state: "intact" };
   }
@@ -178,39 +189,4 @@ function checkEntry(database: Database, row: WholeEntry): CheckedRow {
   const value = { version, n, stamp, deleted: row.deleted === 1, body, ...content && { content } };
   const [confirm, reject] = [setSums(entrySumOf(row)), setSums(outvotedSum)];
   return { key, state: "unverified", digest: digestOf(value), confirm, reject };
-}
-
-function placeEntry(database: Database, row: WholeEntry): CheckedRow {
-  const stored = registerKey(row as RecordKey);
-  const key = hasOwnKey(row) ? row as RecordKey : trueKeyOf(database, row);
-  if (key === undefined) {
-    return { key: stored, state: "nameless", statements: removeWholeEntry(row) };
-  }
-  const { isIndexed: _, ...columns } = { ...row, kind: key.kind, name: key.name };
-  const mark = hashedMark(columns);
-  // Only a checksum can vouch for a version that does not match the ID.
-  const isProven = hasId(row, mark) || row.sum === entrySumOf(columns);
-  const placed = { ...columns, ...isProven ? mark : { sum: outvotedSum } };
-  const names = Object.keys(placed);
-  const sql = `INSERT OR IGNORE INTO catalog (${names}) VALUES (${names.map(() => "?")})`;
-  const insert = { sql, params: Object.values(placed) as SqlValue[] };
-  const statements = [...removeWholeEntry(row), insert];
-  return { key: registerKey(key), state: "misplaced", statements };
-}
-
-function trueKeyOf(database: Database, { point, id }: WholeEntry): RecordKey | undefined {
-  const read = (from: string) =>
-    database.read<{ key: Uint8Array }>(
-      `SELECT CAST(kind || char(0) || name AS BLOB) AS key FROM catalog ${from}`,
-      point,
-      id,
-    ).map(({ key }) => key);
-  const copies = [
-    ...read("INDEXED BY catalog_point WHERE point = ? AND id = ?"),
-    // The row's own text may not be valid UTF-8.
-    ...read("NOT INDEXED WHERE +point = ? AND +id = ?"),
-  ];
-  return [...copies, ...copies.flatMap((bytes) => [...flipsOf(bytes)])]
-    .flatMap((bytes) => recordKeyOf(Buffer.from(bytes).toString()) ?? [])
-    .find((key) => pointOf(key) === point);
 }

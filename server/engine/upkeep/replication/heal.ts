@@ -50,6 +50,7 @@ export type HealReport = Shaped<typeof healReportShape>;
 
 /** The search for the files of lost blocks sends no lines, and a silent HTTP request ends. */
 const searchMsMax = 20_000;
+const sweepFailuresMax = 5;
 const pollMs = 500;
 /** A smaller node checks its references within minutes, so it can afford to start over. */
 const resumeBlocksMin = 10_000;
@@ -138,9 +139,9 @@ export class Heal {
     const { wanted } = references;
     const lost = wanted.lost();
     const mine = this.#mine;
-    // The check of the references cannot pass a damaged record. The health report names it.
+    // A check of the references that keeps failing would never end. The health report names why.
     const walked = mine !== undefined && (sweep.whole?.pass ?? -1) >= mine.pass ||
-      this.#options.hasLostRecords?.() === true;
+      this.#options.hasLostRecords?.() === true || sweep.failures >= sweepFailuresMax;
     // A full node would never get the blocks that it wants.
     const isStuck = wanted.size > 0 && store.use().full;
     // Nor would one that stays cut off from their holders. The health report tells of both.

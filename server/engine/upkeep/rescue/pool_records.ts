@@ -10,6 +10,7 @@
 
 import { equals } from "uint8arrays/equals";
 import { isRefusal, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
+import { lacksContent } from "../../../../shared/names/key_record.ts";
 import { needMax, spareMax } from "../../../../shared/base/code_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { codecOf } from "../../../../shared/blocks/cid.ts";
@@ -54,7 +55,6 @@ import {
   allContentsOf,
   hasSoundBody,
   isPoolRecord,
-  lacksContent,
   type SavedRecord,
   tooFewNodesFor,
   withNeedUpTo,

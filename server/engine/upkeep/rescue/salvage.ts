@@ -148,7 +148,8 @@ function* recordsOfDatabase(
   let last: Roster | undefined;
   for (const row of rowsOfPages(source.path, pages)) {
     const [first, second] = row;
-    if (row.length === 2 && first === null && second instanceof Uint8Array) {
+    // A roster has a third column if it has a checksum.
+    if (row.length <= 3 && first === null && second instanceof Uint8Array) {
       const roster = orNothing(() => decodeRoster(second));
       if (roster === undefined) onBytes?.(second);
       else if (roster.into === undefined && roster.epoch > (last?.epoch ?? 0)) last = roster;

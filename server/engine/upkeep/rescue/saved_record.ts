@@ -60,13 +60,6 @@ export function hasSoundBody({ key, value: { deleted, body, content } }: SavedRe
   return record !== undefined && (content === undefined || content.length === record.size);
 }
 
-/** Whether this is a small key without its value. Catalogs hold such copies. */
-export function lacksContent({ key, value }: SavedRecord): boolean {
-  if (key.kind !== "key" || value.deleted || value.content !== undefined) return false;
-  const record = decodeKeyRecord(value.body);
-  return record !== undefined && record.blocks === undefined;
-}
-
 /** Whether a record belongs to the pool itself, such as a lock or an access key. */
 export function isPoolRecord({ kind, name }: RecordKey): boolean {
   return kind === "file" && isOwnRecord(name);

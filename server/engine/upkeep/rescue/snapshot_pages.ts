@@ -11,7 +11,8 @@ import type { StoredRegister } from "../../cluster/consensus/row_sums.ts";
 import { readAfter, readEntry } from "../../names/catalog_table.ts";
 import { withRenameTargets } from "./renamed_records.ts";
 import { recordOfRegister } from "./salvage.ts";
-import { lacksContent, type SavedRecord } from "./saved_record.ts";
+import { lacksContent } from "../../../../shared/names/key_record.ts";
+import type { SavedRecord } from "./saved_record.ts";
 
 const pageRows = 250;
 

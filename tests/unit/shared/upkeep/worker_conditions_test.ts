@@ -30,6 +30,7 @@ const stoppedBy = {
   "compactor": ["unchecked"],
   "old checksums": ["unchecked"],
   "record scrub": ["no roster", "unchecked"],
+  "rollback watch": stopsWrites,
   "record sweep": ["unchecked", "not ready", "cannot vote"],
   "snapshots": ["no member", "not synced", "merging", "rebuilding", "unchecked"],
 };

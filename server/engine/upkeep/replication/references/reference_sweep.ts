@@ -121,6 +121,7 @@ export class ReferenceSweep implements WantedView {
   #isExpiring = false;
   /** Steps in a row in which the table failed. */
   #faults = 0;
+  #failures = 0;
   #unsaved = 0;
   #retriedTo = 0;
   #lastBatch = 0;
@@ -193,6 +194,11 @@ export class ReferenceSweep implements WantedView {
   /** The last check that was requested and has ended. */
   get whole(): { readonly pass: number } {
     return { pass: this.#passes.ended };
+  }
+
+  /** How many of the latest steps have failed in a row. */
+  get failures(): number {
+    return this.#failures;
   }
 
   /** How many files have inner blocks that no node has given so far. */
@@ -281,7 +287,7 @@ export class ReferenceSweep implements WantedView {
       if (!isBusy) this.#answer(waiting, this.isFilled);
       const more = await this.#tend(signal, { isBusy }) || isBusy;
       if (this.#isSaveDue()) await this.#save();
-      this.#faults = 0;
+      this.#faults = this.#failures = 0;
       if (more) await clock.sleep(0, signal);
       else if (this.#changed.size > 0) {
         await clock.sleep(Math.min(gathering.ms, this.#gatherMs()), signal);
@@ -291,6 +297,7 @@ export class ReferenceSweep implements WantedView {
       return { more: more || this.#changed.size > 0, progress: this.#progress(), completedAt };
     } catch (error) {
       this.#answer(waiting, false);
+      this.#failures++;
       // Tables that were given up are no failure of the loop, if new ones open.
       if (signal.aborted || references.rows.isOpen || ++this.#faults > 2) throw error;
       return { more: true, progress: "rebuilding the reference table" };

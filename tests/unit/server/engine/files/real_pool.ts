@@ -118,10 +118,13 @@ export function createPoolPorts(
 }
 
 /** What a catalog uses of a database. The real one would start a thread for each test. */
-export function memoryDatabase({ steps, columns }: Migrations = catalogMigrations): Database {
+export function memoryDatabase(
+  { steps, columns, additions }: Migrations = catalogMigrations,
+): Database {
   const sqlite = new DatabaseSync(":memory:");
   for (const step of steps) sqlite.exec(step);
   addColumns(sqlite, columns);
+  sqlite.exec(additions ?? "");
   const prepare = cacheStatements(sqlite);
   const bound = (params: readonly SqlValue[]) =>
     params.map((value) => Number.isSafeInteger(value) ? BigInt(value as number) : value);

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { DatabaseSync } from "node:sqlite";
 import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
-import { findDamage } from "../../../../../server/platform/disk/page_check.ts";
+import { findDamage, type PageCheck } from "../../../../../server/platform/disk/page_check.ts";
 
 const insert = `INSERT OR REPLACE INTO catalog
   VALUES ('file', 'ledger', 7, x'01', x'', 1, 1, 0, 0, x'', x'', NULL)`;
 
 /** Damages the start of a catalog's only row, writes its record again, and checks the file. */
-function checkAfterRewrite(damaged: string, isSlow = false): string | undefined {
+function checkAfterRewrite(damaged: string, isSlow = false): PageCheck {
   const path = Deno.makeTempFileSync();
   const run = <Result>(use: (database: DatabaseSync) => Result): Result => {
     using database = new DatabaseSync(path);
@@ -30,14 +30,9 @@ function checkAfterRewrite(damaged: string, isSlow = false): string | undefined 
   }
 }
 
-Deno.test("findDamage() leaves a record that was written again beside its damaged row to the scrub", () => {
-  assert.equal(checkAfterRewrite("filemedger"), undefined);
-  assert.match(checkAfterRewrite("filemedger", true) ?? "", /index catalog_/);
-});
-
-Deno.test("findDamage() reports an index with too few entries if no record has two rows", () => {
-  assert.match(
-    checkAfterRewrite("filemedger\x08") ?? "",
-    /wrong # of entries in index catalog_point/,
-  );
+Deno.test("findDamage() leaves the wrong count of a catalog's index to a rebuild", () => {
+  for (const damaged of ["filemedger", "filemedger\x08"]) {
+    assert.deepEqual(checkAfterRewrite(damaged), { damage: undefined, hasMiscount: true });
+  }
+  assert.match(checkAfterRewrite("filemedger", true).damage ?? "", /index catalog_/);
 });

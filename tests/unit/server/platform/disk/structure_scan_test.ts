@@ -73,7 +73,7 @@ Deno.test("scanStructure() clears sound files, and no bad write that SQLite woul
         }
         Deno.writeFileSync(`${folder}/damaged.db`, damaged);
         using opened = new DatabaseSync(`${folder}/damaged.db`);
-        assert.equal(findDamage(opened, false), undefined, `round ${round}, trial ${trial}`);
+        assert.equal(findDamage(opened, false).damage, undefined, `round ${round}, trial ${trial}`);
       }
     }
     assert.ok(rejected > 400, `${rejected} files were rejected`);

@@ -226,6 +226,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "record_damaged",
     "desk cannot repair 3 damaged records: file a.jpg, and 2 more",
   ],
+  [reports({ rollback: { at: now - 120_000 } }), "rollback", "Some nodes have forgotten changes"],
   [reports({ indexFailed: true }), "index_failed", "The file index of desk has failed"],
   [
     reports({ scrub: { lastAt: now - 30 * 86_400_000, isOverdue: true } }),

@@ -1,0 +1,38 @@
+// What a proposer does when the voters show less than its catalog (CONSENSUS.md B1, B2). Their
+// disks were then lost, or restored from snapshots.
+
+import { sameBallot } from "./ballot.ts";
+import type { Core } from "./consensus_core.ts";
+import { majority } from "./roster_change.ts";
+import type { Operation } from "./running_operation.ts";
+import { showsLess } from "./shown.ts";
+import type { Value } from "./value.ts";
+
+/** B1: reports a decided value that a majority of its voters lacks. @throws never */
+export function noteForgotten(core: Core, { seen, known, deciders }: Operation): void {
+  if (known === undefined) return;
+  const lacking = [...seen.values()].filter(({ value }) => showsLess(value, known));
+  if (lacking.length >= majority(deciders.length) || lacking.some(({ sole }) => sole)) {
+    core.emit({ kind: "forgotten", version: known.version });
+  }
+}
+
+/**
+ * B2: the catalog's value, with its content if a voter still has that.
+ * @returns undefined while it waits for voters, which it then asks
+ */
+export function recallKnown(core: Core, operation: Operation, known: Value): Value | undefined {
+  const { shown, deciders, arriving, key } = operation;
+  const whole = [...shown.values()].find((value) =>
+    value?.content !== undefined && sameBallot(value.version, known.version)
+  );
+  if (whole) return whole;
+  // A voter that has only just returned still seems dead, and the accept would erase its content.
+  const unheard = deciders.filter((id) => !shown.has(id) && !arriving.has(id));
+  if (unheard.length === 0 || !operation.needsContent) return known;
+  // A voter with a higher promise or a full disk answers no prepare, but still answers a read.
+  if (!operation.isRecalling) operation.ask = core.ask();
+  operation.isRecalling = true;
+  for (const to of unheard) core.send(to, { kind: "get", ask: operation.ask, key });
+  return undefined;
+}

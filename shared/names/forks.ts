@@ -1,0 +1,29 @@
+// Recognizes two decided values of one key of which neither replaced the other. Consensus decides
+// such a pair only if its voters have forgotten one of them (CONSENSUS.md, "Rollbacks").
+
+import { catalogStaleMsMax } from "../base/limits.ts";
+import { sameBallot } from "../cluster/consensus/ballot.ts";
+import { compareStamps } from "../cluster/consensus/clock.ts";
+import type { Ballot, Value } from "../cluster/consensus/value.ts";
+import type { Roster } from "../cluster/ring/roster.ts";
+
+/**
+ * Whether `winner`, which has the higher version, was written without regard to `loser`. A value
+ * lists only its last versions. Beyond those, only the stamps can show a fork, and they come from
+ * clocks, so it is then merely "likely".
+ */
+export function judgeFork(loser: Value, winner: Value): "certain" | "likely" | undefined {
+  // The key may have been deleted, and created again after its tombstone had expired.
+  if (winner.stamp[0] - loser.stamp[0] > catalogStaleMsMax) return undefined;
+  if (winner.n - loser.n >= winner.recent.length) {
+    return compareStamps(loser.stamp, winner.stamp) > 0 ? "likely" : undefined;
+  }
+  return winner.recent.some((one) => sameBallot(one, loser.version)) ? undefined : "certain";
+}
+
+/** Whether voters may lack a version because nodes were declared lost after its epoch (H5). */
+export function predatesLoss([epoch]: Ballot, history: readonly Roster[]): boolean {
+  const latest = history.at(-1)?.lost.at(-1);
+  const declaring = history.find(({ lost }) => latest !== undefined && lost.includes(latest));
+  return declaring !== undefined && epoch < declaring.epoch;
+}

@@ -1,0 +1,102 @@
+// One seed of the campaign of rollbacks. Running nodes are copied, as by a snapshot of their
+// virtual machines, and later restored from those copies.
+//
+// One node's rollback breaks no promise. After a majority's, once an intact node is back, health
+// reports it, and the last file of each branch is current or a version.
+
+import assert from "node:assert/strict";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { until } from "../../e2e/until.ts";
+import { readFolder, writeFolder } from "../../sim/world/saved_folder.ts";
+import type { LocalNode } from "../local_pool.ts";
+import {
+  ask,
+  assertServes,
+  filePaths,
+  keyPaths,
+  type Model,
+  problemsOf,
+  type Trial,
+  withFilledPool,
+  write,
+} from "./campaign.ts";
+
+/** Few names, so that both branches change the same ones. */
+const paths = [...filePaths.slice(0, 4), ...filePaths.slice(-2), ...keyPaths.slice(0, 2)];
+
+const newKey = "/api/kv/new";
+const touched = [...paths, newKey, filePaths[9]];
+
+/** Runs a seed. An even one restores two of three nodes, and an odd one a single node. */
+export function rollBack(seed: number): Promise<void> {
+  return withFilledPool({ nodes: 3, seed }, async (trial) => {
+    const { pool, prng, model } = trial;
+    await Promise.all(pool.nodes.map((node) => node.start()));
+    await pool.settled();
+    await change(trial, { through: pool.nodes, tag: "before" });
+    const restored = prng.shuffle(pool.nodes).slice(0, 2 - seed % 2);
+    const snapshots = restored.map(({ folder }) => readFolder(folder));
+    const atSnapshot = new Map(model);
+    await change(trial, { through: pool.nodes, tag: "forgotten" });
+    await write(pool.node(0), model, [newKey, "only on the intact nodes"]);
+    await waitFor(prng.between(1_000, 5_000));
+    for (const node of restored.length === 1 ? restored : pool.nodes) node.kill();
+    for (const [at, node] of restored.entries()) {
+      Deno.removeSync(node.folder, { recursive: true });
+      writeFolder(node.folder, snapshots[at]);
+    }
+    await Promise.all(restored.map((node) => node.start()));
+    if (restored.length > 1) return await afterMajority(trial, { restored, branch: atSnapshot });
+    await assertServes(restored[0], model, touched);
+    await change(trial, { through: pool.nodes, tag: "after" });
+    for (const node of pool.nodes) await assertServes(node, model, touched);
+  });
+}
+
+/** Makes some changes through random nodes. @returns the paths that it changed */
+async function change(
+  { prng, model }: Trial,
+  { through, tag }: { readonly through: readonly LocalNode[]; readonly tag: string },
+): Promise<Set<string>> {
+  const changed = new Set<string>();
+  for (let left = prng.int(16); left > 0; left--) {
+    const path = prng.pick(paths);
+    const deletes = model.get(path) !== undefined && prng.chance(0.15);
+    await write(prng.pick(through), model, [path, deletes ? undefined : `${tag} ${left}`]);
+    changed.add(path);
+  }
+  return changed;
+}
+
+async function afterMajority(
+  trial: Trial,
+  { restored, branch }: { readonly restored: readonly LocalNode[]; readonly branch: Model },
+): Promise<void> {
+  const { pool, model: forgotten } = trial;
+  const changed = await change({ ...trial, model: branch }, { through: restored, tag: "after" });
+  // The others may have declared the intact node dead by now.
+  await waitFor(trial.prng.pick([0, 8_000]));
+  await pool.nodes.find((node) => !node.isRunning).start();
+  for (const node of pool.nodes) {
+    await until("the report", async () => (await problemsOf(node)).includes("rollback"));
+  }
+  await waitFor(6_000);
+  const node = trial.prng.pick(pool.nodes);
+  for (const path of touched) {
+    const body = forgotten.get(path);
+    const { status, text } = await ask(node, path);
+    const current = status === 404 ? undefined : text;
+    const bodies = changed.has(path) ? [body, branch.get(path)] : [body];
+    assert.ok(bodies.includes(current), `${path} is ${current}, and none of ${bodies}`);
+    if (!changed.has(path) || keyPaths.includes(path)) continue;
+    const kept = [current, ...await versionsOf(node, path)];
+    for (const one of bodies) {
+      assert.ok(!one || kept.includes(one), `${path} lacks ${one}: ${kept}`);
+    }
+  }
+}
+
+async function versionsOf(node: LocalNode, path: string): Promise<string[]> {
+  const { items } = await node.json(`${path}?view=versions`);
+  return await Promise.all(items.map(async ({ cid }) => (await ask(node, `/ipfs/${cid}`)).text));
+}
