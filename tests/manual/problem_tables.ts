@@ -36,7 +36,6 @@ const workerTasks: Readonly<Record<string, string>> = {
   "repair": "fetches missing copies",
   "rollback watch": "notices restored snapshots, and saves the files that they overwrote",
   "ring": "maintains the Chord ring",
-  "rollback watch": "notices nodes that were restored from snapshots, and saves overwritten files",
   "scrubber": "verifies stored blocks",
   "second copies": "copies small values to the other node of a two-node pool",
   "sets": "purges unused pages of file sets",

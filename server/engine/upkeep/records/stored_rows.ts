@@ -79,7 +79,8 @@ export async function* checkCatalog(
 ): AsyncGenerator<readonly CheckedRow[], boolean> {
   const sql = `${selectWholeEntries} WHERE (kind, name) >= (?, ?) ORDER BY kind, name LIMIT ?`;
   const marked = "SELECT 1 FROM catalog INDEXED BY catalog_point WHERE point = ? AND id = ?";
-  for (let last: WholeEntry | undefined;;) {
+  let last: WholeEntry | undefined;
+  for (;;) {
     const from = last;
     const rows = await database.whenCached(() => {
       const page = database.read<WholeEntry>(sql, from?.kind ?? "", from?.name ?? "", pageRows);
