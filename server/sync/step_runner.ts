@@ -26,6 +26,7 @@ import { patternChanges } from "./sync_unsent.ts";
 import { flushBeforeUpload } from "./sync_durability.ts";
 import { openTransferLog } from "./transfer_log.ts";
 import { randomBytes } from "../platform/work/random.ts";
+import { isFrozenError } from "../../shared/files/frozen_rules.ts";
 
 /** The bounds of the exponential backoff before a failed sync step is retried. */
 const [retryMsMin, retryMsMax] = [60_000, 16 * 60_000];
@@ -105,6 +106,7 @@ export async function runSteps(
       }
       // A transfer that a pause interrupts has not failed, and must resume without a retry delay.
       context.signal.throwIfAborted();
+      if (isFrozenError(cause)) return void pass.frozen.add(String(cause.data["frozen"]));
       if (needsOtherName(step, { cause, survey })) return void pass.inUse.add(step.name);
       if ((isInUse(cause) || !isMeanwhile(cause)) && hasSameFolders(round, step.name)) {
         throw recordFailure(round, { step, cause });

@@ -82,6 +82,8 @@ export interface Pass extends Readonly<SyncSession> {
    * They become conflict copies, or get a numbered name with --upload-only.
    */
   readonly inUse: Set<string>;
+  /** The data sets that have refused a change, by their folders in the pool. They are read-only. */
+  readonly frozen: Set<string>;
   /** Notes for the user that are not failures. */
   readonly remarks: Set<string>;
   /** Makes the state durable. @throws {CliFailure} if the local folder has been replaced */

@@ -118,7 +118,16 @@ async function attemptPass(context: SyncContext, attempt: Attempt): Promise<RunR
     session.seen = { ...seen, hasState: seeRoot(root).hasState };
   };
   const remote = new RemoteTree(context, { folder, state });
-  const shared = { context, state, remote, seen, remarks, commit, inUse: new Set<string>() };
+  const shared = {
+    context,
+    state,
+    remote,
+    seen,
+    remarks,
+    commit,
+    inUse: new Set<string>(),
+    frozen: new Set<string>(),
+  };
   const pass: Pass = { ...session, ...shared, startedAt: context.now(), refused: new Map() };
   try {
     const result = await runRounds(pass);

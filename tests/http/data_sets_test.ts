@@ -12,6 +12,8 @@ import { testToken } from "./token_fetch.ts";
 import * as sdk from "../packages/aws_s3.ts";
 import { codeOf } from "./s3_server.ts";
 import { expireIn } from "../../server/engine/upkeep/lifecycle/expiry.ts";
+import { join } from "node:path";
+import { change, textsOf } from "../unit/server/sync/synced_folders.ts";
 
 const paper = { from: "team/offers/", to: "team/paper/" };
 
@@ -318,4 +320,27 @@ Deno.test("a data set outlasts S3 requests, lifecycle rules and a client's delet
     await order("DELETE /api/folders?name=team/moved/");
     await order("POST /api/trash?prefix=team/moved/");
     assert.equal((await frozenOf(office, "team/moved/")).isComplete, true);
+  }));
+
+Deno.test("sync keeps an edit of a data set, downloads a deleted file again, and renames it", () =>
+  withOffice(async (office) => {
+    const { cid } = await freeze(office.bob);
+    await withCommandLine(office, async ({ run, folder, warnings }) => {
+      const root = join(folder, "team");
+      const sync = () => run("sync", "--once", root, "team");
+      await sync();
+      await Deno.rename(join(root, "paper"), join(root, "cited"));
+      await sync();
+      await Deno.remove(join(root, "cited/sub/b.txt"));
+      await sync();
+      change(root, "cited/a.txt", "edited");
+      change(root, "cited/new.txt", "new");
+      const reason = /team\/cited\/ is a frozen data set, so your change stays/;
+      await assert.rejects(sync());
+      assert.equal(warnings.filter((text) => reason.test(text)).length, 2, String(warnings));
+      const texts = { "a.txt": "edited", "new.txt": "new", "sub/b.txt": "sub/b.txt" };
+      assert.deepEqual(textsOf(join(root, "cited")), texts);
+    });
+    const { cid: now, isComplete } = await frozenOf(office, "team/cited/");
+    assert.deepEqual([now, isComplete], [cid, true]);
   }));
