@@ -1,39 +1,21 @@
-// The campaigns of flipped bits and of rollbacks (tests/pool/faults/), with fresh seeds.
+// Simulated pools under faults, with new seeds.
 //
-//   SKYRING_SEED=7 SKYRING_SEEDS=1 deno task soak tests/soak/faults_test.ts --filter bits
+//   deno task soak tests/soak/faults_test.ts -- --seconds=3600
+//
+//   --seed=N   the first seed    --runs=N   ends after N seeds    --nodes=N   by default 1, 3 and 5
 
-import assert from "node:assert/strict";
-import { flipBit } from "../pool/faults/bit_flips.ts";
-import { rollBack } from "../pool/faults/rollbacks.ts";
+import { runFaults } from "../pool/faults/fault_run.ts";
 
-const first = Number(Deno.env.get("SKYRING_SEED") || Math.floor(Math.random() * 2 ** 30));
-const count = Number(Deno.env.get("SKYRING_SEEDS") || 200);
+const given = (name: string) =>
+  Deno.args.find((arg) => arg.startsWith(`--${name}=`))?.split("=")[1];
+const firstSeed = Number(given("seed") ?? Math.floor(Math.random() * 1e9));
 
-/** Plays every seed, even after a failure, and prints how often each result occurred. */
-async function campaign(play: (seed: number) => Promise<string>): Promise<void> {
-  const failed: number[] = [];
-  const results: Record<string, number> = {};
-  for (let seed = first; seed < first + count; seed++) {
-    try {
-      const result = await play(seed);
-      results[result] = (results[result] ?? 0) + 1;
-    } catch (error) {
-      console.error(error);
-      failed.push(seed);
-    }
-  }
-  console.log(`${count} seeds from ${first}:`, results);
-  assert.deepEqual(failed, []);
-}
-
-Deno.test("pools recover from flipped bits in every table", () =>
-  campaign(async (seed) => {
-    const { tree, remedy } = await flipBit(seed);
-    return `${tree}, remedy: ${remedy}`;
-  }));
-
-Deno.test("pools notice rollbacks, and keep what any disk has", () =>
-  campaign(async (seed) => {
-    await rollBack(seed);
-    return seed % 2 === 0 ? "two nodes" : "one node";
-  }));
+Deno.test(`simulated pools survive faults, from seed ${firstSeed}`, async () => {
+  const endsAt = performance.now() + Number(given("seconds") ?? 120) * 1_000;
+  let runs = 0;
+  do {
+    const seed = firstSeed + runs;
+    await runFaults(seed, Number(given("nodes") ?? [3, 1, 3, 5][seed % 4]));
+  } while (++runs < Number(given("runs") ?? Infinity) && performance.now() < endsAt);
+  console.log(`  ${runs} runs`);
+});
