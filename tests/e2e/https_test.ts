@@ -47,10 +47,8 @@ Deno.test(
     // The test's own requests and the gateway use plain HTTP. The laptop may not.
     const trusted = [first.address.replace(/\d+$/, "254"), front.address].join();
     const line = "--line-host 0.0.0.0 --line-port 7200";
-    const node = start(
-      first,
-      `node ${nodeFlags} --host 0.0.0.0 --https-lan --trusted-proxy ${trusted} ${line}`,
-    );
+    const reach = `--host 0.0.0.0 --https-lan --trusted-proxy ${trusted}`;
+    const node = start(first, `node ${nodeFlags} ${reach} ${line}`);
     const [adminUrl, detail] = [`http://${first.address}:8080`, node.output];
     const health = async () => await (await fetchWithToken(`${adminUrl}/api/health`)).text();
     const trust = `export CURL_CA_BUNDLE=${pebble.rootFile} NODE_EXTRA_CA_CERTS=${pebble.rootFile}`;
