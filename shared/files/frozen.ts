@@ -30,6 +30,13 @@ export interface FrozenLabel {
   readonly content?: FrozenContent | undefined;
 }
 
+/** The data set that a folder is, or is in. */
+export interface FrozenPlace {
+  readonly root: string;
+  /** Undefined until the freeze has finished. */
+  readonly content: FrozenContent | undefined;
+}
+
 type Labelled = Pick<FileLabels, "headers"> | undefined;
 
 /** The label of a file or folder marker; undefined if it is not frozen. */

@@ -10,6 +10,7 @@ import { type Office, rename, withCommandLine, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 import { testToken } from "./token_fetch.ts";
 import * as sdk from "../packages/aws_s3.ts";
+import { sendForm } from "./html_forms.ts";
 import { codeOf } from "./s3_server.ts";
 import { expireIn } from "../../server/engine/upkeep/lifecycle/expiry.ts";
 import { join } from "node:path";
@@ -343,4 +344,24 @@ Deno.test("sync keeps an edit of a data set, downloads a deleted file again, and
     });
     const { cid: now, isComplete } = await frozenOf(office, "team/cited/");
     assert.deepEqual([now, isComplete], [cid, true]);
+  }));
+
+Deno.test("the dashboard freezes a folder, shows its CID, and offers no changes in it", () =>
+  withOffice(async (office) => {
+    const { admin } = office;
+    const form = { page: "/ui/freeze?folder=team/offers/", action: "/ui/forms/files/freeze" };
+    await sendForm(admin, { ...form, edits: { name: "team/paper" } });
+    const { cid } = await frozenOf(office, paper.to);
+    const textOf = async (path: string) => (await admin(`GET /ui/${path}`)).text;
+    const pages = {
+      "files?prefix=team/NAME/sub/": /New…/,
+      "files/menu?name=team/NAME/a.txt": />Delete</,
+      "file?name=team/NAME/a.txt": /Rename…/,
+    };
+    for (const [path, action] of Object.entries(pages)) {
+      assert.match(await textOf(path.replace("NAME", "offers")), action);
+      assert.doesNotMatch(await textOf(path.replace("NAME", "paper")), action);
+    }
+    assert.ok((await textOf(`files?prefix=${paper.to}`)).includes(cid));
+    assert.match(await textOf(`files/menu?name=${paper.to}`), />Delete</);
   }));

@@ -1,10 +1,10 @@
 // Finds the data set around a name, and describes a data set as it is now.
 
-import { foldersAbove, isFolder } from "../../../shared/base/paths.ts";
+import { foldersAbove, foldersOf, isFolder } from "../../../shared/base/paths.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
-import { labelOf, markerLabelOf } from "../../../shared/files/frozen.ts";
+import { type FrozenPlace, labelOf, markerLabelOf } from "../../../shared/files/frozen.ts";
 import { frozenError, type FrozenFolder } from "../../../shared/files/frozen_rules.ts";
 import type { FrozenView } from "../../../shared/api/folder_answers.ts";
 import { entryOf } from "./file_records.ts";
@@ -72,4 +72,16 @@ export async function hasFrozenFiles(
     if (page.some(labelOf)) return true;
   }
   return false;
+}
+
+/** The data set that a folder is, or is a part of, if the caller may read its marker. */
+export async function frozenPlaceOf(
+  pool: Pick<Pool, "peek">,
+  folder: string,
+): Promise<FrozenPlace | undefined> {
+  for (const root of foldersOf(folder)) {
+    const label = markerLabelOf(await pool.peek(root));
+    if (label !== undefined) return { root, content: label.content };
+  }
+  return undefined;
 }

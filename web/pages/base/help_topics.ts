@@ -42,6 +42,7 @@ export const pathTopics: Readonly<Record<string, string>> = {
   "/ui/access": "s3.md",
   "/ui/edge": "gateway.md#edge-nodes",
   "/ui/edit": "dashboard.md#text-audio-and-video",
+  "/ui/freeze": "data-sets.md#freeze",
   "/ui/job": "folders.md#background-jobs",
   "/ui/node": "operating.md#remove-stop-or-resize-a-node",
   "/ui/node/add": "several-machines.md#add-a-machine",

@@ -42,6 +42,7 @@ import {
   pickTargetForm,
   shareForm,
 } from "./list_forms.ts";
+import { FrozenNotice } from "./freeze.tsx";
 
 /** The whole page. `renamed` says that the address had an earlier name of the folder. */
 export function FilesPage(
@@ -80,6 +81,7 @@ export function FilesPage(
         <Search prefix={prefix} query={query} />
       </div>
       {split && <SplitNotice {...split} />}
+      {view.frozen && <FrozenNotice {...view.frozen} folder={folder} />}
       {renamed && (
         <div class="outcome" role="status">
           <TextNotice sign="seeding">{renamed}</TextNotice>
@@ -130,7 +132,7 @@ function FolderHead({ view, frame }: PageProps<FilesView>) {
           attached={attached.attached}
           people={view.people}
           user={frame.user?.name}
-          isReadOnly={view.may.read && !view.may.write}
+          isReadOnly={view.may.read && !view.may.write && !view.frozen}
         />
       )}
     >

@@ -8,6 +8,7 @@ import type { FileRow, ListView } from "../base/pool_view.ts";
 import type { People } from "../base/words.ts";
 import type { ShownHold } from "./times.tsx";
 import type { FreeSpace } from "../../../shared/files/space_usage.ts";
+import type { FrozenPlace } from "../../../shared/files/frozen.ts";
 
 /** Rows on one page of a level. */
 export const pageRows = 100;
@@ -79,6 +80,7 @@ export interface FilesView extends ListView<FileRow> {
   readonly people: People;
   /** The selection of an order that was refused. */
   readonly picked?: readonly string[];
+  readonly frozen?: FrozenPlace | undefined;
   /** What the visitor may do in the whole folder. */
   readonly may: { readonly read: boolean; readonly write: boolean };
 }

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { baseOf } from "../../../shared/base/paths.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import type { FrozenContent } from "../../../shared/files/frozen.ts";
+import type { FrozenPlace } from "../../../shared/files/frozen.ts";
 import { required } from "../base/field_shapes.ts";
 import { TextField } from "../base/fields.tsx";
 import { bindForm, Form } from "../base/form.tsx";
@@ -31,13 +31,6 @@ export interface FreezeView {
   readonly suggestion: string;
   /** See FilesView. */
   readonly home: string | undefined;
-}
-
-/** The data set that a folder is, or is in. */
-export interface FrozenPlace {
-  readonly root: string;
-  /** Undefined until the freeze has finished. */
-  readonly content: FrozenContent | undefined;
 }
 
 /** The address of the page. */

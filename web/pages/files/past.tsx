@@ -15,6 +15,7 @@ import { Icon } from "./photo_grid.tsx";
 import { pastHref, TimeControl, type TimesView, undoHref } from "./times.tsx";
 import { foldersOf } from "../../../shared/base/paths.ts";
 import { shortTrail } from "./trail.ts";
+import { freezeHref } from "./freeze.tsx";
 
 /** What the page shows. */
 export interface PastView extends TimesView {
@@ -52,6 +53,7 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
       >
         <div class="acts">
           <a class="btn" href={filesHref({ prefix })}>Back to the current files</a>
+          {prefix !== "" && <a class="btn" href={freezeHref(prefix, at)}>Freeze this state…</a>}
           {view.mayRestore && (
             <a class="btn btn-main" href={undoHref(prefix, at)}>Restore this folder…</a>
           )}

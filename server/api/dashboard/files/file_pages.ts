@@ -15,6 +15,8 @@ import { type App, openTo } from "../../app/routes.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
 import { findSplit } from "../../../engine/jobs/folders/split_folders.ts";
 import type { SplitView } from "../../../../web/pages/files/split_notice.tsx";
+import { parentOf } from "../../../../shared/base/paths.ts";
+import { frozenPlaceOf } from "../../../engine/files/frozen_folders.ts";
 
 /** Adds both pages, and their live parts. */
 export function routeFilePages(app: App, ui: Ui): void {
@@ -43,9 +45,10 @@ export function routeFilePages(app: App, ui: Ui): void {
     const tracked = await services.undoFor(services.caller).trackFolder({ folder, since });
     return Response.json(tracked);
   });
-  openTo(app, "member").get("/ui/files/menu", ({ req }) => {
+  openTo(app, "member").get("/ui/files/menu", async ({ req }) => {
     const name = nameOf(req.raw);
-    const mayChange = may(services.caller, "write", name);
+    const mayChange = may(services.caller, "write", name) &&
+      await frozenPlaceOf(services.pool, parentOf(name)) === undefined;
     const view = {
       name,
       folder: req.query("folder") ?? "",

@@ -43,6 +43,8 @@ import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { folderOf } from "../../../../shared/base/paths.ts";
 import { createFileTabs } from "./tab_views.ts";
 import { parseWildcards } from "../../../../shared/names/search_words.ts";
+import { labelOf } from "../../../../shared/files/frozen.ts";
+import { frozenPlaceOf } from "../../../engine/files/frozen_folders.ts";
 
 /** Blocks in one part of the map: 512 MiB in leaves of 256 KiB. */
 const windowBlocks = 2_000;
@@ -110,6 +112,8 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const { level, page, folders, isGrid } = query === ""
         ? await levelPage(pool, { prefix, order, from, look: look || lookOf(asked.get("shown")) })
         : { level: null, ...await foundPage(pool, request, prefix), isGrid: look === "grid" };
+      const frozen = await frozenPlaceOf(pool, folder);
+      const write = may(caller, "write", folder) && frozen === undefined;
       const seen = views.pool();
       const copies = freshCopies(seen);
       const uncovered = seen.ring?.uncovered ?? 0;
@@ -139,9 +143,10 @@ export function createFileViews(services: Services, views: Views): FileViews {
         },
         isDegraded,
         nodes: views.members().size,
-        space: may(caller, "write", folder) ? await freeSpaceIn(services, folder) : undefined,
+        space: write ? await freeSpaceIn(services, folder) : undefined,
         copiesKnown: views.copiesKnown(),
-        may: { read: may(caller, "read", folder), write: may(caller, "write", folder) },
+        may: { read: may(caller, "read", folder), write },
+        frozen,
         ...await visitorOf(services),
         writable: takesChanges(services.status()),
         stale: mayBeOutdated(services),
@@ -190,7 +195,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
           : previewKind(file.name, file.size),
         ...content,
         ...await visitorOf(services),
-        mayWrite: may(caller, "write", name),
+        mayWrite: may(caller, "write", name) && labelOf(file) === undefined,
         decryptScript: canSeed() && content.isEncrypted ? decryptAddress() : null,
         versions: versions.items.filter(({ cid }) => !kept.some((row) => row.cid === cid)),
         kept,
