@@ -138,7 +138,7 @@ Deno.test("a rename sends nothing again when one holder's disk pauses", () =>
   inVirtualTime(async (clock) => {
     const pausing: Path = { isSilent: true };
     const { pool, ports, write } = poolWith(clock, [{}, {}, pausing]);
-    const { root: cid } = await write(MiB - 1);
+    const { root: cid } = await write(MiB - 1, { chunkBytes: MiB / 4 });
     pausing.responseMs = 5_000;
     await linkContent(ports, { cid, replicas: 3 });
     assert.equal(pool.nodes.reduce((sum, { store }) => sum + store.use().blocks, 0), 3 * 5);
