@@ -131,11 +131,13 @@ export async function drafts(browser: Browser, base: string): Promise<void> {
     await text.fill("mine");
     await follow(menu(page, "Overview"));
     await page.goBack();
-    await seen(page, "the notice", ".draft-notice", /input was restored/);
+    await seen(page, "the notice", ".draft-notice", /text was restored/);
     assert.deepEqual(await faults(page), []);
     await shoot(page, "draft-editor");
+    const asked: string[] = [];
+    page.on("dialog", (dialog) => (asked.push(dialog.type()), dialog.accept()));
     await page.reload();
-    assert.equal(await text.inputValue(), "mine");
+    assert.deepEqual([await text.inputValue(), asked], ["mine", ["beforeunload"]]);
     await fetch(`${base}/api/files/drafts/a.txt`, { method: "PUT", body: "theirs" });
     await logInAs("writer");
     await save();
@@ -144,8 +146,8 @@ export async function drafts(browser: Browser, base: string): Promise<void> {
     assert.equal(await read(), "mine");
     assert.doesNotMatch(await page.evaluate(storages), /mine/);
 
-    await keepsNoPassword(page, base);
-    await carriesSecret(page, base);
+    await keepsNoSetting(page, base);
+    await followsRename(page, base);
     await page.goto(editor);
     await text.fill("private");
     await logInAs("other");
@@ -162,20 +164,21 @@ export async function drafts(browser: Browser, base: string): Promise<void> {
   });
 }
 
-async function carriesSecret(page: Page, base: string): Promise<void> {
-  await page.goto(`${base}/ui/settings`);
-  const [address, typed] = [page.locator("[data-secret][name=url]"), "http://hook.invalid/topic"];
-  await address.fill(typed);
-  await follow(page.getByRole("button", { name: /Save.*Retention/ }));
-  assert.equal(await address.inputValue(), typed, "another form was saved");
-  await seen(page, "the notice", ".draft-notice", /input was restored/);
-  assert.doesNotMatch(await page.evaluate(storages), /hook.invalid/);
-  await follow(menu(page, "Overview"));
-  await follow(menu(page, "Settings"));
-  assert.equal(await address.inputValue(), "");
+async function followsRename(page: Page, base: string): Promise<void> {
+  await put(base, "drafts/old.txt", bytesOf("first"));
+  await page.goto(`${base}/ui/edit?name=drafts/old.txt`);
+  const text = page.getByLabel("Text", { exact: true });
+  await text.fill("edited");
+  const headers = { destination: `${base}/dav/drafts/new.txt` };
+  assert.ok((await fetch(`${base}/dav/drafts/old.txt`, { method: "MOVE", headers })).ok);
+  await page.reload();
+  await seen(page, "the new name", "h1", /new\.txt/);
+  assert.equal(await text.inputValue(), "edited");
+  await follow(page.locator("main .btn-main"));
+  assert.equal(await (await fetch(`${base}/api/files/drafts/new.txt`)).text(), "edited");
 }
 
-async function keepsNoPassword(page: Page, base: string): Promise<void> {
+async function keepsNoSetting(page: Page, base: string): Promise<void> {
   await page.goto(`${base}/ui/links`);
   const field = (name: string) => page.locator(`.new-link [name=${name}]`);
   const values = () =>
@@ -188,13 +191,8 @@ async function keepsNoPassword(page: Page, base: string): Promise<void> {
   assert.deepEqual(await values(), ["missing.txt", "1", "hidden words"], "a refusal");
   assert.ok(await page.evaluate("document.activeElement.matches('[aria-invalid], [role=alert]')"));
   await page.reload();
-  assert.deepEqual(await values(), ["missing.txt", "1", ""]);
-  assert.doesNotMatch(await page.evaluate(storages), /hidden words/);
-  assert.equal(await field("password").getAttribute("required"), "", "no open link by mistake");
-  await shoot(page, "draft-link");
-  await page.getByRole("button", { name: "Discard it" }).click();
   assert.deepEqual(await values(), blank);
-  assert.doesNotMatch(await page.evaluate(storages), /missing/);
+  assert.doesNotMatch(await page.evaluate(storages), /missing|hidden words/);
 }
 
 /** What a document holds after a garbage collection. */

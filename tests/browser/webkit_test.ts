@@ -55,7 +55,7 @@ Deno.test(
         await browser.click(".brand");
         await browser.shows(/Next steps/i);
         await browser.run("history.back()");
-        await browser.shows(/input was restored/);
+        await browser.shows(/text was restored/);
         assert.equal(await browser.run("return isSame"), true);
         await browser.goto(`${node.url}/ui/edit?name=a.txt&new=1`);
         assert.equal(await browser.run(`return document.querySelector("textarea").value`), "typed");

@@ -31,17 +31,12 @@ Deno.test("a bucket has one Save, which changes only what was edited", () =>
 
 Deno.test("a bucket's form shows each reason at its field", () =>
   withOffice(async (office) => {
-    const lock = { mode: "GOVERNANCE", days: "30", sure: "1" };
     const cases = [
       [{ quota: "0" }, "quota", /at least 1 byte/],
       [{ quota: "50000000" }, "quota", /unit is missing/],
       [{ quota: "1.500 GB" }, "quota", /1\.5 GB or 1500 GB/],
       [{ expireDays: "0" }, "expireDays", /whole number of days from 1/],
       [{ error: "404.html" }, "index", /needs an index page/],
-      [{ lock: "1" }, "sure", /Tick this box/],
-      [{ ...lock, sure: false }, "sure", /Tick this box/],
-      [{ ...lock, mode: "" }, "mode", /Choose a mode/],
-      ...["", "0", "1.5"].map((days) => [{ ...lock, days }, "days", /whole number/] as const),
     ] as const;
     const before = await office.order("GET /api/buckets/team");
     for (const [edits, field, reason] of cases) {
@@ -63,13 +58,31 @@ Deno.test("the form sets the hold, even for a folder that is no bucket", () =>
     }
   }));
 
-Deno.test("the button of object lock saves the other settings too", () =>
+Deno.test("only the form of object lock enables it, and only with its box ticked", () =>
   withOffice(async (office) => {
-    await save(office, { mode: "GOVERNANCE", days: "30", sure: "1", lock: "1", quota: "5GB" });
-    const { lock, versioning, quota } = await office.order("GET /api/buckets/team");
+    const edits = { mode: "GOVERNANCE", days: "30", sure: true };
+    const lock = (more: Edits) =>
+      sendForm(office.admin, {
+        page,
+        action: "/ui/forms/buckets/lock",
+        edits: { ...edits, ...more },
+      });
+    assert.equal((await save(office, { ...edits, sure: "on", quota: "5GB" })).status, 422);
+    const cases = [
+      [{ sure: false }, "sure", /Tick this box/],
+      [{ mode: "" }, "mode", /Choose a mode/],
+      ...["", "0", "1.5"].map((days) => [{ days }, "days", /whole number/] as const),
+    ] as const;
+    for (const [more, field, reason] of cases) {
+      const { text } = await lock(more);
+      assert.match(RegExp(`name="${field}"[^>]*aria-invalid[^>]*`).exec(text)?.[0] ?? "", reason);
+    }
+    assert.equal((await office.order("GET /api/buckets/team")).lock, null);
+    await lock({});
+    const saved = await office.order("GET /api/buckets/team");
     assert.deepEqual(
-      [lock, versioning, quota],
-      [{ retention: { mode: "GOVERNANCE", days: 30 } }, "Enabled", 5e9],
+      [saved.lock, saved.versioning],
+      [{ retention: { mode: "GOVERNANCE", days: 30 } }, "Enabled"],
     );
   }));
 

@@ -268,7 +268,7 @@ export const settingTable = [
           read: readDays,
         },
         form: daysField("trashDays", {
-          label: "Days in the trash (at most the pool's retention)",
+          label: "Days in the trash (at most)",
           min: 0,
         }),
       },

@@ -40,9 +40,7 @@ export const samples: Readonly<Record<string, readonly string[]>> = {
   "buckets/save expireDays": ["50", "60", "70"],
   "buckets/save expireVersionDays": ["50", "60", "70"],
   "buckets/save trashDays": ["10", "20", "25"],
-  // Object lock cannot be changed back.
-  "buckets/save mode": [],
-  "buckets/save sure": [],
+  "buckets/lock mode": [],
   "entries/create key": ["fresh"],
   "entries/create value": ["one\n</textarea>"],
   "sets/create id": ["fresh"],

@@ -42,9 +42,9 @@ const exemptions: Exemptions = {
 const examples: Readonly<Record<string, string>> = {
   "/ui/forms/users/create name": "dora",
   "/ui/forms/buckets/create name": "fresh",
-  "/ui/forms/buckets/save mode": "GOVERNANCE",
-  "/ui/forms/buckets/save days": "1",
-  "/ui/forms/buckets/save sure": "1",
+  "/ui/forms/buckets/lock mode": "GOVERNANCE",
+  "/ui/forms/buckets/lock days": "1",
+  "/ui/forms/buckets/lock sure": "1",
   "/ui/forms/file/rename as": "b.txt",
   "/ui/forms/files/rename as": "b.txt",
   "/ui/forms/file/copies replicas": "1",

@@ -1,23 +1,22 @@
-// Keeps one user's drafts in the tab's sessionStorage, which outlasts a reload and a login, and
-// ends with the tab. No tab can reach another's, so a logout changes a mark in localStorage, and
-// each tab deletes the drafts that it stored under an earlier mark.
+// Keeps one user's drafts in the tab's sessionStorage, which outlasts a reload and a login. No tab
+// can reach another's, so a logout changes a mark in localStorage, and each tab deletes the drafts
+// that it stored under an earlier mark.
 
 import { randomId, stored } from "../page/storage.ts";
 
-/** The unsent input of a form. */
+/** The unsaved text of an editor. */
 export interface Draft {
-  /** The value of each field that is no secret. */
-  readonly values: Readonly<Record<string, string>>;
-  /** The hidden fields that say which version the input is based on. */
+  /** The names of what is edited, such as a file's path and its ID. Any of them finds the draft. */
+  readonly subject: readonly string[];
+  readonly text: string;
+  /** The hidden fields that say which version the text is based on. */
   readonly basis: Readonly<Record<string, string>>;
-  /** The secret fields that were filled in. */
-  readonly omitted: readonly string[];
 }
 
 interface Saved {
   readonly user: string;
   readonly mark: string;
-  readonly drafts: readonly (readonly [key: string, draft: Draft])[];
+  readonly texts: readonly Draft[];
 }
 
 const [draftsName, markName] = ["skyring-drafts", "skyring-logout"];
@@ -36,42 +35,45 @@ export function dropEndedDrafts(): Saved | undefined {
   });
 }
 
-/** The drafts of this tab, by form. Opening them deletes those of another user. */
+/** The drafts of this tab. Opening them deletes those of another user. */
 export class DraftStore {
   readonly #user: string;
-  readonly #drafts: Map<string, Draft>;
+  #drafts: readonly Draft[];
   #mark = currentMark();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(user: string) {
     const saved = dropEndedDrafts();
     this.#user = user;
-    this.#drafts = new Map(saved?.user === user ? saved.drafts : []);
+    this.#drafts = saved?.user === user && saved.texts || [];
     this.save();
   }
 
-  get(key: string): Draft | undefined {
-    return this.#drafts.get(key);
+  get(subject: readonly string[]): Draft | undefined {
+    return this.#drafts.findLast((draft) => isAbout(draft, subject));
   }
 
-  /** Replaces or deletes a draft. The oldest one gives way if there are too many. */
-  set(key: string, draft: Draft | undefined): void {
-    this.#drafts.delete(key);
-    if (draft === undefined) return void this.save();
-    this.#drafts.set(key, draft);
-    for (const old of [...this.#drafts.keys()].slice(0, -draftsMax)) this.#drafts.delete(old);
+  /** Adds or replaces a draft. The oldest one gives way if there are too many. */
+  set(draft: Draft): void {
+    const others = this.#drafts.filter((other) => !isAbout(other, draft.subject));
+    this.#drafts = [...others, draft].slice(-draftsMax);
     this.#timer ??= setTimeout(() => this.save(), saveAfterMs);
+  }
+
+  delete(subject: readonly string[]): void {
+    this.#drafts = this.#drafts.filter((draft) => !isAbout(draft, subject));
+    this.save();
   }
 
   /** Writes the drafts, or deletes them after a logout. @returns false if the storage refuses */
   save(): boolean {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    if (this.#mark !== currentMark()) this.#drafts.clear();
+    if (this.#mark !== currentMark()) this.#drafts = [];
     // If the write fails, an older text must not come back.
     stored(() => sessionStorage.removeItem(draftsName));
-    if (this.#drafts.size === 0) return true;
-    const saved: Saved = { user: this.#user, mark: this.#mark, drafts: [...this.#drafts] };
+    if (this.#drafts.length === 0) return true;
+    const saved: Saved = { user: this.#user, mark: this.#mark, texts: this.#drafts };
     return stored(() => {
       sessionStorage.setItem(draftsName, JSON.stringify(saved));
       return true;
@@ -81,7 +83,7 @@ export class DraftStore {
   /** Ends the drafts of all tabs. */
   logOut(): void {
     stored(() => localStorage.setItem(markName, randomId()));
-    this.#drafts.clear();
+    this.#drafts = [];
     this.save();
   }
 
@@ -90,4 +92,8 @@ export class DraftStore {
     this.save();
     this.#mark = currentMark();
   }
+}
+
+function isAbout(draft: Draft, subject: readonly string[]): boolean {
+  return draft.subject.some((name) => subject.includes(name));
 }

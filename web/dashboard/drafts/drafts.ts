@@ -1,130 +1,96 @@
-// Keeps what the user types into any form that posts, and puts it back when that form is shown
-// again. A draft ends when the node accepts the form, when the user cancels it, and at logout.
+// Keeps the unsaved text of an editor, and puts it back when that editor is shown again. No other
+// input is kept: a restored setting would look like the stored one, and be saved along unseen.
+//
+// An editor is a text area with `data-draft`, a JSON list of the names that its subject has. A
+// draft ends when the node accepts the form, when the user cancels it, and at logout.
 
-import { all, button, closest, make } from "../page/elements.ts";
+import { button, closest, make } from "../page/elements.ts";
 import { on, onLogout } from "../page/events.ts";
-import { onHtmx } from "../page/htmx.ts";
 import { type Draft, DraftStore } from "./draft_store.ts";
-import { applyDraft, draftOf, editedFields, keyOf, reveal } from "./form_input.ts";
 
-/** A popover is gone with any click beside it, which is how the user cancels it. */
-const keptForms = "form[method=post]:not([popover])";
+/** With them, the node detects a conflict as it does for a page that stayed open. */
+const basisFields = "[type=hidden]:is([name=cid], [name=_shown])";
 
-/** A form of the shown page. */
-interface Tracked {
-  readonly key: string;
-  /** Whether the node has refused it. Its fields then came with text that is not saved. */
-  readonly isRefused: boolean;
-  /** Takes a restored draft and its notice out of the form. */
-  undo?: () => void;
-}
+const editorIn = (place: ParentNode | null) =>
+  place?.querySelector<HTMLTextAreaElement>("textarea[data-draft]") ?? undefined;
+const subjectOf = (editor: HTMLElement): string[] => JSON.parse(editor.dataset["draft"] ?? "[]");
+const basisOf = ({ form }: HTMLTextAreaElement) => [
+  ...form?.querySelectorAll<HTMLInputElement>(basisFields) ?? [],
+];
 
 /** Starts to keep drafts for the user of this document. */
 export function startDrafts(): void {
   const store = new DraftStore(document.body.dataset["user"] ?? "");
-  const tracked = new WeakMap<Element, Tracked>();
-  let sentKey: string | undefined;
-  /** The other forms at a submission, with their secrets. Only the page that follows gets them. */
-  const carried = new Map<string, Draft>();
+  /** After a refusal, the text that the page came with is unsaved too. */
+  let isRefused = false;
 
-  function track(isRefusal: boolean): void {
-    for (const form of all<HTMLFormElement>(keptForms)) {
-      if (tracked.has(form)) continue;
-      // A confirmation sends the refused form's input again, so it ends that form's draft.
-      const confirms = isRefusal && form.querySelector("[type=hidden][name=_consent]") !== null;
-      const key = (confirms ? sentKey : undefined) ?? keyOf(form);
-      const own: Tracked = { key, isRefused: isRefusal && key === sentKey };
-      tracked.set(form, own);
-      const draft = carried.get(key) ?? store.get(key);
-      if (draft === undefined || own.isRefused) continue;
-      if (editedFields(form, draft).length === 0) store.set(key, undefined);
-      else own.undo = restore(form, { draft, onDiscard: () => discard(form) });
-    }
+  function open(): void {
+    const editor = editorIn(document);
+    const draft = editor && store.get(subjectOf(editor));
+    if (editor === undefined || draft === undefined || isRefused) return;
+    if (draft.text === editor.value) end(editor.form);
+    else restore(editor, { draft, onDiscard: () => end(editor.form) });
   }
 
   function keep(event: Event): void {
-    const form = closest<HTMLFormElement>(event, keptForms);
-    const own = form && tracked.get(form);
-    if (!own) return;
-    const draft = draftOf(form);
-    const earlier = store.get(own.key);
+    const editor = closest<HTMLTextAreaElement>(event, "textarea[data-draft]");
+    if (editor === null) return;
+    const [subject, text] = [subjectOf(editor), editor.value];
+    if (!isRefused && text === editor.defaultValue) return store.delete(subject);
     // A refusal renews the basis. A draft keeps its own, or a reload would hide the conflict.
-    if (own.isRefused) store.set(own.key, { ...draft, basis: (earlier ?? draft).basis });
-    else if (editedFields(form, draft).length > 0) store.set(own.key, draft);
-    else if (earlier !== undefined) store.set(own.key, undefined);
+    const basis = store.get(subject)?.basis ??
+      Object.fromEntries(basisOf(editor).map(({ name, value }) => [name, value]));
+    store.set({ subject, text, basis });
   }
 
-  function end(form: Element): void {
-    const key = tracked.get(form)?.key;
-    if (key !== undefined) store.set(key, undefined);
-  }
-
-  function discard(form: Element): void {
-    end(form);
-    tracked.get(form)?.undo?.();
+  function end(form: HTMLFormElement | null): void {
+    const editor = editorIn(form);
+    if (editor !== undefined) store.delete(subjectOf(editor));
   }
 
   document.addEventListener("input", keep);
-  document.addEventListener("submit", ({ target }) => {
-    sentKey = tracked.get(target as Element)?.key;
-    carried.clear();
-    for (const form of all<HTMLFormElement>(keptForms)) {
-      const key = tracked.get(form)?.key;
-      if (key === undefined || key === sentKey || draftOf(form).omitted.length === 0) continue;
-      carried.set(key, draftOf(form, { withSecrets: true }));
-    }
-  }, true);
   document.addEventListener("click", (event) => {
-    const form = closest(event, keptForms);
-    if (form && closest(event, "a")?.textContent?.trim() === "Cancel") discard(form);
+    if (closest(event, "a")?.textContent?.trim() === "Cancel") end(closest(event, "form"));
   });
   on("accepted", end);
-  onHtmx("after:request", ({ sourceElement, request, response }) => {
-    if (request?.method === "POST" && response?.raw.ok) end(sourceElement);
-  });
-  onHtmx("after:swap", ({ response }) => response && track(response.status >= 400));
   on("page", ({ isRefusal }) => {
     store.resume();
-    track(isRefusal);
-    carried.clear();
+    isRefused = isRefusal;
+    open();
   });
-  onLogout(() => {
-    store.logOut();
-    carried.clear();
-  });
+  onLogout(() => store.logOut());
   for (const name of ["pagehide", "pageshow", "storage"]) {
     addEventListener(name, () => store.save());
   }
   // A phone may discard a hidden page without any further event.
   document.addEventListener("visibilitychange", () => store.save());
-  addEventListener("beforeunload", (event) => store.save() || event.preventDefault());
-  track(false);
+  addEventListener("beforeunload", (event) => {
+    const [isSaved, editor] = [store.save(), editorIn(document)];
+    if (!isSaved || editor && store.get(subjectOf(editor))) event.preventDefault();
+  });
+  open();
 }
 
-/** Fills a form, and says so above it. @returns a function that undoes both */
+/** Fills an editor, and says so above it. */
 function restore(
-  form: HTMLFormElement,
+  editor: HTMLTextAreaElement,
   { draft, onDiscard }: { readonly draft: Draft; readonly onDiscard: () => void },
-): () => void {
-  const edited = editedFields(form, draft);
-  edited.forEach(reveal);
-  const undo = applyDraft(form, draft);
-  const advice = draft.omitted.length > 0 ? " Enter the password or secret again." : "";
+): void {
+  const current = basisOf(editor).map((field) => [field, field.value] as const);
+  editor.value = draft.text;
+  for (const [field, value] of current) field.value = draft.basis[field.name] ?? value;
   const notice = make(
     "div",
     { className: "notice draft-notice" },
-    make("p", {}, `Your unsaved input was restored.${advice}`),
+    make("p", {}, "Your unsaved text was restored."),
     button("Discard it", () => {
       onDiscard();
-      edited[0]?.focus();
+      editor.value = editor.defaultValue;
+      for (const [field, value] of current) field.value = value;
+      notice.remove();
+      editor.focus();
     }),
   );
   notice.setAttribute("role", "status");
-  const sheetBody = form.querySelector(".sheet-body");
-  if (sheetBody) sheetBody.prepend(notice);
-  else form.before(notice);
-  return () => {
-    undo();
-    notice.remove();
-  };
+  editor.form?.before(notice);
 }

@@ -103,7 +103,6 @@ function CodeField(field: BoundField) {
       <TextField
         label="Code from your terminal"
         {...field}
-        data-secret
         placeholder="XXXX-XXXX"
         required
       />

@@ -202,7 +202,6 @@ function CodeField(
       autocapitalize="none"
       spellcheck={false}
       required
-      data-secret
       {...field}
     />
   );

@@ -1,4 +1,4 @@
-// The settings of one bucket. They share one form with object lock, so either button saves all.
+// The settings of one bucket. Object lock cannot be undone, so "Save" does not include it.
 
 import * as v from "valibot";
 import type { BucketView } from "../../../shared/api/bucket_answers.ts";
@@ -25,23 +25,24 @@ const lockModes = [
   ["COMPLIANCE", "in compliance mode"],
 ] as const;
 
-const fields: Readonly<Record<string, typeof trimmed>> = {
-  ...Object.fromEntries(
-    settingOptions.flatMap(({ form }) => form?.fields ?? [])
-      .map(({ name, kind }) => [name, kind === "size" ? sizeText : trimmed]),
-  ),
-  mode: v.pipe(v.string(), v.values(lockModes.map(([mode]) => mode))),
-  days: trimmed,
-  sure: trimmed,
-  lock: trimmed,
-};
+const fields: Readonly<Record<string, typeof trimmed>> = Object.fromEntries(
+  settingOptions.flatMap(({ form }) => form?.fields ?? [])
+    .map(({ name, kind }) => [name, kind === "size" ? sizeText : trimmed]),
+);
 
-/** `sure` and `lock` are the box and the button of object lock. */
+/** "Save". */
 export const bucketForm = {
   action: "/ui/forms/buckets/save",
   subject: ["name"],
   edits: true,
   fields,
+} as const satisfies FormSpec;
+
+/** Sets object lock to exactly the mode and days that the page shows. */
+export const lockForm = {
+  action: "/ui/forms/buckets/lock",
+  subject: ["name"],
+  fields: { mode: v.picklist(lockModes.map(([mode]) => mode)), days: trimmed, sure: v.boolean() },
 } as const satisfies FormSpec;
 
 interface FormPart {
@@ -51,13 +52,7 @@ interface FormPart {
 
 /** What the form shows for a bucket. */
 export function bucketValues(view: BucketView): Record<string, string> {
-  const { mode = "", days = 0, years = 0 } = view.lock?.retention ?? {};
-  return {
-    ...Object.fromEntries(fieldsOf(view).map(({ name, show }) => [name, show(view)])),
-    mode,
-    days: String(days + 365 * years || ""),
-    sure: "",
-  };
+  return Object.fromEntries(fieldsOf(view).map(({ name, show }) => [name, show(view) ?? ""]));
 }
 
 /** The whole page. `used` is the bytes that count for the quota. */
@@ -66,7 +61,7 @@ export function BucketPage(
 ) {
   const { name, used, versioning, address } = view;
   const form = bindForm(frame, bucketForm, { subject: { name }, shown: bucketValues(view) });
-  const more = settingsLine(view);
+  const more = settingsLine(versioning === null ? { ...view, expireVersionDays: null } : view);
   return (
     <Page view={frame} title={name} page="buckets" look="settings">
       <Head
@@ -89,13 +84,19 @@ export function BucketPage(
       )}
       <Form {...form.props} look="block-s">
         <div class="stack block-s">
-          <div class="fields">
+          <div class="fields fields-wide">
             {fieldsOf(view).map((field) => <SettingField field={field} view={view} form={form} />)}
           </div>
           {!isBucketName(name) && (
             <p class="soft">
               This name is not valid for an S3 bucket, so the folder can have only a quota and the
               hold setting.
+            </p>
+          )}
+          {versioning === null && view.expireVersionDays !== null && (
+            <p class="soft">
+              “Delete old versions after” has no effect while versioning is off. The pool's
+              retention applies to earlier versions instead.
             </p>
           )}
           {view.otherRules > 0 && (
@@ -108,8 +109,8 @@ export function BucketPage(
             <button type="submit" class="btn btn-main">Save</button>
           </div>
         </div>
-        {isBucketName(name) && <ObjectLock view={view} form={form} />}
       </Form>
+      {isBucketName(name) && <ObjectLock view={view} frame={frame} />}
     </Page>
   );
 }
@@ -127,7 +128,10 @@ function SettingField({ field, view, form }: FormPart & { readonly field: FormFi
     : <TextField {...props} placeholder="not set" />;
 }
 
-function ObjectLock({ view: { lock }, form }: FormPart) {
+function ObjectLock({ view: { name, lock }, frame }: PageProps<BucketView>) {
+  const { mode = "", days = 0, years = 0 } = lock?.retention ?? {};
+  const shown = { mode, days: String(days + 365 * years || "") };
+  const form = bindForm(frame, lockForm, { subject: { name }, shown });
   return (
     <Section id="lock" title="Object lock" small={lock === null ? "off" : "on"}>
       <p class="block-end">
@@ -137,8 +141,8 @@ function ObjectLock({ view: { lock }, form }: FormPart) {
         operations are refused, except on a node started with{" "}
         <code class="nowrap">--allow-despite-lock</code>.
       </p>
-      <div class="stack">
-        <div class="fields">
+      <Form {...form.props} look="stack">
+        <div class="fields fields-wide">
           <SelectField label="Lock each new version" {...form.text("mode")} options={lockModes} />
           <InputField
             label="Retention (days)"
@@ -148,7 +152,7 @@ function ObjectLock({ view: { lock }, form }: FormPart) {
             placeholder="not set"
           />
         </div>
-        <Checkbox {...form.box("sure", "1")}>
+        <Checkbox {...form.box("sure")}>
           <span>
             {lock === null
               ? "I understand that object lock and versioning cannot be disabled later"
@@ -156,11 +160,11 @@ function ObjectLock({ view: { lock }, form }: FormPart) {
           </span>
         </Checkbox>
         <div class="acts">
-          <button type="submit" class="btn btn-risk" name="lock" value="1">
+          <button type="submit" class="btn btn-risk">
             {lock === null ? "Enable object lock" : "Change the lock"}
           </button>
         </div>
-      </div>
+      </Form>
     </Section>
   );
 }

@@ -68,12 +68,13 @@ function ValueForm({ view, frame }: PageProps<KeyView>) {
     return <p>The value is too long to edit here, or it is not plain text.</p>;
   }
   const { value, ...area } = form.text("value");
+  const draft = JSON.stringify([`entry ${view.row.key}`]);
   return (
     <Form {...form.props} look="">
       <label>
         <span class="sr">Value</span>
         {/* Browsers drop a line break at the very beginning. */}
-        <textarea class="input" {...area} rows={8} spellcheck={false}>
+        <textarea class="input" {...area} rows={8} spellcheck={false} data-draft={draft}>
           {`\n${value}`}
         </textarea>
       </label>

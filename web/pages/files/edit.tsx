@@ -5,6 +5,7 @@ import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { filesHref, Folders } from "./file_list.tsx";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { EncodingChoice } from "./encoding_choice.tsx";
+import { TextNotice } from "../base/picture.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { fileHref } from "../base/words.ts";
 import { bindForm, Form } from "../base/form.tsx";
@@ -14,6 +15,10 @@ const charactersShownMax = 40;
 
 export interface EditView {
   readonly name: string;
+  /** The file's ID, by which its draft is found after a rename. */
+  readonly id?: string | undefined;
+  /** Whether the file to edit does not exist. */
+  readonly isGone?: boolean;
   /** The version that saving replaces; "" if the file must not exist. */
   readonly cid: string;
   readonly text: string;
@@ -40,6 +45,8 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
     given: { cid, ...encoding !== undefined && { encoding } },
   });
   const isConvertible = encoding !== undefined && encoding !== "UTF-8";
+  const subject = [`file ${name}`, ...view.id ? [`id ${view.id}`] : []];
+  const draft = JSON.stringify(subject.map((one) => `${encoding ?? ""} ${one}`));
   return (
     <Page view={frame} title={`Edit ${name}`} page={pageOfName(name, frame)} look="order">
       <Head
@@ -47,9 +54,22 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
         title={`${cid === "" ? "Write" : "Edit"} ${baseOf(name)}`}
       />
       {encoding !== undefined && <EncodingChoice href={editHref(name)} encoding={encoding} />}
+      {view.isGone && (
+        <div class="outcome">
+          <TextNotice sign="looking" tone="wanted">
+            This file does not exist, or has been deleted. Saving creates it.
+          </TextNotice>
+        </div>
+      )}
       <Form {...form.props} look="stack">
         {/* Browsers drop the first line end of a text area. */}
-        <textarea class="input editor" name="text" aria-label="Text" spellcheck={false}>
+        <textarea
+          class="input editor"
+          name="text"
+          aria-label="Text"
+          spellcheck={false}
+          data-draft={draft}
+        >
           {`\n${form.text("text").value}`}
         </textarea>
         {theirs !== undefined && (

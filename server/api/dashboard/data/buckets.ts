@@ -5,7 +5,12 @@ import { type BucketChange, bucketChangeShape } from "../../../../shared/api/buc
 import { settingOptions } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { publicWords } from "../../../../shared/files/buckets/public_access.ts";
 import { capital } from "../../../../shared/base/words.ts";
-import { bucketForm, BucketPage, bucketValues } from "../../../../web/pages/data/bucket_page.tsx";
+import {
+  bucketForm,
+  BucketPage,
+  bucketValues,
+  lockForm,
+} from "../../../../web/pages/data/bucket_page.tsx";
 import { hasTopFolder } from "../../../engine/files/buckets/buckets.ts";
 import { bucketHref, BucketsPage, newBucketForm } from "../../../../web/pages/data/buckets.tsx";
 import { bucketView, changeBucket } from "../../../engine/files/buckets/bucket_changes.ts";
@@ -42,12 +47,21 @@ export function routeBucketPages(app: App, ui: Ui): void {
     stored: async ({ name }) => bucketValues(await bucketView(services, name)),
     async run(edits) {
       const { subject: { name: bucket }, force, confirm } = edits;
-      const change = checked({ ...changeIn(edits), ...lockIn(edits) });
+      const change = checked(changeIn(edits));
       if (change.public !== undefined && change.public !== "none") {
         confirm(`You are about to open ${bucket}/ without a login: ${publicWords[change.public]}.`);
       }
       await changeBucket(services, { bucket, change, force });
       return { told: "The settings were saved." };
+    },
+  });
+  serveForm(app, {
+    ui,
+    spec: lockForm,
+    async run({ subject: { name: bucket }, values, force }) {
+      await bucketView(services, bucket); // changeBucket() would create a missing one
+      await changeBucket(services, { bucket, change: checked(lockIn(values)), force });
+      return { told: "Object lock was set." };
     },
   });
   serveForm(app, {
@@ -65,10 +79,8 @@ export function routeBucketPages(app: App, ui: Ui): void {
   });
 }
 
-/** A lock cannot be undone, so it has exactly the mode and days that the user saw. */
-function lockIn({ values, typed: { mode = "", days = "" } }: Edits): object {
-  if (!["mode", "days", "sure", "lock"].some((name) => name in values)) return {};
-  if (!values["sure"]) throw fieldError("sure", "Tick this box to set object lock");
+function lockIn({ mode, days, sure }: FormInput<typeof lockForm>["values"]): object {
+  if (!sure) throw fieldError("sure", "Tick this box to set object lock");
   if (mode === "" && days === "") return { lock: {} };
   if (mode === "") throw fieldError("mode", "Choose a mode, or clear the retention");
   if (!/^0*[1-9]\d{0,5}$/.test(days)) throw fieldError("days", "Enter a whole number of days");

@@ -19,7 +19,7 @@ import { type App, openTo } from "../../app/routes.ts";
 import { sumHeadersOf } from "../../s3/object_sums.ts";
 import { nameIn } from "../../app/form_fields.ts";
 import { page, type Ui } from "../base/page_routes.ts";
-import { currentFolder } from "./file_pages.ts";
+import { currentFolder, redirectIfRenamed } from "./file_pages.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
 import { type RefusedForm } from "../../../../web/pages/base/form_spec.ts";
 import { saveTextForm } from "../../../../web/pages/files/file_forms.ts";
@@ -38,6 +38,9 @@ export function routeEdit(app: App, ui: Ui): void {
   openTo(app, "member").get("/ui/edit", async ({ req: { raw: request } }) => {
     const name = nameIn(new URL(request.url).searchParams, "name");
     const { refused } = formsOf(request);
+    const isOld = refused === undefined && !new URL(request.url).searchParams.has("new");
+    const moved = isOld ? await redirectIfRenamed(ui, request) : undefined;
+    if (moved !== undefined) return moved;
     const view = refused?.action === saveTextForm.action
       ? await afterRefusal(ui, { name, refused })
       : await editView(ui.services.pool, { name, request });
@@ -52,13 +55,14 @@ async function editView(
   { name, request }: { readonly name: string; readonly request: Request },
 ): Promise<EditView> {
   const query = new URL(request.url).searchParams;
-  const file = query.has("new") ? await openIfThere(name, pool) : await pool.open(name);
-  if (file === undefined) return { name, cid: "", text: "" };
+  // The browser may have a draft of a file that has been deleted.
+  const file = await openIfThere(name, pool);
+  if (file === undefined) return { name, cid: "", text: "", isGone: !query.has("new") };
   const chosen = chosenEncoding(query.get("encoding"));
   const stored = await readText(file, { signal: request.signal, encoding: chosen });
   if (stored !== undefined) {
     const encoding = stored.isAssumed ? stored.encoding : undefined;
-    return { name, cid: file.info.cid, text: typedOf(stored.text), encoding };
+    return { name, id: file.info.id, cid: file.info.cid, text: typedOf(stored.text), encoding };
   }
   const limit = formatBinarySize(textBytesMax);
   const why = `Cannot edit ${name}: only text files of up to ${limit} can be edited`;
@@ -75,7 +79,7 @@ async function saveText(
   if (cid === undefined || text === undefined) {
     throw new SkyringError("bad_request", "Cannot save: the form is incomplete; reload the page");
   }
-  const name = await currentName(ui, allowed(checkOldName(subject.name)));
+  const name = await currentName(ui, { name: allowed(checkOldName(subject.name)), cid });
   assertMay(caller, cid === "" ? "create" : "write", name);
   const edit = { name, cid: cid === "" ? cid : parseCid(cid), text: typedOf(text) } as const;
   try {
@@ -91,8 +95,11 @@ async function saveText(
   return { told: `${baseOf(name)} was saved.`, next: fileHref(name) };
 }
 
-/** A save follows a rename of the file's folder, instead of recreating the old one. */
-async function currentName(ui: Ui, name: string): Promise<string> {
+/** A save follows a rename of the file or its folder, instead of recreating the old name. */
+async function currentName(ui: Ui, { name, cid }: Record<"name" | "cid", string>): Promise<string> {
+  const { undoFor, caller } = ui.services;
+  const renamed = cid === "" ? undefined : await undoFor(caller).findNewName(name);
+  if (renamed !== undefined) return renamed;
   const folder = folderOf(name);
   return await currentFolder(ui, folder) + name.slice(folder.length);
 }

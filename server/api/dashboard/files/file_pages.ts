@@ -110,7 +110,7 @@ export async function currentFolder({ services }: Ui, folder: string | null): Pr
  * Redirects a request for a renamed file or folder to its new name, so that bookmarks and open
  * pages keep working. Returns undefined if no new name is found.
  */
-async function redirectIfRenamed(
+export async function redirectIfRenamed(
   { services }: Ui,
   request: Request,
 ): Promise<Response | undefined> {

@@ -85,7 +85,6 @@ export function SetupPage({ view, frame }: PageProps<SetupView>) {
                   label="Its recovery key"
                   fileLabel="Or choose the key file"
                   {...form.text("key")}
-                  data-secret
                 />
               </div>
             </details>
@@ -134,7 +133,6 @@ function CredentialFields({ form }: PlanForm) {
         label="Secret key, or the credentials as you received them"
         fileLabel="Or choose the credentials file"
         {...form.text("credentials")}
-        data-secret
       />
     </>
   );
@@ -205,7 +203,6 @@ export function RecoveryKeyPage(
           label="Paste or type the saved key"
           fileLabel="Or choose the saved file"
           {...form.text("key")}
-          data-secret
         />
         <Submit label="Start the backup" />
       </Form>

@@ -202,7 +202,7 @@ function Confirmation(
     <Section id="confirm" title="Confirm">
       <Form {...form.props} look="stack">
         <Hidden nodes={plan.revoked.map(({ id }) => id)} keepAccess={request.keepAccess} />
-        <input type="hidden" name="token" value={token} data-secret />
+        <input type="hidden" name="token" value={token} />
         <CopyField label="The new admin token (shown only once)" value={token} />
         <Checkbox required>
           <span>I have saved it</span>
