@@ -11,6 +11,7 @@ import { createAccountWorker } from "../../engine/access/people/account_work.ts"
 import { createCredentialWorker } from "../../engine/access/revocation/credential_worker.ts";
 import { createOldSumsWorker } from "../../engine/blocks/store/old_sums.ts";
 import { createTombstoneTask } from "../../engine/cluster/consensus/tombstone_task.ts";
+import { restoreActivity } from "../../engine/cluster/membership/saved_activity.ts";
 import { createHistoryWorker } from "../../engine/cluster/membership/history_loop.ts";
 import { createBucketWorker } from "../../engine/files/buckets/wanted_buckets.ts";
 import { createVersionLimit } from "../../engine/files/version_limit.ts";
@@ -132,6 +133,11 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
     parts.health.workers.notify,
     createHistoryWorker({
       history: parts.history,
+      save: restoreActivity({
+        database: parts.disk.database,
+        history: parts.history,
+        reported: parts.control.channel,
+      }),
       repair: parts.health.lastRepair,
       nodes: view.nodes,
       roster: netmap.roster,

@@ -4,6 +4,7 @@
 // Invariants: memory is limited, and files never push news of nodes out. A silence that ends within
 // five seconds is no incident. Pure: the caller gives the time.
 
+import { idEnding } from "../../base/ids.ts";
 import type { Arrival } from "../../names/recent_changes.ts";
 import { isOwnName } from "../../names/own_names.ts";
 import type { Liveness } from "./status.ts";
@@ -111,6 +112,16 @@ export class PoolHistory {
     return [...this.#incidents, ...this.#files].sort((one, other) => lastOf(other) - lastOf(one));
   }
 
+  /** The incidents of nodes that are over, the oldest first. The others recur after a start. */
+  endedNodeEvents(): Incident[] {
+    return this.#incidents.filter((one) => one.kind !== "away" || one.until !== null);
+  }
+
+  /** Adds the incidents from before a restart. */
+  restore(incidents: readonly Incident[]): void {
+    for (const incident of incidents) keep(this.#incidents, incident);
+  }
+
   /** The last hour, the oldest minute first. */
   minutes(): readonly PoolMinute[] {
     return this.#minutes;
@@ -196,8 +207,7 @@ export class PoolHistory {
         this.#minuteOf(now).came.push(name);
       }
     }
-    known.name = name;
-    if (known.joined !== null) known.joined.name = name;
+    if (known.name !== name && name !== idEnding(id)) this.#rename(known, name);
     if (isLeaving) known.leavingSince ??= now;
     if (state === "alive") {
       if (known.incident !== null) {
@@ -220,6 +230,14 @@ export class PoolHistory {
     };
     keep(this.#incidents, known.incident);
     this.#minuteOf(now).went.push(name);
+  }
+
+  /** Until a node has reported its name, it is known by the end of its ID. */
+  #rename(known: Known, name: string): void {
+    for (const names of this.#minutes.flatMap(({ came, went }) => [came, went])) {
+      if (names.includes(known.name)) names[names.lastIndexOf(known.name)] = name;
+    }
+    for (const record of [known.joined, known.incident, known]) if (record) record.name = name;
   }
 
   #gone(

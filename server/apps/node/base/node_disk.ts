@@ -50,6 +50,7 @@ import {
 import { type Brake, openBrake } from "../../../engine/upkeep/replication/brake.ts";
 import { beginStart, startMarkMigrations } from "../../../engine/cluster/consensus/start_marks.ts";
 import { goodbyeMigrations } from "../../../engine/cluster/membership/goodbyes.ts";
+import { activityMigrations } from "../../../engine/cluster/membership/saved_activity.ts";
 import { jobMigrations } from "../../../engine/upkeep/admin/jobs.ts";
 import { clockMigrations } from "../../../engine/names/records.ts";
 import { type AwakeClock, createAwakeClock } from "../../../platform/work/clock.ts";
@@ -112,6 +113,7 @@ export const nodeMigrations = [
   waitingEvidenceMigrations,
   capacityMigrations,
   jobMigrations,
+  activityMigrations,
 ];
 
 /** What a range of 64 KiB usually reads of a large leaf, in order to verify its checksums. */

@@ -21,19 +21,20 @@ export function createHistoryWorker(options: {
   /** Whether this node has heard from the others since its start. */
   readonly settled: () => boolean;
   readonly repair: () => FinishedRepair | undefined;
+  readonly save: () => Promise<void>;
   readonly now: () => number;
 }): WorkerOptions {
-  const { history, nodes, roster, settled, repair, now } = options;
+  const { history, nodes, roster, settled, repair, save, now } = options;
   let isSettled = false;
   return {
     name: "history",
     needs: [],
     everyMs,
-    step: () => {
+    step: async () => {
       const at = roster();
       isSettled ||= settled();
       if (at === undefined || !isSettled) {
-        return Promise.resolve({ more: false, progress: "waiting for the other nodes" });
+        return { more: false, progress: "waiting for the other nodes" };
       }
       const rows = nodes();
       const isGone = ({ state }: NodeSnapshot) => state === "dead" || state === "left";
@@ -53,7 +54,8 @@ export function createHistoryWorker(options: {
         copies: least < 0 ? null : { least },
         repair: repair(),
       });
-      return Promise.resolve({ more: false, progress: `${counted(rows.length, "node")} seen` });
+      await save();
+      return { more: false, progress: `${counted(rows.length, "node")} seen` };
     },
   };
 }

@@ -25,7 +25,7 @@ export function IncidentList(
   { incidents, limit, ...view }: Lately & { readonly limit: number },
 ) {
   if (incidents.length === 0) {
-    return <p class="caption">No node or file changes since this node started.</p>;
+    return <p class="caption">No recent changes to nodes or files.</p>;
   }
   return (
     <ol class="events">

@@ -62,7 +62,7 @@ export function JobsPart({ view }: { readonly view: JobsView }) {
       </Section>
       <Section id="incidents" title="Node events">
         {incidents.length === 0
-          ? <p class="caption">No node has joined, left or failed since this node started.</p>
+          ? <p class="caption">This node has seen no node join, leave or fail.</p>
           : <IncidentList {...view} incidents={incidents} limit={100} />}
       </Section>
     </>
