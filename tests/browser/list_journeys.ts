@@ -6,7 +6,7 @@ import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { isChromium } from "./browsers.ts";
 import { shoot, withPage } from "./chromium.ts";
 import { dropFiles } from "./in_page.ts";
-import { seen } from "./journey.ts";
+import { follow, put, seen } from "./journey.ts";
 
 const fileCount = 105;
 
@@ -69,6 +69,22 @@ export async function selectAcrossPages(browser: Browser, base: string): Promise
     await box(2).click();
     await box(5).click({ modifiers: ["Shift"] });
     await counts(page, /^4 selected/);
+    await follow(page.getByRole("link", { name: "Next page" }));
+    await box(101).click();
+    await counts(page, /^5 selected, 4 on other pages/);
+    await page.getByRole("button", { name: "Copy…" }).click();
+    await seen(page, "the ticks of both pages", "h1", /^Copy 5 items/);
+
+    await page.goto(`${base}/ui/files?prefix=tree%2Ftop%2F`);
+    await page.getByLabel("Select all").click();
+    await put(base, "tree/top/late.txt", new Uint8Array(1));
+    await page.getByLabel("Select tree/top/late.txt").waitFor();
+    await counts(page, /^2 selected/);
+    await page.getByRole("button", { name: "Delete", exact: true }).click();
+    await seen(page, "the result", ".form-result", /deleted/);
+    assert.deepEqual((await namesIn(base, "tree/top/")).filter(Boolean), ["late.txt"]);
+
+    await page.goto(`${base}/ui/files?prefix=many%2F`);
     await page.getByLabel("Select all").click();
     await box(1).click();
     await counts(page, /^104 selected/);

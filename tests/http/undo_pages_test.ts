@@ -80,14 +80,14 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
     const plan = await admin("GET /ui/undo?folder=team/");
     assert.match(plan.text, /Always accept mass changes.*Restore 100 files.*Revoke this key/s);
 
-    assert.match((await admin("GET /ui/trash")).text, /A hold protects 100 deleted files/);
+    assert.match((await admin("GET /ui/trash")).text, /A hold protects .*100 deleted files/);
     await anna("PUT /api/files/anna/unrelated", { body: "text" });
     await anna("DELETE /api/files/anna/unrelated");
     const trash = (await admin("GET /ui/trash")).text;
     const heldRows = [...trash.matchAll(/<tr data-held.*?value="([^"]*)"/g)];
     assert.deepEqual(heldRows.map(([, name]) => name), ["team/"]);
     assert.match(trash, /if-held-picked/);
-    assert.doesNotMatch((await admin("GET /ui/trash?q=unrelated")).text, /mass change/);
+    assert.doesNotMatch((await admin("GET /ui/trash?q=unrelated")).text, /if-held-picked/);
     assert.match(trash, /name="held"/);
     assert.match(
       (await postForm(admin, "/ui/forms/trash/empty", { prefix: "team/" })).text,

@@ -32,6 +32,7 @@ export function startControls(): void {
     const input = closest<HTMLInputElement>(event, "input[data-file-field]");
     if (input !== null) void readFile(input);
   });
+  document.addEventListener("input", (event) => limitFiles(closest(event, "form")));
   // Safari before 16.4 shows PDF files, but lacks this property.
   document.documentElement.toggleAttribute("data-lacks-pdf", navigator.pdfViewerEnabled === false);
   onHtmx("after:swap", enable);
@@ -46,6 +47,15 @@ function enable(): void {
   }
   // These are shown from the start, or the list below them would jump.
   for (const picker of all("[data-pick]")) picker.removeAttribute("disabled");
+}
+
+/** Refuses too many files before they are sent, because a page cannot choose them again. */
+function limitFiles(form: HTMLFormElement | null): void {
+  const input = form?.querySelector<HTMLInputElement>("input[data-files-max]");
+  if (!form || !input) return;
+  const max = Number(input.dataset["filesMax"] || new FormData(form).get("count") || Infinity);
+  const chosen = input.files?.length ?? 0;
+  input.setCustomValidity(chosen > max ? `You chose ${chosen} files. Choose at most ${max}.` : "");
 }
 
 function closeMenus(clicked: Node): void {

@@ -10,12 +10,21 @@ import { provesMember } from "../../shared/files/merkle/proof.ts";
 import { leafPrefix } from "../../shared/files/merkle/tree.ts";
 import { memberAnswer } from "../../shared/api/set_answers.ts";
 
+type Tone = "held" | "risk";
+
 /** A larger member is loaded only when the user wants it. */
 const uncheckedBytesMax = 16 * MiB;
 
 const place = document.getElementById("checked");
 const button = document.querySelector<HTMLButtonElement>("[data-check]");
+const ownFile = document.querySelector<HTMLInputElement>("#own-file");
+const ownRoot = document.querySelector<HTMLInputElement>("#own-root");
+/** Only the latest check may show its result. */
+let checks = 0;
 if (place !== null) {
+  for (const field of [ownFile, ownRoot]) {
+    field?.addEventListener("change", () => void check(place));
+  }
   if (Number(place.dataset["size"]) <= uncheckedBytesMax) void check(place);
   else if (button !== null) {
     button.hidden = false;
@@ -28,38 +37,57 @@ if (place !== null) {
 
 /** Shows the result in the page. Never rejects. */
 async function check(at: HTMLElement): Promise<void> {
+  const own = ++checks;
+  const say = (tone: Tone, words: string) => own === checks && show(at, tone, words);
+  const [file, typed] = [ownFile?.files?.[0], ownRoot?.value.trim().toLowerCase()];
+  if (typed && !/^(0x)?[0-9a-f]{64}$/.test(typed)) {
+    return void say("risk", "A Merkle root has 64 hexadecimal digits.");
+  }
   try {
-    const { member = "", root = "", proof = "" } = at.dataset;
+    const { member = "", proof = "" } = at.dataset;
+    const root = typed || (at.dataset["root"] ?? "");
     const { index, treeSize, proof: hashes } = v.parse(
       memberAnswer.entries.proof,
       JSON.parse(proof),
     );
-    const leaf = await leafOf(member);
+    const leaf = await leafOf(file?.stream() ?? await download(member));
     const isRight = provesMember(
       leaf,
       { index, treeSize, path: hashes.map(bytesOf) },
       { root: bytesOf(root) },
     );
-    if (isRight) say(at, "held", "Checked in this browser: the member belongs to this set.");
-    else say(at, "risk", "This member and its proof do not match the set's Merkle root.");
+    const [what, set] = [file?.name ?? "the member", typed ? "the set with that root" : "this set"];
+    const whose = typed ? "that" : "the set's";
+    if (isRight) say("held", `Checked in this browser: ${what} belongs to ${set}.`);
+    else {
+      say(
+        "risk",
+        `${file?.name ?? "This member"} and its proof do not match ${whose} Merkle root.`,
+      );
+    }
   } catch {
-    say(at, "risk", "The member could not be loaded, so nothing was checked.");
+    say("risk", "The member could not be loaded, so nothing was checked.");
   }
 }
 
-/** The leaf hash of a member, from its bytes as they arrive. */
-async function leafOf(address: string): Promise<Uint8Array> {
+async function download(address: string): Promise<ReadableStream<Uint8Array> | null> {
   const answer = await fetch(address, { headers: { accept: "application/octet-stream" } });
   if (!answer.ok) throw new Error(`Cannot load member: status ${answer.status}`);
+  return answer.body;
+}
+
+/** The leaf hash of a member, from its bytes as they arrive. */
+async function leafOf(bytes: ReadableStream<Uint8Array> | null): Promise<Uint8Array> {
   const hash = sha256.create().update(Uint8Array.of(leafPrefix));
-  const reader = answer.body?.getReader();
+  const reader = bytes?.getReader();
   for (let piece = await reader?.read(); piece?.value; piece = await reader?.read()) {
     hash.update(piece.value);
   }
   return hash.digest();
 }
 
-function say(at: HTMLElement, tone: "held" | "risk", words: string): void {
+function show(at: HTMLElement, tone: Tone, words: string): void {
+  at.classList.remove("is-held", "is-risk");
   at.classList.add(`is-${tone}`, "tone");
   at.querySelector("svg")?.remove();
   const text = at.querySelector("span");
@@ -67,5 +95,5 @@ function say(at: HTMLElement, tone: "held" | "risk", words: string): void {
 }
 
 function bytesOf(hex: string): Uint8Array {
-  return fromString(hex.slice(2), "hex");
+  return fromString(hex.replace(/^0x/, ""), "hex");
 }

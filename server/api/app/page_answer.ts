@@ -24,8 +24,11 @@ export function uiResponse(
   options: { readonly request: Request; readonly status?: number },
 ): Response {
   const { request, status = 200 } = options;
-  const bytes = new TextEncoder().encode(stampForms(html, request));
-  const tag = `W/"${createHash("sha256").update(bytes).digest("base64url").slice(0, 22)}"`;
+  const stamped = stampForms(html, request);
+  const bytes = new TextEncoder().encode(stamped);
+  // The time at which a list was read must not make an unchanged list look new.
+  const content = stamped.replace(/ name="asOf" value="\d+"/, "");
+  const tag = `W/"${createHash("sha256").update(content).digest("base64url").slice(0, 22)}"`;
   const showsResult = request.method === "POST" ||
     new URL(request.url).searchParams.has(sentParameters.receipt);
   const headers: Record<string, string> = {

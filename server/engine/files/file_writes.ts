@@ -220,7 +220,16 @@ async function earlierVersion(
     throw new SkyringError("exists", text, { data: { name, cid } });
   }
   const fields = { ...labelsOfContent(known), ...attributesOfVersion(known) };
-  return { cid, fields, entry, provenance: provenanceOfVersion(entry, cid) };
+  const author = restoredAuthor(entry, known);
+  return { cid, fields, entry, provenance: provenanceOfVersion(entry, cid), ...author };
+}
+
+/** A file from the trash is still its author's. Replacing a current version is a new save. */
+function restoredAuthor(
+  { current }: FileEntry,
+  file: Pick<FileRecord, "by" | "author">,
+): Pick<Source, "author"> {
+  return current === undefined ? { author: contentAuthorOf(file) ?? "" } : {};
 }
 
 /**
@@ -235,10 +244,15 @@ function restorePast(
   const { cid, fileId } = file;
   const source = { cid, fields: file, like: file, brought, origin: { other: from } };
   if (from === undefined) {
-    const { current, gone, expiring } = entryOf(ports, options.name);
+    const entry = entryOf(ports, options.name);
+    const { current, gone, expiring } = entry;
     const isDisplaced = expiring.some((one) => one.cid === cid && one.displacedId);
     const kind = isDisplaced || fileId === (current ?? gone)?.fileId ? "restored" : "new";
-    return link(ports, { ...source, provenance: { kind } }, options);
+    return link(
+      ports,
+      { ...source, ...restoredAuthor(entry, file), provenance: { kind } },
+      options,
+    );
   }
   // The undo deletes the new name in a later pass, which puts later edits into its trash.
   return attemptRename(ports, { ...options, from, to: options.name, keepsCopy: true }, (rename) => {

@@ -52,7 +52,7 @@ Deno.test("the page of a set names what is missing, then the root and a proof", 
     assert.equal((await page("/ui/set")).status, 404);
   }));
 
-Deno.test("the forms of sets store files in order, and never keep a part of too many", () =>
+Deno.test("the forms of sets store files in order, and too many never complete a set", () =>
   withSets(async ({ ask }) => {
     const send = async (verb: string, fields: Record<string, string>, names: string[]) => {
       const body = new FormData();
@@ -66,7 +66,12 @@ Deno.test("the forms of sets store files in order, and never keep a part of too 
     assert.match(await (await ask("/ui/set?id=s")).text(), /The set may have been deleted/);
     assert.match(await send("create", { id: "s", count: "3" }, ["a"]), /^303/);
     assert.match(await send("create", { id: "s", count: "3" }, ["x"]), /already exists/);
-    assert.match(await send("add", { id: "s" }, ["b", "c", "d"]), /Cannot add d .*2 members were/);
+    assert.match(
+      await send("add", { id: "s" }, ["b", "c", "d"]),
+      /not complete yet.*b is member 1/,
+    );
+    assert.match(await (await ask("/ui/set?id=s")).text(), /waiting for 1 of 3/);
+    assert.match(await send("add", { id: "s" }, ["c"]), /^303/);
     const headers = { accept: "application/octet-stream" };
     const read = async (at: number) =>
       await (await ask(`/api/sets/s/files/${at}`, { headers })).text();

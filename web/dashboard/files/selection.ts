@@ -1,139 +1,14 @@
-// Keys, selection and dragging for the list of files. The list is replaced by polls, so this
-// remembers which names are selected and which row has the focus, and never their places.
+// Keys and dragging for the list of files. The list is replaced by polls, so these find their rows
+// by name or by the focus, and never by their places.
 
-import { on } from "../page/events.ts";
+import { picked, pickedFields, pickForm as form, rowBoxes as boxes, startPicks } from "./picks.ts";
 import { renameRow } from "./row_menu.ts";
-
-const picked: Set<string> = new Set();
-const form = () => {
-  const found = document.getElementById("picked");
-  return found instanceof HTMLFormElement ? found : null;
-};
-const boxes = () => [...document.querySelectorAll<HTMLInputElement>(".pick [name=pick]")];
-const allBox = (): HTMLInputElement | null => document.querySelector("#pick-all");
-/** "Select all" also stands for the rows of other pages. */
-let isAll = false;
-/** The rows that were unticked after "Select all". */
-const except: Set<string> = new Set();
-/** The row that was clicked last, at which a range begins. */
-let anchor: string | undefined;
 
 /** Starts the keys, the selection and dragging. */
 export function startSelection(): void {
-  document.addEventListener("click", ({ target: box, shiftKey }) => {
-    if (!(box instanceof HTMLInputElement) || box.getAttribute("form") !== "picked") return;
-    if (box === allBox()) {
-      isAll = box.checked;
-      picked.clear();
-      except.clear();
-    } else {
-      for (const name of shiftKey ? rangeTo(box.value) : [box.value]) tick(name, box.checked);
-      anchor = box.value;
-    }
-    show();
-  });
-  document.addEventListener("formdata", ({ target, formData }: FormDataEvent) => {
-    if (target !== form()) return;
-    for (const [name, value] of isAll ? fieldsOfAll() : []) {
-      if (name === "except") formData.append(name, value);
-      else formData.set(name, value);
-    }
-  }, true);
-  document.addEventListener("htmx:after:swap", () => {
-    // Files that are gone or on another page are not selected any more.
-    const shown = new Set(boxes().map(({ value }) => value));
-    for (const name of picked) if (!shown.has(name)) picked.delete(name);
-    show();
-  });
-  on("rows", () => isAll && show());
-  keepAcrossPages();
+  startPicks();
   addEventListener("keydown", handleKey);
   startDragging();
-  // After Back from another site, the browser restores the boxes and not this script's memory.
-  addEventListener("pageshow", () => {
-    isAll = allBox()?.checked === true || except.size > 0;
-    for (const box of boxes()) if (box.checked) picked.add(box.value);
-    show();
-  });
-}
-
-function tick(name: string, isTicked: boolean): void {
-  if (isTicked) picked.add(name);
-  else picked.delete(name);
-  if (isTicked) except.delete(name);
-  else if (isAll) except.add(name);
-  // With no row ticked, nothing on the page would show that other pages are still selected.
-  if (picked.size === 0) {
-    isAll = false;
-    except.clear();
-  }
-}
-
-/** The rows from the one that was clicked last to this one. */
-function rangeTo(name: string): string[] {
-  const names = boxes().map(({ value }) => value);
-  const [from, to] = [names.indexOf(anchor ?? name), names.indexOf(name)];
-  return from < 0 ? [name] : names.slice(Math.min(from, to), Math.max(from, to) + 1);
-}
-
-/** The fields for "Select all"; none if its box stands only for the rows shown. */
-function fieldsOfAll(): [string, string][] {
-  const all = allBox();
-  if (!all?.name) return [];
-  return [["all", all.value], ...[...except].map((name): [string, string] => ["except", name])];
-}
-
-/** Brings the last selection back after Back, and after an action on it was refused. */
-function keepAcrossPages(): void {
-  let address = location.href;
-  let left: { address: string; isAll: boolean; names: string[]; except: string[] } | undefined;
-  on("leave", () => {
-    if (picked.size > 0 || left?.address === address) {
-      left = { address, isAll, names: [...picked], except: [...except] };
-    }
-    isAll = false;
-    anchor = undefined;
-    picked.clear();
-    except.clear();
-  });
-  on("page", ({ isRefusal, isReturn }) => {
-    address = location.href;
-    if (left?.address !== address || !(isRefusal || isReturn)) return;
-    const names = new Set(left.names);
-    isAll = left.isAll;
-    for (const name of left.except) except.add(name);
-    for (const { value } of boxes()) if (names.has(value)) picked.add(value);
-    show();
-  });
-  on("accepted", () => {
-    // The names may be gone, and "Select all" would stand for other files.
-    left = undefined;
-    address = "";
-  });
-}
-
-function show(): void {
-  const folders = [...except].filter((name) => name.endsWith("/"));
-  for (const box of boxes()) {
-    if (isAll && !except.has(box.value)) picked.add(box.value);
-    // A search also lists the files of a folder. They are spared with it, and cannot be ticked.
-    box.disabled = folders.some((one) => one !== box.value && box.value.startsWith(one));
-    if (box.disabled) picked.delete(box.value);
-    box.checked = picked.has(box.value);
-    box.closest("tr, li")?.classList.toggle("is-picked", box.checked);
-  }
-  const [says, all] = [document.querySelector("[data-picked]"), allBox()];
-  if (says === null || all === null) return;
-  all.checked = isAll && except.size === 0;
-  all.indeterminate = !all.checked && picked.size > 0;
-  // A search does not know how many results its other pages have.
-  const rows = isAll ? all.dataset["rows"] : undefined;
-  const spared = boxes().filter(({ disabled, value }) => disabled && !except.has(value));
-  const count = rows ? Number(rows) - except.size - spared.length : picked.size;
-  const words = rows === ""
-    ? `All results${except.size > 0 ? ` except ${except.size}` : ""} selected:`
-    : `${count.toLocaleString("en")} selected:`;
-  if (says.textContent !== words) says.textContent = words;
 }
 
 const rowOf = (from: Element | null) =>
@@ -243,8 +118,8 @@ function startDragging(): void {
     if (list === null) return;
     const context = [...new FormData(list)].filter(([name]) => /^(_|folder$|search$)/.test(name));
     // An unticked row is dragged alone.
-    const all = isAll && dragged.every((name) => picked.has(name)) ? fieldsOfAll() : [];
-    const rows = all.length > 0 ? all : dragged.map((name) => ["pick", name]);
+    const isPicked = dragged.every((name) => picked.has(name));
+    const rows = isPicked ? pickedFields() : dragged.map((name) => ["pick", name]);
     const order = Object.assign(document.createElement("form"), {
       method: "post",
       action: list.dataset["moves"],

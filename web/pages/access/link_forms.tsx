@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { linkKinds } from "../../../shared/api/link_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { required, wholeNumber } from "../base/field_shapes.ts";
+import { required, trimmed, wholeNumber } from "../base/field_shapes.ts";
 import { FolderField, InputField, SelectField } from "../base/fields.tsx";
 import { bindForm, buttonForm, Form } from "../base/form.tsx";
 import type { FormSpec } from "../base/form_spec.ts";
@@ -27,7 +27,7 @@ export const newLinkForm = {
     kind: v.picklist(linkKinds),
     days: linkDaysShape,
     size: wholeNumber({ min: 1, max: 1e15, empty: undefined }),
-    password: v.string(),
+    password: trimmed,
     crowd: v.boolean(),
   },
 } as const satisfies FormSpec;
@@ -131,7 +131,7 @@ export function RevokeByAddress({ frame }: { readonly frame: FrameView }) {
     <details class="block" open={form.refused !== undefined}>
       <summary>Revoke a link that is not listed</summary>
       <Form {...form.props} look="tools">
-        <InputField label="Its address" {...form.text("link")} required data-secret grows />
+        <InputField label="Its address" {...form.text("link")} required grows />
         <button type="submit" class="btn btn-risk">Revoke that link</button>
       </Form>
     </details>

@@ -5,6 +5,7 @@
 import { formatSize } from "../../../shared/base/units.ts";
 import { places } from "../../charts/places.ts";
 import { proofKey, proofPath, type ProofStep } from "../../charts/proof.ts";
+import { InputField, TextField } from "../base/fields.tsx";
 import { buttonForm } from "../base/form.tsx";
 import type { FormSpec } from "../base/form_spec.ts";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
@@ -39,7 +40,9 @@ export function SetPage({ view, frame }: PageProps<SetView>) {
           </Live>
         )
         : <SetPart view={view} />}
-      {set.root === null ? <AddMembers frame={frame} id={set.id} /> : <Members view={view} />}
+      {set.root === null
+        ? <AddMembers frame={frame} id={set.id} max={view.missing.length} />
+        : <Members view={view} />}
       <div class="acts block">
         <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>
       </div>
@@ -197,6 +200,10 @@ function Proof({ view, member }: { readonly view: SetView; readonly member: Memb
         <button class="btn block-s" type="button" data-check hidden>
           Download {formatSize(member.size)} and check
         </button>
+        <div class="stack block-s needs-script">
+          <InputField label="Check your own file as this member" type="file" id="own-file" />
+          <TextField label="Check against a root that you trust" id="own-root" placeholder="0x…" />
+        </div>
         <p class="caption block-s">
           Each pair of hashes is combined into the one above it. The member and {asked}{" "}
           are enough to compute the root, however many members there are. If it matches the root

@@ -50,23 +50,32 @@ export function NewSet({ frame }: { readonly frame: FrameView }) {
 }
 
 /** The section of a set that is not complete. */
-export function AddMembers({ frame, id }: { readonly frame: FrameView; readonly id: string }) {
+export function AddMembers(
+  { frame, id, max }: { readonly frame: FrameView; readonly id: string; readonly max: number },
+) {
   const form = bindForm(frame, addMembersForm, { subject: { id } });
   return (
     <Section id="add" title="Add members">
       <Form {...form.props} look="stack">
-        <MemberFiles label="Files, which take the lowest missing numbers" deed="Add members" />
+        <MemberFiles
+          label="Files, which take the lowest missing numbers"
+          deed="Add members"
+          max={max}
+        />
       </Form>
     </Section>
   );
 }
 
-function MemberFiles({ label, deed }: Readonly<Record<"label" | "deed", string>>) {
+/** Without `max`, the form's field `count` limits the files (controls.ts). */
+function MemberFiles(
+  { label, deed, max }: Readonly<Record<"label" | "deed", string>> & { readonly max?: number },
+) {
   return (
     <>
       <label class="field">
         <span>{label}</span>
-        <input type="file" name="member" multiple required />
+        <input type="file" name="member" multiple required data-files-max={max ?? ""} />
       </label>
       <div class="acts">
         <button type="submit" class="btn btn-main">{deed}</button>

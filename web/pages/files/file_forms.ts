@@ -37,18 +37,18 @@ export const deleteFileForm = {
   result: actionResult,
 } as const satisfies FormSpec;
 
-/** Restores an earlier version. */
+/** Restores an earlier version. `current` is the CID that the page showed, or "" for none. */
 export const restoreVersionForm = {
   action: "/ui/forms/file/restore",
   subject: ["name", "cid"],
-  fields: { replicas: copiesShape },
+  fields: { replicas: copiesShape, current: v.optional(v.string()) },
 } as const satisfies FormSpec;
 
 /** Restores a version that a bucket keeps. */
 export const restoreKeptForm = {
   action: "/ui/forms/file/restore-kept",
   subject: ["name", "id"],
-  fields: {},
+  fields: { current: restoreVersionForm.fields.current },
 } as const satisfies FormSpec;
 
 /** Deletes a version or a delete marker that a bucket keeps. */

@@ -155,7 +155,7 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
             file={{
               size,
               cid,
-              bytes,
+              bytes: view.stale ? `${bytes}?stale=1` : bytes,
               thumbnail: `${bytes}?view=thumbnail&v=${mark}${staleQuery(view.stale)}`,
               preview: `${bytes}?view=preview&v=${mark}${staleQuery(view.stale)}`,
             }}
@@ -195,6 +195,7 @@ export function ListTools(
         />
         Select all
       </label>
+      <input type="hidden" name="asOf" value={view.asOf} form={pickForm} />
       {children}
       <OfflineFilesButton />
       {level !== null && (
@@ -213,6 +214,16 @@ export function ListTools(
         <a href={filesHref({ prefix, q, order, look: "grid" })} aria-current={mark(isGrid)}>Grid</a>
       </nav>
     </div>
+  );
+}
+
+/** The size of the selection, and the button that clears it on all pages. */
+export function PickedCount() {
+  return (
+    <>
+      <button type="button" class="btn btn-bare needs-script" data-unpick>Clear</button>
+      <span class="soft" data-picked aria-live="polite">What is selected:</span>
+    </>
   );
 }
 

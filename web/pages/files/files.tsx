@@ -13,6 +13,7 @@ import {
   folderTitle,
   ListTools,
   Pager,
+  PickedCount,
   pickForm,
   refusedPicks,
 } from "./file_list.tsx";
@@ -224,7 +225,7 @@ function Picked({ view, frame }: PageProps<FilesView>) {
       data-moves={view.may.write ? moveForm.action : undefined}
     >
       {view.query !== "" && <input type="hidden" name="search" value={view.query} />}
-      <span class="soft" data-picked aria-live="polite">What is selected:</span>
+      <PickedCount />
       {mayChange && (
         <button {...pickTarget} name="kind" value="move" data-order="move">Move…</button>
       )}

@@ -40,6 +40,8 @@ export type FilesLook = "" | "list" | "grid";
 export interface FilesView extends ListView<FileRow> {
   /** Words that names must contain, as the user typed them. */
   readonly query: string;
+  /** The pool's time when the rows were read. */
+  readonly asOf: number;
   /** What is directly below `prefix`; null in a search. */
   readonly level: LevelView | null;
   /** The folders on this page. In search results, matching folders appear on the first page. */

@@ -33,6 +33,12 @@ interface Rights extends Pick<KeptView, "now" | "mayUnlock"> {
   readonly mayWrite: boolean;
 }
 
+interface RowProps extends Rights {
+  readonly version: KeptRow;
+  /** The file's CID, or "" if it is deleted; undefined if that is on another page. */
+  readonly current: string | undefined;
+}
+
 /** The address of the page for a prefix. */
 export function versionsHref(prefix: string, cursor?: string): string {
   return `/ui/versions?${new URLSearchParams({ prefix, ...(cursor && { cursor }) })}`;
@@ -97,18 +103,20 @@ function Versions(
     readonly label: string;
   },
 ) {
+  const latest = kept.find(({ isLatest }) => isLatest);
+  const current = latest && (latest.cid ?? "");
   return (
     <Table
       label={label}
       look="table-act"
       columns={["Stored", ["ID", "hide-s"], ["Size", "num"], ["Action", "sr"]]}
     >
-      {kept.map((version) => <Row version={version} {...rights} />)}
+      {kept.map((version) => <Row version={version} current={current} {...rights} />)}
     </Table>
   );
 }
 
-function Row({ version, ...rights }: Rights & { readonly version: KeptRow }) {
+function Row({ version, ...rights }: RowProps) {
   const { now } = rights;
   const { name, id, cid, size, isLatest, retention, legalHold } = version;
   const time = exactTime(version.writtenAt);
@@ -138,7 +146,7 @@ function Row({ version, ...rights }: Rights & { readonly version: KeptRow }) {
   );
 }
 
-function Actions({ version, now, mayUnlock }: Rights & { readonly version: KeptRow }) {
+function Actions({ version, now, mayUnlock, current }: RowProps) {
   const { name, id, cid, isLatest, retention, legalHold, writtenAt } = version;
   const isRetained = retention !== null && retention.until > now;
   const actions = [
@@ -154,7 +162,7 @@ function Actions({ version, now, mayUnlock }: Rights & { readonly version: KeptR
   return (
     <div class="acts version-acts">
       {actions.filter(([applies]) => applies).map(([, spec, label, verb]) => (
-        <Form {...buttonForm(spec, { name, id })} look="">
+        <Form {...buttonForm(spec, { name, id, ...current !== undefined && { current } })} look="">
           <button
             type="submit"
             class="btn"

@@ -28,8 +28,10 @@ export interface ActionResult {
 /** The fields of a selection. */
 export interface Selection {
   readonly pick: readonly string[];
-  /** A prefix. It stands for the rows of all its pages, and replaces `pick`. */
+  /** A prefix. It stands for the rows of all its pages, in addition to `pick`. */
   readonly all?: string | undefined;
+  /** With `all`, the pool's time when the list was read. Later arrivals are not selected. */
+  readonly asOf?: string | undefined;
   /** With `all`, the words of the search whose results those rows are. */
   readonly search?: string | undefined;
   /** With `all`, the rows that were unticked afterwards. */
@@ -46,7 +48,13 @@ export const actionResult: v.GenericSchema<ActionResult> = resultType();
 export const picksBytesMax: number = 8 * MiB;
 
 const optional = v.optional(v.string());
-const selection = { pick: ticked, all: optional, search: optional, except: ticked } as const;
+const selection = {
+  pick: ticked,
+  all: optional,
+  asOf: optional,
+  search: optional,
+  except: ticked,
+} as const;
 /** `folder` is the one that the list showed. */
 const order = { subject: ["folder"], bytesMax: picksBytesMax, result: actionResult } as const;
 
@@ -96,7 +104,7 @@ export const copyForm = { ...moveForm, action: "/ui/forms/files/copy" } as const
 export const renameForm = {
   action: "/ui/forms/files/rename",
   subject: ["pick", "folder"],
-  fields: { as: v.pipe(v.string(), v.regex(/\S/, "Enter a name")) },
+  fields: { as: required("Enter a name") },
   result: actionResult,
 } as const satisfies FormSpec;
 

@@ -28,7 +28,7 @@ export const restoreAsForm = {
 export const emptyTrashForm = {
   ...trash,
   action: "/ui/forms/trash/empty",
-  fields: { until, held: v.boolean() },
+  fields: { until, held: v.boolean(), release: ticked },
 } as const satisfies FormSpec;
 
 /** Restores rows of the trash. */
@@ -36,21 +36,21 @@ export const restorePickedForm = {
   ...trash,
   action: "/ui/forms/trash/restore",
   fields: { pick: ticked },
-  ignores: ["until", "held"],
+  ignores: ["until", "held", "release"],
 } as const satisfies FormSpec;
 
 /** Purges rows of the trash. */
 export const purgePickedForm = {
   ...trash,
   action: "/ui/forms/trash/delete",
-  fields: { pick: ticked, until, held: v.boolean() },
+  fields: { pick: ticked, until, held: v.boolean(), release: ticked },
 } as const satisfies FormSpec;
 
 /** Purges versions and trash. `folder` is a field, because "" is the pool and no default. */
 export const purgeSpaceForm = {
   action: "/ui/forms/space/purge",
   subject: [],
-  fields: { folder: v.optional(v.string()), until },
+  fields: { folder: v.optional(v.string()), until, release: ticked },
 } as const satisfies FormSpec;
 
 /** Discards unfinished uploads. */

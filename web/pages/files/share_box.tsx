@@ -5,7 +5,7 @@ import type { Child } from "hono/jsx";
 import * as v from "valibot";
 import { crowdFileBytesMin } from "../../../shared/base/crowd_limits.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
-import { wholeNumber } from "../base/field_shapes.ts";
+import { trimmed, wholeNumber } from "../base/field_shapes.ts";
 import { Checkbox, TextField } from "../base/fields.tsx";
 import { ActionButton, bindForm, Form } from "../base/form.tsx";
 import { type FormSpec, resultOf, resultType } from "../base/form_spec.ts";
@@ -77,7 +77,7 @@ export const linkDaysShape = wholeNumber({ min: 1, max: 365 });
 export const shareFileForm = {
   action: "/ui/forms/file/share",
   subject: ["name"],
-  fields: { days: linkDaysShape, password: v.string(), follow: v.boolean(), crowd: v.boolean() },
+  fields: { days: linkDaysShape, password: trimmed, follow: v.boolean(), crowd: v.boolean() },
   result: resultType<ShareLink>(),
 } as const satisfies FormSpec;
 
@@ -104,7 +104,7 @@ export function LinkDays(
 
 /** The password of a new link. */
 export function LinkPassword(field: { readonly value?: string }) {
-  return <TextField label="Password (optional)" name="password" {...field} data-secret />;
+  return <TextField label="Password (optional)" name="password" {...field} />;
 }
 
 /** A share link whose target file has just been deleted. */

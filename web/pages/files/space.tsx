@@ -11,6 +11,7 @@ import { FormSheet } from "../base/sheet.tsx";
 import { Table } from "../base/table.tsx";
 import { fileHref, indexingWords, sizeOf } from "../base/words.ts";
 import { filesHref, folderTitle } from "./file_list.tsx";
+import { HeldNotice, releasable, ReleaseChoices } from "./holds.tsx";
 import { UsageTable } from "./space_usage.tsx";
 import type { SpaceView } from "./space_view.ts";
 import { shortTrail } from "./trail.ts";
@@ -42,6 +43,7 @@ export function SpacePage({ view, frame }: PageProps<SpaceView>) {
         )}
       </Head>
       <FormNotice frame={frame} />
+      <HeldNotice view={view} />
       {!view.isWhole && (
         <div class="outcome" role="status">
           <TextNotice sign="joining">{indexingWords}</TextNotice>
@@ -153,7 +155,7 @@ function LargestFiles({ view: { largestFiles, folder } }: Props) {
   );
 }
 
-function ReclaimSheets({ view: { folder, home, bytes, isWhole, until } }: Props) {
+function ReclaimSheets({ view: { folder, home, bytes, isWhole, until, holds } }: Props) {
   const place = folder === ""
     ? "all users and folders"
     : `“${folder === home ? "My files" : folder.slice(0, -1)}”`;
@@ -165,10 +167,12 @@ function ReclaimSheets({ view: { folder, home, bytes, isWhole, until } }: Props)
         form={buttonForm(purgeSpaceForm, { folder, until: String(until) })}
         title={`Purge the earlier versions and the trash of ${place}?`}
         says={`This deletes${amount} permanently, and links to those versions stop working. ` +
-          "Current files, and versions on hold, are kept."}
+          `Current files are kept${holds.length > 0 ? ", and so is everything on hold" : ""}.`}
         deed="Delete permanently"
         risky
-      />
+      >
+        {releasable(holds).length > 0 ? <ReleaseChoices holds={holds} /> : undefined}
+      </FormSheet>
       <FormSheet
         id="discard"
         form={buttonForm(discardUploadsForm, { folder })}

@@ -2,6 +2,7 @@
 
 import type { FolderSpace, FreeSpace, SpaceBytes } from "../../../shared/files/space_usage.ts";
 import type { Room } from "../../../shared/upkeep/health/problem.ts";
+import type { HeldView } from "./holds.tsx";
 
 /** The space on the nodes' disks. `used`, `capacity` and `room` are the overview's figures. */
 export interface DiskUsage {
@@ -21,7 +22,7 @@ export interface DiskUsage {
   readonly uncountedNodes: readonly string[];
 }
 
-export interface SpaceView extends FolderSpace {
+export interface SpaceView extends FolderSpace, HeldView {
   readonly now: number;
   /** The pool's clock when the space was measured. A purge keeps later changes. */
   readonly until: number;

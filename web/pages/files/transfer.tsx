@@ -76,11 +76,12 @@ export function TransferPage({ view, frame }: PageProps<PickerView>) {
 function Picker({ view, frame }: PageProps<PickerView>) {
   const { kind, open, folder, selection } = view;
   const newFolder = bindForm(frame, newFolderForm, { subject: { folder: open } });
-  const { pick, all, search, except = [] } = selection;
+  const { pick, all, asOf, search, except = [] } = selection;
   const given = {
     folder,
     into: open,
-    ...all === undefined ? { pick } : { all, except, ...search && { search } },
+    pick,
+    ...all !== undefined && { all, except, ...asOf && { asOf }, ...search && { search } },
   };
   return (
     <div id="picker" class="picker">

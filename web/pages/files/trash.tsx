@@ -4,7 +4,6 @@ import { baseOf, folderOf, foldersOf } from "../../../shared/base/paths.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { pickOf, type TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
-import { purgeHoldWords } from "../../../shared/jobs/undo/hold.ts";
 import { Checkbox, InputField, SearchField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { When } from "../base/picture.tsx";
@@ -12,8 +11,17 @@ import type { DeletedRow } from "../base/pool_view.ts";
 import { Confirm, FormSheet } from "../base/sheet.tsx";
 import { Table } from "../base/table.tsx";
 import { authorText, counted, exactTime, indexingWords, sinceText } from "../base/words.ts";
-import { Box, filesHref, folderTitle, Pager, pickForm, refusedPicks } from "./file_list.tsx";
+import {
+  Box,
+  filesHref,
+  folderTitle,
+  Pager,
+  PickedCount,
+  pickForm,
+  refusedPicks,
+} from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
+import { HeldNotice, type HeldView, releasable, ReleaseChoices } from "./holds.tsx";
 import { Icon } from "./photo_grid.tsx";
 import { shortTrail } from "./trail.ts";
 import { bindForm, buttonForm, Form } from "../base/form.tsx";
@@ -33,7 +41,7 @@ const gapWords = {
 } as const;
 
 export interface TrashView
-  extends Pick<FilesView, "now" | "query" | "from" | "home" | "people" | "picked"> {
+  extends HeldView, Pick<FilesView, "now" | "query" | "from" | "home" | "people" | "picked"> {
   /** Only names that begin with it are shown; "" shows all. */
   readonly prefix: string;
   /** The rows of this page, and the number of those on all pages. */
@@ -45,7 +53,6 @@ export interface TrashView
   readonly total: { readonly files: number; readonly bytes: number };
   /** The count and size of the deleted files that the visitor may not purge. */
   readonly foreign: TrashView["total"];
-  readonly held: number;
   readonly mayPurgeHeld: boolean;
   /** A purge keeps the files that are deleted after this time, since the page did not show them. */
   readonly lastDeletedAt: number;
@@ -86,6 +93,7 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
         ))}
       </p>
       <LastAction frame={frame} />
+      {view.held.files > 0 && <HeldNotice view={view} />}
       {isEmpty
         ? (
           <div class="empty">
@@ -106,7 +114,7 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
           deed="Delete permanently"
           risky
         >
-          {view.held > 0 && view.mayPurgeHeld ? <HeldChoice {...empty.box("held")} /> : undefined}
+          {view.held.files > 0 ? <HeldChoices view={view} frame={frame} /> : undefined}
         </FormSheet>
       )}
     </Page>
@@ -135,13 +143,27 @@ function RestoreAsSheet({ view: { prefix }, frame }: PageProps<TrashView>) {
   );
 }
 
-function HeldChoice(box: { readonly checked: boolean }) {
-  return <Checkbox name="held" {...box}>Also delete the held files</Checkbox>;
+function HeldChoices({ view: { holds, mayPurgeHeld }, frame }: PageProps<TrashView>) {
+  const mayRelease = releasable(holds).length > 0;
+  return (
+    <div class="stack">
+      <p>
+        Files on hold are kept{mayRelease || mayPurgeHeld
+          ? ", unless you tick a box. The mass change can then no longer be undone."
+          : ". Only an admin can purge them."}
+      </p>
+      <ReleaseChoices holds={holds} />
+      {mayPurgeHeld && (
+        <Checkbox name="held" checked={frame.forms.refused?.typed["held"] === true}>
+          Also delete the held files
+        </Checkbox>
+      )}
+    </div>
+  );
 }
 
-function purgeNotes({ held, foreign: { files } }: TrashView): string {
-  return (held > 0 ? ` ${purgeHoldWords(held)}` : "") +
-    (files > 0 ? ` ${counted(files, "other file")} will be kept: ${foreignWords}.` : "");
+function purgeNotes({ foreign: { files } }: TrashView): string {
+  return files > 0 ? ` ${counted(files, "other file")} will be kept: ${foreignWords}.` : "";
 }
 
 function Contents({ view, frame }: PageProps<TrashView>) {
@@ -211,8 +233,9 @@ function Contents({ view, frame }: PageProps<TrashView>) {
 
 /** The boxes of the rows belong to this form, as in the list of files. */
 function Selection(
-  { view: { prefix, rows, isHeld, mayPurgeHeld, lastDeletedAt }, frame }: PageProps<TrashView>,
+  { view, frame }: PageProps<TrashView>,
 ) {
+  const { prefix, rows, isHeld, lastDeletedAt } = view;
   return (
     <>
       <div class="list-tools needs-script">
@@ -223,16 +246,12 @@ function Selection(
       </div>
       <Form {...buttonForm(restorePickedForm, { prefix })} id={pickForm} look="tools picked">
         <input type="hidden" name="until" value={lastDeletedAt} />
-        <span class="soft" data-picked aria-live="polite">What is selected:</span>
+        <PickedCount />
         <button type="submit" class="btn btn-main">Restore</button>
         <Confirm label="Delete permanently…" warning="Nobody can restore them afterwards.">
           {rows.some(isHeld) && (
             <div class="if-held-picked">
-              <p>
-                The selection includes files that are on hold after a mass change. Only an admin can
-                purge them, after which the mass change cannot be undone.
-              </p>
-              {mayPurgeHeld && <HeldChoice checked={frame.forms.refused?.typed["held"] === true} />}
+              <HeldChoices view={view} frame={frame} />
             </div>
           )}
           <button type="submit" class="btn btn-risk" formaction={purgePickedForm.action}>

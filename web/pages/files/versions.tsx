@@ -10,7 +10,7 @@ import { buttonForm, Form } from "../base/form.tsx";
 import { restoreVersionForm } from "./file_forms.ts";
 
 /** The section of the file's page; nothing when the file has no earlier version. */
-export function Versions({ file: { name }, versions, now, people, mayWrite }: FileView) {
+export function Versions({ file: { name, cid }, versions, now, people, mayWrite }: FileView) {
   if (versions.length === 0) return null;
   return (
     <section class="block" id="versions" aria-labelledby="versions-h">
@@ -45,6 +45,7 @@ export function Versions({ file: { name }, versions, now, people, mayWrite }: Fi
                   {...buttonForm(restoreVersionForm, {
                     name,
                     cid: version.cid,
+                    current: cid,
                     replicas: String(version.replicas),
                   })}
                   look=""

@@ -3,7 +3,6 @@
 
 import { assert } from "../../../../shared/base/assert.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { setMissingMax } from "../../../../shared/base/limits.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { isLeft, nodesOfProof, proofPlaces } from "../../../../shared/files/merkle/proof.ts";
 import { deleteSetForm, SetPage, SetPart } from "../../../../web/pages/data/set.tsx";
@@ -25,6 +24,7 @@ import { Batch } from "../../rest/data/set_push.ts";
 import { atField, fieldError } from "../base/form_values.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
 import { type FormContext, type FormDone, type FormInput, serveForm } from "../base/serve_form.ts";
+import { sentence } from "../files/outcome_words.ts";
 import { checkAddress } from "../pool/tab_page.ts";
 
 /** Adds the pages. @throws never */
@@ -55,13 +55,12 @@ export function routeSetPages(app: App, ui: Ui): void {
     spec: addMembersForm,
     async run({ subject: { id }, ...input }) {
       const { count, missing } = await sets.stat(id);
-      const { added, surplus } = await addFiles(sets, { ...input, id, count, indexes: missing });
-      const told = `${counted(added, "member", "was")} added`;
-      if (surplus === undefined) return { told: `${told}.` };
-      const why = added === setMissingMax
-        ? `this form takes ${added} files at a time`
-        : "the set has no more missing members";
-      throw new SkyringError("conflict", `Cannot add ${surplus} and later files: ${why}. ${told}`);
+      const { added, isSurplus } = await addFiles(sets, { ...input, id, count, indexes: missing });
+      const told = `${counted(added.length, "member", "was")} added.${sentence("Numbers", added)}`;
+      if (!isSurplus) return { told };
+      const text = `Cannot add more than ${counted(missing.length, "file")}, so the set is not ` +
+        `complete yet. ${told}`;
+      throw new SkyringError("conflict", text);
     },
   });
   serveForm(app, {
@@ -82,15 +81,20 @@ async function createSet(
     throw fieldError("id", `Cannot create set ${id}: it already exists`, "conflict");
   }
   const indexes = Array(count).keys();
-  const { surplus } = await addFiles(sets, { ...input, id, count, indexes });
-  if (surplus === undefined) return { told: "The set was created.", next: setHref(id) };
+  const { added, isSurplus } = await addFiles(sets, { ...input, id, count, indexes });
+  if (!isSurplus) {
+    return { told: `The set was created.${sentence("Numbers", added)}`, next: setHref(id) };
+  }
   // The number of files is known only after the upload. A set cannot grow, so it must not remain.
-  await sets.remove(id, { signal: input.request.signal });
+  if (added.length > 0) await sets.remove(id, { signal: input.request.signal });
   const text = `Cannot create set ${id}: you chose more than ${counted(count, "file")}`;
   throw fieldError("count", text);
 }
 
-/** Stores a form's files at `indexes`. `surplus` names the first file for which none was left. */
+/**
+ * Stores a form's files at `indexes`. A complete set cannot change, so the last index stays open if
+ * there are too many files. @returns for each added file, its name and its index
+ */
 async function addFiles(
   sets: Sets,
   { id, count, indexes, files, request }: Pick<FormContext, "files" | "request"> & {
@@ -98,20 +102,35 @@ async function addFiles(
     readonly count: number;
     readonly indexes: Iterable<number>;
   },
-): Promise<{ added: number; surplus: string | undefined }> {
+): Promise<{ added: string[]; isSurplus: boolean }> {
   const [batch, free] = [new Batch(id, { request, sets }), Iterator.from(indexes)];
-  let surplus: string | undefined;
-  for await (const { filename = "", bytes } of files) {
-    if (filename === "") break;
-    const index = free.next().value;
-    if (index === undefined) {
-      surplus = filename;
-      break;
+  const chosen = (async function* () {
+    yield* files;
+  })();
+  const added: string[] = [];
+  let isSurplus = false;
+  async function* unlessMoreFollow(bytes: AsyncIterable<Uint8Array>) {
+    yield* bytes;
+    isSurplus = Boolean((await chosen.next()).value?.filename);
+    if (isSurplus) throw new SkyringError("conflict", "Cannot add the member: more files follow");
+  }
+  for (let index = free.next().value; index !== undefined;) {
+    const { value: file } = await chosen.next();
+    if (!file?.filename) break;
+    const next = free.next().value;
+    try {
+      await batch.addStream(
+        { index, count },
+        next === undefined ? unlessMoreFollow(file.bytes) : file.bytes,
+      );
+      added.push(`${file.filename} is member ${index}`);
+    } catch (error) {
+      if (!isSurplus) throw error;
     }
-    await batch.addStream({ index, count }, bytes);
+    index = next;
   }
   await batch.flush();
-  if (batch.added > 0 || surplus !== undefined) return { added: batch.added, surplus };
+  if (added.length > 0 || isSurplus) return { added, isSurplus };
   throw new SkyringError("bad_request", "Choose at least one file");
 }
 

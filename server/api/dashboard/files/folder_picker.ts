@@ -1,6 +1,6 @@
 // The folder picker. Each of its pages lists the folders in which the visitor may write.
 
-import { folderOf, isFolder, parentOf } from "../../../../shared/base/paths.ts";
+import { folderOf, parentOf } from "../../../../shared/base/paths.ts";
 import { isShare, sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
 import { allowedBelow, homeOf, may } from "../../../../shared/access/people/rights.ts";
 import {
@@ -20,7 +20,17 @@ import { serveForm } from "../base/serve_form.ts";
 import { listQueryOf, picksOf, selectionIn, selectionParameter } from "./selections.ts";
 
 const pageFolders = 200;
-const sharedParameters = ["kind", "folder", "list", "pick", "picks", "all", "search", "except"];
+const sharedParameters = [
+  "kind",
+  "folder",
+  "list",
+  "pick",
+  "picks",
+  "all",
+  "asOf",
+  "search",
+  "except",
+];
 
 /** Adds the page, and the form that opens it. */
 export function routeFolderPicker(app: App, ui: Ui): void {
@@ -49,9 +59,7 @@ async function pickerView(services: Services, query: URLSearchParams): Promise<P
   const isWritable = (name: string) => may(caller, "create", name);
   const asked = folderOf(query.get("open") ?? folder).normalize("NFC");
   const open = isWritable(asked) ? asked : "";
-  // "Select all" does not cover a target that was created in the picker.
-  const picks = (await picksOf(selection, pool))
-    .filter((pick) => selection.all === undefined || !isFolder(pick) || !open.startsWith(pick));
+  const picks = await picksOf(selection, pool);
   const home = homeOf(caller);
   const from = queryInteger(query.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
   const level = isWritable(open) ? await pool.level(open, { from, limit: pageFolders }) : undefined;

@@ -13,6 +13,7 @@ import type { App } from "../../app/routes.ts";
 import { queryTime } from "../../http/requests.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
+import { releaseRestored } from "./holds.ts";
 import { cancelJob, consentError, runOrShowJob } from "./jobs.ts";
 import { changeWords, stillPausedWords } from "./outcome_words.ts";
 import { listAfter, type OrderDone, picksOf } from "./selections.ts";
@@ -45,7 +46,8 @@ async function revert(ui: Ui, input: Input): Promise<OrderDone> {
     const result = {
       row: to[0] ?? picks[0],
       told: done + missingWords(missing, { isMove }) + stillPausedWords(change) +
-        (change.shortfall ? ` ${change.shortfall}.` : ""),
+        (change.shortfall ? ` ${change.shortfall}.` : "") +
+        (isMove ? "" : await releaseRestored(ui.services, folder)),
       isIncomplete: change.shortfall !== undefined || change.failed > 0 || missing > 0,
     };
     return { next: listAfter(page, folder), result };

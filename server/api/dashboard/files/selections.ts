@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import * as v from "valibot";
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { httpHeaderBytesMax, MiB } from "../../../../shared/base/limits.ts";
 import { folderOf, foldersOf, isFolder } from "../../../../shared/base/paths.ts";
 import { allPages } from "../../../../shared/base/paging.ts";
@@ -14,6 +14,7 @@ import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import type { ActionResult, Selection } from "../../../../web/pages/files/list_forms.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
 import { entryPages } from "../../../engine/files/pool_reads.ts";
+import { queryTime } from "../../http/requests.ts";
 import { wordsIn } from "../../rest/files/file_views.ts";
 import { pageAddressOf } from "../../app/form_stamps.ts";
 import { urlComponent } from "../../../../shared/base/well_formed.ts";
@@ -24,6 +25,12 @@ export interface OrderDone {
   readonly result?: ActionResult;
 }
 
+/** A listed file, or a folder, which has no time. */
+interface Row {
+  readonly name: string;
+  readonly modifiedAt?: number;
+}
+
 /** The maximum number of selected items, limited because a job stores every selected name. */
 const selectedMax = 50_000;
 /** A request has its own address and that of the page before it, and its cookies. */
@@ -32,14 +39,20 @@ const namesShape = v.pipe(v.string(), v.parseJson(), v.array(v.string()));
 
 /** The selected names. @throws {SkyringError} bad_request if there are none; too_large */
 export async function picksOf(
-  { pick, all, search, except }: Selection,
+  { pick, all, asOf, search, except }: Selection,
   pool: Pool,
 ): Promise<string[]> {
-  const rows = all === undefined
-    ? [...new Set(pick)]
+  const until = asOf ? queryTime(asOf, "asOf") : Infinity;
+  const listed = all === undefined
+    ? []
     : search
     ? await resultsBelow(all, { search, pool })
-    : await namesBelow(all, pool);
+    : await rowsBelow(all, pool);
+  const picked = new Set(pick);
+  for (const row of listed) {
+    if (picked.has(row.name) || await existedAt(row, { until, pool })) picked.add(row.name);
+  }
+  const rows = [...picked];
   const picks = outermost(rows, { except: all === undefined ? [] : except ?? [] });
   if (picks.length > 0 && !picks.includes("") && !picks.includes("/")) return picks;
   throw new SkyringError("bad_request", "No file is selected");
@@ -47,9 +60,15 @@ export async function picksOf(
 
 /** The parameter by which an address names a selection. @throws {SkyringError} too_large */
 export function selectionParameter(selection: Selection): Record<string, string> {
-  const { pick, all, search, except = [] } = selection;
+  const { pick, all, asOf, search, except = [] } = selection;
   if (all === undefined) return pick.length === 1 ? { pick: pick[0] ?? "" } : { picks: pack(pick) };
-  return { all, ...search && { search }, ...except.length > 0 && { except: pack(except) } };
+  return {
+    all,
+    ...pick.length > 0 && { picks: pack(pick) },
+    ...asOf && { asOf },
+    ...search && { search },
+    ...except.length > 0 && { except: pack(except) },
+  };
 }
 
 function pack(pick: readonly string[]): string {
@@ -66,6 +85,7 @@ export function selectionIn(query: URLSearchParams): Selection {
   return {
     pick: picks === null ? query.getAll("pick") : unpack(picks),
     all: query.get("all") ?? undefined,
+    asOf: query.get("asOf") ?? undefined,
     search: query.get("search") ?? undefined,
     except: except === null ? [] : unpack(except),
   };
@@ -94,30 +114,48 @@ export function listAfter(page: URL, folder: string): string {
   return listHref({ list: listQueryOf(page, folder), folder });
 }
 
-async function namesBelow(prefix: string, pool: Pool): Promise<string[]> {
-  const picks: string[] = [];
+async function rowsBelow(prefix: string, pool: Pool): Promise<Row[]> {
+  const rows: Row[] = [];
   for await (const items of entryPages(pool, { prefix, delimiter: "/" })) {
-    const names = items.map((item) => item.kind === "file" ? item.info.name : item.prefix);
+    const page = items.map((item) => item.kind === "file" ? item.info : { name: item.prefix });
     // Skip the listing's entry for the folder itself, so that only its contents are selected.
-    assertSelectable(picks.push(...names.filter((name) => name !== folderOf(prefix))));
+    assertSelectable(rows.push(...page.filter(({ name }) => name !== folderOf(prefix))));
   }
-  return picks;
+  return rows;
+}
+
+/** Whether a file, or anything in a folder, was already there. Saving a file does not hide that. */
+async function existedAt(
+  { name, modifiedAt }: Row,
+  { until, pool }: { readonly until: number; readonly pool: Pool },
+): Promise<boolean> {
+  if ((modifiedAt ?? Infinity) <= until) return true;
+  if (modifiedAt !== undefined) {
+    const versions = await undefinedIf("not_found", pool.versions(name));
+    return versions?.items.some((one) => one.writtenAt <= until && one.replacedAt > until) === true;
+  }
+  const read = (after: string | undefined) =>
+    pool.list({ prefix: name, after, limit: after === undefined ? 1 : 1_000, counted: false });
+  for await (const { items } of allPages(read)) {
+    for (const file of items) if (await existedAt(file, { until, pool })) return true;
+  }
+  return false;
 }
 
 /** The rows that the pages of a search list. */
 async function resultsBelow(
   prefix: string,
   { search, pool }: { readonly search: string; readonly pool: Pool },
-): Promise<string[]> {
+): Promise<Row[]> {
   const words = wordsIn(search).map(parseWildcards);
   const folders = await pool.findFolders([prefix], { words, limit: pageRows });
-  const picks = folders.items.map((folder) => folder.prefix);
+  const rows: Row[] = folders.items.map((folder) => ({ name: folder.prefix }));
   const read = (after: string | undefined) =>
     pool.list({ prefix, words, after, limit: 1_000, counted: false });
   for await (const { items } of allPages(read)) {
-    assertSelectable(picks.push(...items.map(({ name }) => name).filter((one) => !isFolder(one))));
+    assertSelectable(rows.push(...items.filter(({ name }) => !isFolder(name))));
   }
-  return picks;
+  return rows;
 }
 
 /**

@@ -13,6 +13,9 @@ import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { checkedFolder } from "../../rest/folders/folders.ts";
 import { page, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { trashTotals } from "../views/trash_totals.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { holdsBelow, releaseTicked } from "./holds.ts";
 import { runOrShowJob } from "./jobs.ts";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
@@ -37,10 +40,15 @@ export function routeSpacePage(app: App, ui: Ui): void {
     access: "member",
     async run({ values }) {
       const [folder, { until }] = [folderToChange(services, values.folder), values];
+      await releaseTicked(services, values.release);
       const answer = ({ stayed, held }: Outcome) => {
         assertNoFailure(stayed);
-        const end = held > 0 ? ", except those on hold" : " permanently";
-        return { told: `The earlier versions and the trash were deleted${end}.` };
+        const told = held > 0
+          ? `A hold has kept ${
+            counted(held, "file")
+          } from being purged. Release it to free that space.`
+          : "The earlier versions and the trash were deleted permanently.";
+        return { told };
       };
       const purge = { kind: "purge", prefix: folder, includesVersions: true, until } as const;
       return await runOrShowJob(ui, purge, { folder, answer });
@@ -92,8 +100,11 @@ async function spaceView(services: Services, folder: string): Promise<SpaceView>
   const { pool, caller, poolSettings, buckets } = services;
   const until = services.own.clock.cutoff();
   const space = await pool.space(folder);
+  const holds = holdsBelow(services, folder);
   return {
     ...space,
+    holds,
+    held: holds.length > 0 ? (await trashTotals(services, folder)).held : { files: 0, bytes: 0 },
     now: services.now(),
     until,
     folder,

@@ -12,12 +12,12 @@ import { requireNoSlash } from "../../app/form_fields.ts";
 import type { App } from "../../app/routes.ts";
 import { atField } from "../base/form_values.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
-import { type FormInput, serveForm } from "../base/serve_form.ts";
+import { type FormContext, type FormInput, serveForm } from "../base/serve_form.ts";
 import { askingConsent, runOrShowJob } from "./jobs.ts";
 import { keepParents } from "./kept_parents.ts";
 import { changeWords, sentence } from "./outcome_words.ts";
 import { listAfter, type OrderDone, picksOf } from "./selections.ts";
-import { exactUndo } from "./undo_offers.ts";
+import { moveUndo } from "./undo_offers.ts";
 
 /** How many names one lookup asks for. */
 const lookupNames = 500;
@@ -37,16 +37,14 @@ export function routeTransfers(app: App, ui: Ui): void {
 
 async function transfer(
   ui: Ui,
-  { subject: { folder }, values, force, page }: FormInput<typeof moveForm>,
+  { subject: { folder }, values, force, confirm, page }: FormInput<typeof moveForm>,
   kind: "move" | "copy",
 ): Promise<OrderDone> {
   const { pool } = ui.services;
   if (values.into === undefined) throw new SkyringError("bad_request", "No folder is selected");
   const target = folderOf(`${values.into.normalize("NFC").replace(/^\/+|\/+$/g, "")}/`)
     .replace(/^\/$/, "");
-  // "Select all" does not cover a target that was created in the picker.
-  const picks = (await picksOf(values, pool))
-    .filter((pick) => values.all === undefined || !isFolder(pick) || !target.startsWith(pick));
+  const picks = await picksOf(values, pool);
   const as = picks.length === 1 && values.as !== undefined ? requireNoSlash(values.as) : undefined;
   const wanted = picks.map((from) => ({ from, to: target + (as ?? baseOf(from)) }));
   const next = listAfter(page, target);
@@ -57,6 +55,7 @@ async function transfer(
   const pairs = kind === "copy" ? await withFreeNames(wanted, pool) : wanted;
   if (kind === "move") {
     for (const pair of pairs) await assertNoTwin(ui.services, targetOf(pair), pair);
+    await confirmMerges(pairs, { pool, confirm });
     await keepParents(ui.services, picks);
   }
   const newNames = pairs.filter(({ to }, at) => to !== wanted[at]?.to).map(({ to }) => baseOf(to));
@@ -94,6 +93,22 @@ async function rename(
   return await askingConsent("moved", runOrShowJob(ui, operation, { folder, answer }));
 }
 
+/** Asks before a folder is moved into one of the same name. */
+async function confirmMerges(
+  pairs: readonly Pair[],
+  { pool, confirm }: Pick<FormContext, "confirm"> & { readonly pool: Pool },
+): Promise<void> {
+  const taken: string[] = [];
+  for (const pair of pairs.filter((pair) => isFolder(pair.from) && !isInPlace(pair))) {
+    if (await unlessRefused(hasFolder(pool, targetOf(pair)))) taken.push(targetOf(pair));
+  }
+  if (taken.length === 0) return;
+  confirm(
+    `Merge the folders?${sentence("Already there", taken)} Files whose names are in use there ` +
+      "stay where they are. Undo moves the files back, but does not separate the folders' history.",
+  );
+}
+
 function isInPlace({ from, to }: Pair): boolean {
   return from.replace(/\/$/, "") === to;
 }
@@ -112,7 +127,7 @@ function resultOf(change: Outcome, { told, folder, pair }: {
     told: told + sentence("Also moved", change.carried) + sentence("Removed", change.ended),
     row: pair && targetOf(pair),
     isIncomplete: change.failed > 0,
-    undo: change.failed === 0 ? exactUndo(change, folder) : undefined,
+    undo: moveUndo(change, folder),
   };
 }
 

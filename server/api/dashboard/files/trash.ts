@@ -3,7 +3,6 @@
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { folderOf, parentOf } from "../../../../shared/base/paths.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
-import { heldWords } from "../../../../shared/jobs/undo/hold.ts";
 import { foreignWords } from "../../../../shared/files/purge_rights.ts";
 import { allowedBelow, may } from "../../../../shared/access/people/rights.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -31,6 +30,7 @@ import {
   restoreAsForm,
   restorePickedForm,
 } from "../../../../web/pages/files/past_forms.ts";
+import { holdsBelow, releaseRestored, releaseTicked } from "./holds.ts";
 import { serveForm } from "../base/serve_form.ts";
 import { type OrderDone } from "./selections.ts";
 
@@ -41,6 +41,7 @@ interface TrashOrder {
     readonly pick?: readonly string[];
     readonly until?: number | undefined;
     readonly held?: boolean;
+    readonly release?: readonly string[];
     /** The new name of a restored folder, within the same parent. */
     readonly as?: string;
   };
@@ -70,9 +71,10 @@ export function routeTrashPages(app: App, ui: Ui): void {
   }
 }
 
-function change(
+async function change(
   ui: Ui,
-  { subject: { prefix }, values: { pick: picks, until, held = false, as }, force }: TrashOrder,
+  { subject: { prefix }, values: { pick: picks, until, held = false, release = [], as }, force }:
+    TrashOrder,
   kind: "restore" | "purge",
 ): Promise<OrderDone> {
   const { services } = ui;
@@ -83,6 +85,7 @@ function change(
   const to = as === undefined ? undefined : `${parentOf(prefix)}${as}/`;
   const options = { until: until || undefined, includesHeld: held, to };
   const operation = { kind, prefix: scope, picks, isConfirmed: force, ...options };
+  await releaseTicked(services, release);
   const answer = async (done: Outcome): Promise<OrderDone> => {
     const stayed = done.stayed.filter(({ code }) => code !== "exists");
     if (done.files === 0) assertNoFailure(stayed);
@@ -95,10 +98,11 @@ function change(
     }${to === undefined ? "" : `, to ${to}`}.${rest}${keptWords(done)}${olderWords(done)}${
       stillPausedWords(done)
     }`;
-    return { result: { told, isIncomplete: done.failed > 0 || done.files === 0 } };
+    const released = isRestore ? await releaseRestored(services, prefix) : "";
+    return { result: { told: told + released, isIncomplete: done.failed > 0 || done.files === 0 } };
   };
   const work = runOrShowJob(ui, operation, { folder: folderOf(prefix), answer });
-  return askingConsent("restored", work);
+  return await askingConsent("restored", work);
 }
 
 async function trashView(services: Services, url: string): Promise<TrashView> {
@@ -127,6 +131,7 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
     lastDeletedAt: (await pool.deleted({ prefix, limit: 1 })).items[0]?.deletedAt ?? 0,
     ...from === asked ? level : await pool.trashLevel([prefix], { ...place, from }),
     ...await trashTotals(services, prefix),
+    holds: holdsBelow(services, prefix),
     now: services.now(),
     prefix,
     query: words.join(" "),
@@ -138,7 +143,7 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
 function keptWords({ held, foreign = 0 }: Outcome): string {
   const kept = (files: number, why: string) =>
     files === 0 ? "" : ` Kept ${counted(files, "file")}: ${why}.`;
-  return kept(held, heldWords) + kept(foreign, foreignWords);
+  return kept(held, "the hold has not been released") + kept(foreign, foreignWords);
 }
 
 function olderWords({ olderTrash }: Outcome): string {

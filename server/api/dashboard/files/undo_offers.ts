@@ -20,3 +20,14 @@ export function undoFields(
 export function exactUndo({ undo, files }: Outcome, folder: string): UndoFields | undefined {
   return undo?.isExact ? undoFields(undo, { folder, files }) : undefined;
 }
+
+/**
+ * The undo of a finished move. After a merge it moves only the files back, so it is not offered if
+ * permissions or links have moved or were revoked.
+ */
+export function moveUndo(change: Outcome, folder: string): UndoFields | undefined {
+  const { undo, files, failed, carried = [], ended = [] } = change;
+  if (undo === undefined || files === 0 && failed > 0) return undefined;
+  const isPlainMerge = !!undo.merged?.length && carried.length + ended.length === 0;
+  return undo.isExact || isPlainMerge ? undoFields(undo, { folder, files }) : undefined;
+}

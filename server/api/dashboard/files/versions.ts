@@ -4,7 +4,7 @@
 import { managesBuckets, may } from "../../../../shared/access/people/rights.ts";
 import type { KeptRow } from "../../../../shared/api/version_answers.ts";
 import { KeptVersionsPage } from "../../../../web/pages/files/kept_versions.tsx";
-import { baseOf } from "../../../../shared/base/paths.ts";
+import { baseOf, topFolderOf } from "../../../../shared/base/paths.ts";
 import { exactTime } from "../../../../web/pages/base/words.ts";
 import { pageOf, parseCid } from "../../http/requests.ts";
 import { deleteKeptVersion, keptPage, rowOf } from "../../rest/folders/kept_versions.ts";
@@ -22,7 +22,10 @@ import { assertMay, forAdmins } from "../../../engine/access/people/guarded_pool
 import { assertNoObstacles, RestoreAccess } from "../../../engine/jobs/folders/restore_access.ts";
 import type { VersionCursor } from "../../../engine/files/version_queries.ts";
 import { type Services } from "../../app/services.ts";
-import { serveForm } from "../base/serve_form.ts";
+import { authorName } from "../../../../shared/jobs/undo/authors.ts";
+import { currentSettings } from "../../../engine/files/buckets/settings.ts";
+import { writtenAtOf } from "../../../engine/files/file_info.ts";
+import { type FormContext, serveForm } from "../base/serve_form.ts";
 import { ofFile } from "./file_actions.ts";
 import { askingConsent } from "./jobs.ts";
 
@@ -42,8 +45,10 @@ export function routeVersionPages(app: App, ui: Ui): void {
     ...ofFile,
     ui,
     spec: restoreKeptForm,
-    async run({ subject: { name, id }, request: { signal } }) {
-      await pool.restore(allowed(checkOldName(name)), { versionId: id }, { signal });
+    async run({ subject, values: { current }, confirm, request: { signal } }) {
+      const name = allowed(checkOldName(subject.name));
+      const condition = await confirmReplacing(pool, { name, current, confirm });
+      await pool.restore(name, { versionId: subject.id }, { condition, signal });
       return { told: `The version of ${baseOf(name)} was restored.` };
     },
   });
@@ -51,13 +56,34 @@ export function routeVersionPages(app: App, ui: Ui): void {
     ...ofFile,
     ui,
     spec: restoreVersionForm,
-    async run({ subject, values: { replicas }, force, request: { signal } }) {
+    async run({ subject, values: { replicas, current }, force, confirm, request: { signal } }) {
       const [name, cid] = [allowed(checkOldName(subject.name)), parseCid(subject.cid)];
       if (!force) await askingConsent("restored", checkVersion(ui.services, { name, cid }));
-      await pool.restore(name, { cid }, { replicas, signal });
+      const condition = await confirmReplacing(pool, { name, current, confirm });
+      await pool.restore(name, { cid }, { replicas, condition, signal });
       return { told: `The version of ${baseOf(name)} was restored.` };
     },
   });
+}
+
+/** Asks before a restore replaces a version that its page did not show. @returns its condition */
+async function confirmReplacing(
+  pool: Services["pool"],
+  { name, current, confirm }: Pick<FormContext, "confirm"> & {
+    readonly name: string;
+    readonly current: string | undefined;
+  },
+) {
+  const file = await undefinedIf("not_found", pool.stat(name, { copies: "none" }));
+  if (file === undefined) return { kind: "absent" } as const;
+  if (current !== undefined && file.cid !== current) {
+    const by = file.by ? ` by ${authorName(file.by)}` : "";
+    confirm(
+      `${baseOf(name)} was saved${by} on ${exactTime(writtenAtOf(file))}, after you opened this ` +
+        "page. The restore replaces that newer version.",
+    );
+  }
+  return { kind: "matches", cids: [file.cid] } as const;
 }
 
 function routeKeptRemovals(app: App, ui: Ui): void {
@@ -70,10 +96,14 @@ function routeKeptRemovals(app: App, ui: Ui): void {
       const name = allowed(checkOldName(subject.name));
       assertMay(services.caller, "delete", name);
       const version = await findKept(services, { name, id: subject.id });
-      const then = version.isLatest
-        ? " It is the latest, so the one before it takes its place."
-        : "";
-      confirm(`Delete ${describeKept(version)}? The bucket will no longer keep it.${then}`);
+      if (version.isLatest && !await isVersioned(services, name)) {
+        confirm(`Delete ${name}? Its bucket has no versioning, so the file goes to the trash.`);
+      } else {
+        const then = version.isLatest
+          ? " It is the latest, so the one before it takes its place."
+          : "";
+        confirm(`Delete ${describeKept(version)}? The bucket will no longer keep it.${then}`);
+      }
       const { file } = await deleteKeptVersion(services, { name, versionId: subject.id });
       return { told: `The ${file ? "version" : "delete marker"} of ${baseOf(name)} was deleted.` };
     },
@@ -113,6 +143,11 @@ async function findKept(
     after = next ?? undefined;
   } while (after !== undefined);
   throw new SkyringError("not_found", `Cannot find that version of ${name}`);
+}
+
+async function isVersioned({ own }: Services, name: string): Promise<boolean> {
+  const bucket = topFolderOf(name);
+  return bucket !== undefined && (await currentSettings(own, bucket)).versioning !== undefined;
 }
 
 /** A warning appears at the top of the page, far from the row that it is about. */

@@ -108,7 +108,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const query = (asked.get("q") ?? "").trim().slice(0, wordsCharactersMax);
       const order = orderOf(asked.get("order"));
       const from = queryInteger(asked.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
-      const look = lookOf(asked.get("look"));
+      const [look, asOf] = [lookOf(asked.get("look")), services.own.clock.cutoff()];
       const { level, page, folders, isGrid } = query === ""
         ? await levelPage(pool, { prefix, order, from, look: look || lookOf(asked.get("shown")) })
         : { level: null, ...await foundPage(pool, request, prefix), isGrid: look === "grid" };
@@ -121,6 +121,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         seen.nodes.some(({ state }) => state !== "alive");
       return {
         now: services.now(),
+        asOf,
         prefix,
         query,
         order,

@@ -45,7 +45,7 @@ export async function trashTotals(
   return {
     total,
     foreign: subtract(total, await purgeable(prefix)),
-    held: totalOf(held).files,
+    held: totalOf(held),
     isHeld: ({ name, deletedAt }) =>
       holds.some(([folder, since]) => name.startsWith(folder) && deletedAt >= since),
     mayRestoreAll: restorable >= (await sizeOf(prefix)).files,

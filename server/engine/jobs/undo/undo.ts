@@ -94,6 +94,8 @@ export interface AcceptOptions {
   readonly id?: string | undefined;
   /** Whether the folder gets no further hold. */
   readonly always: boolean;
+  /** Only the changes that still pass this test after a new scan. */
+  readonly only?: (change: Hold) => boolean;
 }
 
 /** Methods throw as those of Pool, and `forbidden`. */
@@ -322,7 +324,7 @@ async function checkRestore(
 async function accept(
   options: UndoOptions,
   caller: Caller,
-  { folder: given, id, always }: AcceptOptions & { readonly folder: string },
+  { folder: given, id, always, only = () => true }: AcceptOptions & { readonly folder: string },
 ): Promise<readonly Hold[]> {
   const isAdmin = caller.role === "admin";
   if (always && !isAdmin) throw forAdmins("disable holds");
@@ -334,7 +336,7 @@ async function accept(
   assertAllowed(given.replace(/\/*$/, "/"), caller.name ?? null);
   const folder = storedFolder(options, given);
   const all = await options.holds.current(folder);
-  const changes = all.filter((change) => id === undefined || change.id === id);
+  const changes = all.filter((change) => (id === undefined || change.id === id) && only(change));
   if (changes.length === 0) {
     const why = all.length === 0
       ? "that folder has no hold"
