@@ -63,6 +63,7 @@ export function failureOf(error: unknown): CliFailure {
   const whole = [
     facts.length > 0 ? `${message} (${facts.join(", ")})` : message,
     ...("quota" in data ? [] : adviceOf(status)),
+    ...(data["held"] === true ? ["see `skyring holds`"] : []),
   ].join("; ");
   return new CliFailure(exitCodeOf(status), whole, { problem: { ...data, code }, cause: error });
 }

@@ -25,7 +25,7 @@ export function loginText(user: UserRow): string {
   if (suspendedAt !== undefined) return "suspended";
   if (sso !== undefined) return sso.isRefused ? "refused by the provider" : "single sign-on";
   if (hasPassword) return secondFactor?.isEnabled ? "password and second factor" : "has a password";
-  return invitedUntil === null ? "needs an invitation" : "invited";
+  return invitedUntil === null ? "needs an invitation" : "password pending";
 }
 
 /** The state of a user's second factor, such as "on, with 9 recovery codes left". */

@@ -1,7 +1,8 @@
 // Describes the pool-wide settings, for the command line and the dashboard.
 
 import type { PoolSetting } from "../api/setting_answers.ts";
-import { spellDuration } from "../base/duration_words.ts";
+import { nounFor } from "../base/plurals.ts";
+import { spellDuration, splitDuration } from "../base/duration_words.ts";
 import { tombstoneAgeMs } from "../base/limits.ts";
 import { parseDuration } from "../base/units.ts";
 import { automatic, formatSetting, type PoolFlag } from "../upkeep/admin/pool_settings.ts";
@@ -61,7 +62,9 @@ export function frozenWords(bucket: string): string {
 /** Formats a value for people, with the full name of a duration's unit. */
 export function spellSetting(flag: PoolFlag, value: number): string {
   const isDuration = durationFlags.includes(flag) && value !== automatic;
-  return isDuration ? spellDuration(value) : formatSetting(flag, value);
+  if (!isDuration) return formatSetting(flag, value);
+  const { count, unit } = splitDuration(value);
+  return unit === "year" ? `${count} ${nounFor(count, unit)}` : spellDuration(value);
 }
 
 /** The same for a value in the syntax of its flag. */

@@ -2,10 +2,13 @@
 // dashboard's forms. The node behind the gateway makes the pages; gateway_word.ts tells it the
 // processes. The gateway has already checked the access.
 
-import type { Endpoint } from "../../../shared/api/endpoint.ts";
-import { required } from "../../../shared/api/parameters.ts";
+import {
+  clusterOperations as operations,
+  clusterRoot as root,
+  clusterVerbs as verbs,
+} from "../../../shared/api/endpoints/cluster_endpoints.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
-import { type Shaped, text } from "../../../shared/api/fields.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
 import type { processShape } from "../../../shared/api/cluster_answers.ts";
 import type { OwnRoutes } from "../gateway/gateway.ts";
 import { decodeSegments } from "../../api/http/requests.ts";
@@ -18,45 +21,8 @@ import { readForm } from "../../api/app/form_fields.ts";
 import type { ClusterOrders } from "./cluster.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 
-const root = "/api/cluster/nodes";
 const rootSegments = 3;
-const verbs = ["start", "stop", "kill", "pause", "resume"] as const;
 type Verb = (typeof verbs)[number];
-
-const answers = "application/json";
-const all = { tag: "Cluster", access: "admin" } as const;
-const one = { ...all, params: { name: required(text, "The node's name") } };
-const operations: readonly Endpoint[] = [
-  {
-    ...all,
-    id: "listProcesses",
-    at: `GET ${root}`,
-    summary: "The processes of the cluster",
-    answers,
-  },
-  {
-    ...all,
-    id: "addProcess",
-    at: `POST ${root}`,
-    summary: "Adds a node and starts it",
-    answers,
-    statuses: [201],
-  },
-  { ...one, id: "getProcess", at: `GET ${root}/:name`, summary: "One process", answers },
-  {
-    ...one,
-    id: "removeProcess",
-    at: `DELETE ${root}/:name`,
-    summary: "Stops a node and removes it from the cluster; its data is kept",
-  },
-  ...verbs.map((verb): Endpoint => ({
-    ...one,
-    id: `${verb}Process`,
-    at: `POST ${root}/:name/${verb}`,
-    summary: `Tells a process to ${verb}`,
-    answers,
-  })),
-];
 
 const forms = "/ui/forms/cluster/";
 const pages = /^\/(ui\/(part\/)?(overview|nodes?(\/[^/]+)?|ring|cluster|(files\/)?share))?$/;

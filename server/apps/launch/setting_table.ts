@@ -285,7 +285,7 @@ export const settingTable = {
   tokenFile: file("token-file", "file containing the admin token"),
   readToken: readTokenSetting,
   notify: notifySetting,
-  notifyDaily: toggle("notify-daily", "also sends a summary every day at 8:00"),
+  notifyDaily: toggle("notify-daily", "also sends a summary every day at 8:00 local time"),
   host: host("host", "address to listen on (default 127.0.0.1: this machine only)"),
   port: port("port", "port for HTTP and libp2p WebSockets (default 8080 or the next free one)"),
   p2pPort: port("p2p-port", "port for libp2p over TCP (default 10090 or the next free one)"),

@@ -20,7 +20,7 @@ export function assertWritable({ view, network: { consensus, netmap }, clock, re
   readonly restored: RestoredDisk;
 }): void {
   if (consensus.stuck() && !othersVote(netmap)) {
-    const text = "Cannot change files: this node's disk is full. Free some space, " +
+    const text = "Cannot make changes: this node's disk is full. Free some space, " +
       "or move the node's data folder to a larger disk";
     throw new SkyringError("metadata_full", text, { retriable: true });
   }
@@ -30,7 +30,7 @@ export function assertWritable({ view, network: { consensus, netmap }, clock, re
   const readOnly = status.readOnly || restored.fault() !== undefined;
   if (status.member && !readOnly) clock.assertRight();
   const code = readOnly ? "read_only" : "not_ready";
-  throw new SkyringError(code, `Cannot change files: ${may.reason}`, { retriable: true });
+  throw new SkyringError(code, `Cannot make changes: ${may.reason}`, { retriable: true });
 }
 
 /** What is wrong with the disk or the clock, so that this node takes no changes. */

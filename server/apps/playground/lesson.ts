@@ -85,9 +85,9 @@ export class Lesson {
     return {
       at: Number(member.self.position),
       predecessor: { at: Number(member.predecessor.position), lives: live(member.predecessor) },
-      successors: member.successors.map((contact) => ({
+      successors: knownSuccessors(member).map((contact) => ({
         at: Number(contact.position),
-        lives: contact.peer !== null && live(contact),
+        lives: live(contact),
       })),
       candidate: member.candidate && Number(member.candidate.position),
       fingers: fingersOf(this.#ring, member).map((finger, index) => ({
@@ -141,7 +141,7 @@ export class Lesson {
     const asked = nodeToRead(member);
     const lives = this.#ring.members.has(asked.position) && asked.peer !== null;
     const after = stabiliseOnce(this.#ring, member);
-    const list = after.successors.map((contact) => contact.position).join(", ");
+    const list = knownSuccessors(after).map(({ position }) => position).join(", ") || "unknown";
     const question = `${position} asks ${asked.position} for its neighbours`;
     const result = `The successors of ${position} are now ${list}.`;
     if (!lives) {
@@ -211,6 +211,11 @@ export class Lesson {
       : "Some pointers are still wrong.";
     this.#say(`Every node has asked its successor, and looked up its fingers. ${state}`);
   }
+}
+
+/** The algorithm pads a short list with positions that no node has. */
+function knownSuccessors({ successors }: Member): Contact[] {
+  return successors.filter(({ peer }) => peer !== null);
 }
 
 /** At least four nodes, spread over the circle. Chord needs more nodes than each has successors. */

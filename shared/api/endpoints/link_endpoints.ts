@@ -9,8 +9,10 @@ import { sizeInput } from "../inputs.ts";
 import { linkAnswer, linkKinds, linkListAnswer } from "../link_answers.ts";
 import { pageParameters, required } from "../parameters.ts";
 
-/** Milliseconds since the epoch, or a date and time of ISO 8601. */
-const expires = v.union([v.number(), v.string()]);
+const expires = v.pipe(
+  v.union([v.number(), v.string()]),
+  v.description("When the link stops working, in ms since the epoch or in ISO 8601"),
+);
 /** A slash ends the names of folders. */
 const names = v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(sharedFilesMax));
 const linkBody = v.strictObject({
@@ -20,8 +22,15 @@ const linkBody = v.strictObject({
   expires,
   password: v.optional(v.string()),
   bytesMax: v.optional(v.pipe(sizeInput, v.minValue(1))),
-  crowd: v.optional(v.boolean()),
-  follow: v.optional(v.boolean()),
+  crowd: v.optional(
+    v.pipe(v.boolean(), v.description("Lets visitors pass the files to each other")),
+  ),
+  follow: v.optional(
+    v.pipe(
+      v.boolean(),
+      v.description("Serves the current version of one file, instead of this one"),
+    ),
+  ),
 });
 const findBody = v.strictObject({ names });
 const changeBody = v.strictObject({ expires });

@@ -54,7 +54,6 @@ export function assertLockable(bucket: string, { versioning, lock }: VersioningS
 export function assertRetainable(lengthMs: number, lockMsMax: number): void {
   if (lengthMs <= lockMsMax) return;
   const days = Math.floor(lockMsMax / dayMs);
-  const text = `Cannot set this retention period: the maximum is ${counted(days, "day")} ` +
-    "(see --lock-max)";
+  const text = `Cannot set this retention period: the pool's maximum is ${counted(days, "day")}`;
   throw new SkyringError("bad_setting", text, { data: { limit: lockMsMax } });
 }

@@ -65,7 +65,7 @@ export const holdRecords = {
 
 /** Why a pool with a hold frees no space. It names no folder, since any member may read it. */
 export const heldWords =
-  "earlier versions are held after a mass change, until the change is accepted";
+  "earlier versions are held after a mass change, until the hold is released on the Space page";
 
 const dayMs = 86_400_000;
 /** How long a hold lasts after the last change of its record. */

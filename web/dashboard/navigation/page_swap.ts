@@ -42,6 +42,8 @@ export async function swapPage(next: Document, arrival: Arrival): Promise<void> 
   }
   // The parser has run without scripting, so these have elements instead of text.
   for (const unused of next.body.querySelectorAll("noscript, script")) unused.remove();
+  // What a form once did may have been reversed since.
+  if (arrival.isReturn) next.querySelector("[data-form-notice][role=status]")?.remove();
   root.setAttribute("data-visited", "");
   document.title = next.title;
   await swapChildren(body, next.body.childNodes);

@@ -32,6 +32,11 @@ export function say(upload: Upload, words: string): void {
   lineOf(upload).says.textContent = words;
 }
 
+/** Adds the way to the page that frees space, and releases holds. */
+export function offerSpace({ line }: Upload): void {
+  line?.acts.append(make("a", { href: "/ui/space", className: "btn btn-bare" }, "Free up space…"));
+}
+
 /** Makes the title a link to the stored file. */
 export function link(upload: Upload): void {
   const href = `/ui/file?name=${encodeURIComponent(upload.name.normalize("NFC"))}`;

@@ -8,7 +8,7 @@ import { counted, whole } from "../../../shared/base/words.ts";
 import { lastSegment } from "../../../shared/base/paths.ts";
 import { button, hasFewConnections } from "../page/elements.ts";
 import { noteBytesSent } from "../page/node_silence.ts";
-import { bareButton, createLine, lineOf, link, panel, say } from "./lines.ts";
+import { bareButton, createLine, lineOf, link, offerSpace, panel, say } from "./lines.ts";
 import { type Answer, connection, sendFile, withPatience } from "./send.ts";
 import { StoredFiles } from "./stored_files.ts";
 import { resetRate, showTotal } from "./total.ts";
@@ -296,6 +296,7 @@ function finish(upload: Upload, outcome: Answer): void {
     const other = status === 413 ? "a proxy refuses requests of this size" : undefined;
     const why = answer?.detail ?? other ?? "the node did not respond";
     fail(upload, why);
+    if (status === 507) offerSpace(upload);
   }
   start();
   // As the event of the node, which not every page gets.

@@ -15,7 +15,7 @@ const deeds: Readonly<Record<string, string>> = {
   "user.create": "created the user",
   "user.change": "changed the user",
   "user.remove": "removed the user",
-  "user.invite": "invited",
+  "user.invite": "created a password link for",
   "user.password": "set the password of",
   "user.logout": "revoked all sessions of",
   "login.end": "revoked a session of",

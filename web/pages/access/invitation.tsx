@@ -10,7 +10,7 @@ import { PasswordGate, type TrustView } from "./trust_steps.tsx";
 import type { BoundField } from "../base/form.tsx";
 
 /** The whole document. `name` is null if the invitation does not work. */
-export function InvitationPage({ name, displayName, refusal, trust, once }: {
+export function InvitationPage({ name, isSuspended, displayName, refusal, trust, once }: {
   /** Names this rendering, so that a repeat of its form is recognized. */
   readonly once: string;
   /**
@@ -20,6 +20,7 @@ export function InvitationPage({ name, displayName, refusal, trust, once }: {
   readonly trust: TrustView | undefined;
   readonly displayName: string;
   readonly name: string | null;
+  readonly isSuspended?: boolean;
   readonly refusal: string | null;
 }) {
   if (name === null) {
@@ -32,6 +33,13 @@ export function InvitationPage({ name, displayName, refusal, trust, once }: {
           If you have chosen your password,{" "}
           <a href="/login">log in</a>. Otherwise ask for a new one.
         </p>
+      </LoneBox>
+    );
+  }
+  if (isSuspended) {
+    return (
+      <LoneBox title="Invitation" heading="Cannot use this link: the account is suspended.">
+        <p class="soft">Ask an admin to reactivate {name}. Then open this link again.</p>
       </LoneBox>
     );
   }

@@ -131,6 +131,7 @@ export function Form(
       <Hidden {...hidden} />
       {!content.includes(` id="${refusalId}"`) && <FormRefusal refused={refused} />}
       {raw(content)}
+      <WayOut refused={refused} />
     </form>
   );
 }
@@ -178,6 +179,7 @@ export function FormNotice({ frame: { forms } }: { readonly frame: WithForms }) 
         {refused.consent === undefined && !refused.maySendAgain
           ? <Refusal text={refused.message} />
           : <Confirmation refused={refused} />}
+        <WayOut refused={refused} />
       </div>
     );
   }
@@ -196,6 +198,17 @@ export function withFormNotice(children: Child, frame: WithForms): Child {
   const content = htmlOf(children);
   if (content.includes(` ${noticeMark}=""`)) return raw(content);
   return raw(content.replace(/<main[^>]*>/, (start) => start + notice));
+}
+
+/** Leads from a refusal to the page that removes its cause. */
+function WayOut({ refused }: Pick<FormProps, "refused">) {
+  const { held, quota } = refused?.data ?? {};
+  if (!held && quota === undefined) return null;
+  return (
+    <p class="way-out">
+      <a href="/ui/space">{held ? "Review the hold…" : "Free up space…"}</a>
+    </p>
+  );
 }
 
 function Warning({ text }: { readonly text: string }) {

@@ -8,6 +8,7 @@ import { InvitationPage } from "../../../../web/pages/access/invitation.tsx";
 import { LogInAgainPage } from "../../../../web/pages/access/log_in_again.tsx";
 import { randomId } from "../../../engine/access/auth/credentials.ts";
 import { logLogin } from "../../../engine/access/auth/login_log.ts";
+import { isLockedOut } from "../../../engine/access/people/directory.ts";
 import { acceptInvitation, invitedBy } from "../../../engine/access/people/invitations.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { addressOf } from "../../app/gateway_word.ts";
@@ -92,11 +93,13 @@ async function show(
   },
 ): Promise<Response> {
   const name = await invitedBy(services, code) ?? null;
-  const { users } = await services.accounts.directory();
-  const displayName = typed ?? users.get(name ?? "")?.stored.displayName ?? "";
+  const directory = await services.accounts.directory();
+  const user = directory.users.get(name ?? "")?.stored;
+  const isSuspended = user !== undefined && isLockedOut(user, directory);
+  const displayName = typed ?? user?.displayName ?? "";
   const refusal = error === undefined ? null : `${error.message}.`;
   const status = name === null ? 404 : error === undefined ? 200 : statusOf(error.code);
   const trust = httpsOffer(`/invitation/${code}`, request, services.config);
-  const html = InvitationPage({ name, displayName, refusal, trust, once: randomId() });
+  const html = InvitationPage({ name, isSuspended, displayName, refusal, trust, once: randomId() });
   return passwordPage(html, { status, trust });
 }

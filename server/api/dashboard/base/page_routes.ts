@@ -156,7 +156,9 @@ export function refusalText(error: unknown): string {
 /** The page that explains an error, with the error's own status. */
 export function failure(ui: Ui, request: Request, error: SkyringError): Response {
   const status = statusOf(error.code);
-  const { pathname } = new URL(request.url);
+  // A form is about the same subject as its page.
+  const from = request.method === "POST" ? URL.parse(request.headers.get("referer") ?? "") : null;
+  const { pathname } = from ?? new URL(request.url);
   const [, missing, list] = missingSubjects.find(([path]) => path.test(pathname)) ?? [];
   const needsUser = error.data["needs"] === "user";
   const given = error.data["advice"];

@@ -1,12 +1,13 @@
 // /api/docs: the page that people read, made from the same description as /api/openapi.json.
 
 import * as v from "valibot";
+import { clusterOperations } from "../../../../shared/api/endpoints/cluster_endpoints.ts";
 import { pageApi } from "../../../../shared/api/endpoints/page_endpoints.ts";
 import { ApiDocsPage, type DocsRow, type DocsView } from "../../../../web/pages/data/api_docs.tsx";
 import { serve } from "../../app/serve.ts";
 import { describe } from "../../rest/openapi.ts";
 import type { App } from "../../app/routes.ts";
-import { visitedOrigin } from "../../app/gateway_word.ts";
+import { readWord, visitedOrigin } from "../../app/gateway_word.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 
 /** The part of JSON Schema that the description uses. */
@@ -59,7 +60,9 @@ const firstHeadings = ["Files", "Folders", "Trash", "Links"];
 export function routeDocs(app: App, ui: Ui): void {
   serve(app, pageApi.getApiReference, ({ request }) =>
     page(ui, request, (frame) => {
-      const document = describe(app.operations, ui.services.config.version);
+      const isCluster = readWord(request.headers, ui.services.config)?.cluster;
+      const operations = [...app.operations, ...isCluster ? clusterOperations : []];
+      const document = describe(operations, ui.services.config.version);
       const base = visitedOrigin(request, ui.services.config);
       return ApiDocsPage({ groups: docsOf(document), base, frame });
     }));
@@ -150,10 +153,9 @@ function hasFields({ properties, items, anyOf }: Schema): boolean {
 
 function typeOf(schema: Schema): string {
   const { type, items, anyOf, minimum, maximum, description } = schema;
-  if (anyOf !== undefined) return anyOf.map(typeOf).join(" or ");
   const values = schema.enum ?? (schema.const === undefined ? undefined : [schema.const]);
   const range = maximum === undefined ? "" : ` from ${minimum ?? 0} to ${maximum}`;
-  const plain = values?.join(", ") ??
+  const plain = anyOf?.map(typeOf).join(" or ") ?? values?.join(", ") ??
     (items === undefined ? `${type ?? "any"}${range}` : `list of ${typeOf(items)}`);
   return description === undefined ? plain : `${plain}: ${description}`;
 }

@@ -1,6 +1,7 @@
 // The pages of keys: the list, one key with its value, and their forms.
 
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { formatBinarySize } from "../../../../shared/base/units.ts";
 import { deleteKeyForm, keyForm, KeyPage, keyValues } from "../../../../web/pages/data/key.tsx";
 import { keyHref, type KeyView } from "../../../../web/pages/data/key_view.ts";
 import { KeysPage, newKeyForm } from "../../../../web/pages/data/keys.tsx";
@@ -11,8 +12,8 @@ import { page, type Ui } from "../base/page_routes.ts";
 import { atField, fieldError } from "../base/form_values.ts";
 import { serveForm } from "../base/serve_form.ts";
 
-/** A longer value is not shown in the form, in bytes. */
-const shownBytesMax = 16_384;
+/** Forms neither show nor save a longer value. Encoded twice, it must fit their `bytesMax`. */
+const shownBytesMax = 65_536;
 
 /** Adds the pages. @throws never */
 export function routeKeyPages(app: App, ui: Ui): void {
@@ -73,7 +74,10 @@ export function routeKeyPages(app: App, ui: Ui): void {
 
 /** Forms send each line break as two characters. Only texts without them can be edited here. */
 function bytesOf(text: string): Uint8Array {
-  return new TextEncoder().encode(text.replaceAll("\r\n", "\n"));
+  const bytes = new TextEncoder().encode(text.replaceAll("\r\n", "\n"));
+  if (textOf(bytes) !== null) return bytes;
+  const limit = formatBinarySize(shownBytesMax);
+  throw fieldError("value", `Enter plain text of up to ${limit}, or use the API for this value`);
 }
 
 /** The engine names the new version, which means nothing on a page. */

@@ -1,7 +1,7 @@
 // Orders to nodes from the dashboard. Each order shows its plan first (a dry run). The user
 // confirms it with a form, and it runs as a job.
 
-import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { asNodeId, idEnding } from "../../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
@@ -35,10 +35,14 @@ import {
 import { acceptForm } from "../../../../web/pages/pool/nodes/remedies.tsx";
 import { atField } from "../base/form_values.ts";
 import { type FormInput, serveForm } from "../base/serve_form.ts";
+import { takesChanges } from "../../../../web/pages/pool/status/health.ts";
 import { reachOf } from "../../../../shared/access/address/reach.ts";
 
 /** How long a page waits for the job of `forget` before it shows the job's progress instead. */
 const forgetWaitMs = { preview: 2_000, order: 10_000 } as const;
+
+/** By this time after a kill, a node with a downtime listens for a request to start. */
+const drillStartMs = 10_000;
 
 /** Adds the routes. @throws never */
 export function routeOrders(app: App, ui: Ui): void {
@@ -76,7 +80,10 @@ export function routeOrders(app: App, ui: Ui): void {
     page(ui, req.raw, async (frame) => {
       const node = nodeOf(ui, req.query("node") ?? "");
       const ways = node.state === "alive" ? undefined : await actions.waysToStart(node.id);
-      return StartPage({ frame, view: { node, ...ways } });
+      const lost = ui.services.health.outage()?.nodes.find(({ id }) => id === node.id);
+      const isJustKilled = lost?.killedBy !== undefined && lost.state === "offline" &&
+        ui.services.now() - (lost.since ?? 0) < drillStartMs;
+      return StartPage({ frame, view: { node, ...ways, isJustKilled } });
     }));
   serveForm(app, {
     ui,
@@ -209,7 +216,8 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
       ...kind === "stop" ? {} : verdictOn(plan, bytes),
     };
   } catch (error) {
-    return { ...view, refusal: refusalText(error) };
+    const isOutage = isRefusal(error) && error.retriable || !takesChanges(ui.services.status());
+    return { ...view, refusal: refusalText(error), isOutage };
   }
 }
 

@@ -9,7 +9,7 @@ import {
   RingPart,
 } from "../../../../web/pages/pool/ring/ring_page.tsx";
 import type { App } from "../../app/routes.ts";
-import { routeLive, type Ui } from "../base/page_routes.ts";
+import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
 
 /** Adds the page and its live part. */
 export function routeRingPage(app: App, ui: Ui): void {
@@ -58,7 +58,8 @@ async function ringView(ui: Ui, request: Request): Promise<RingPageView> {
     return { ...base, lookup: { key, answer, first, holders, missing: false } };
   } catch (error) {
     if (!hasCode(error, "not_found")) throw error;
-    return { ...base, lookup: { key, answer, first: null, holders: null, missing: true } };
+    const isEntry = await unlessRefused(services.keys.get(key, { stale: true })) !== undefined;
+    return { ...base, lookup: { key, answer, first: null, holders: null, missing: true, isEntry } };
   }
 }
 

@@ -44,7 +44,7 @@ import {
 } from "../../../../web/pages/pool/settings/setting_fields.tsx";
 import { type Services } from "../../app/services.ts";
 import { type SettingChange } from "../../../engine/upkeep/admin/setting_changes.ts";
-import { atField } from "../base/form_values.ts";
+import { atField, withLabel } from "../base/form_values.ts";
 import { serveForm } from "../base/serve_form.ts";
 import { settingLabels } from "../../../../shared/words/setting_words.ts";
 
@@ -154,7 +154,7 @@ function routeNotifications(app: App, ui: Ui): void {
 function routeValues(app: App, ui: Ui): void {
   const { services } = ui;
   const change = async (wanted: SettingChange): Promise<{ told: string }> => {
-    await atField("value", changeSetting(services, wanted));
+    await atField("value", withLabel(wanted.flag, changeSetting(services, wanted)));
     const setting = `The setting "${settingLabels[wanted.flag] ?? wanted.flag}"`;
     return wanted.value === null
       ? { told: `${setting} was reset, so each node uses its own value or the default.` }

@@ -82,8 +82,8 @@ export async function changeBucket(
   const dropsHold = change.trashDays === 0 && change.hold !== false;
   if (dropsHold && ports.undoFor(ports.caller).heldSince().has(`${bucket}/`)) {
     const text = `Cannot turn off the trash of ${bucket}/ during a hold: the held files would be ` +
-      "purged. Release the hold first; see skyring holds";
-    throw new SkyringError("conflict", text);
+      "purged. Release the hold first";
+    throw new SkyringError("conflict", text, { data: { held: true } });
   }
   const retentionMs = ports.poolSettings.get("keep-versions");
   await assertLimitsConfirmed(ports, { bucket, change, force, retentionMs });

@@ -177,8 +177,8 @@ async function assertMayLower(
   if (held !== undefined) {
     const cannot = lowered ? `Cannot lower ${flag}` : `${doubt}. Cannot change it`;
     const text = `${cannot} during a hold: versions in ${held} would expire. ` +
-      "Release the hold first; see skyring holds";
-    throw new SkyringError("conflict", text);
+      "Release the hold first";
+    throw new SkyringError("conflict", text, { data: { held: true } });
   }
   if (force || lossOf[flag] === undefined) return;
   if (lowered) throw await loweringRefused(ports, { flag, ...lowered });

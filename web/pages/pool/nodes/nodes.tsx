@@ -93,8 +93,9 @@ function FormerNodes({ nodes }: { readonly nodes: readonly NamedNode[] }) {
     <details id="former-nodes" class="block-s">
       <summary>{counted(nodes.length, "removed node")}</summary>
       <p class="block-end">
-        A removed node's disk keeps its access to the pool, unless it was erased. If the disk is
-        lost, revoke that access.
+        A node deletes its credentials when it retires. One that was removed while offline keeps its
+        access, and so does any earlier copy of a node's disk. If such a disk is lost, revoke that
+        access.
       </p>
       <div class="acts">
         {nodes.slice(0, cardsMax).map(({ id, name }) => (

@@ -23,6 +23,8 @@ interface StartView {
   readonly start?: NodeStart | undefined;
   /** Whether it is waiting in a failure drill. */
   readonly isWaiting?: boolean;
+  /** Whether it was killed so recently that it may not be waiting yet. */
+  readonly isJustKilled?: boolean;
 }
 
 /** The page for one node. */
@@ -58,7 +60,7 @@ export function StartPage({ view, frame }: PageProps<StartView>) {
   );
 }
 
-function Ways({ node, start, isWaiting }: StartView) {
+function Ways({ node, start, isWaiting, isJustKilled }: StartView) {
   if (node.state === "alive") return <p>{node.name} is online.</p>;
   const rejoins = "It rejoins with its existing data and fetches what it missed.";
   if (isWaiting) {
@@ -69,6 +71,7 @@ function Ways({ node, start, isWaiting }: StartView) {
       </Form>
     );
   }
+  if (isJustKilled) return <p role="status">Checking whether this page can start {node.name}…</p>;
   const host = /^https?:\/\/(\[.*?\]|[^:/]+)/.exec(node.http ?? "")?.[1];
   const isNamed = host !== undefined && !/^(127\.|localhost$|\[::1\])/.test(host);
   return (

@@ -46,6 +46,8 @@ export interface OrderView extends PlanView {
   /** The capacities that the node can have, ascending. */
   readonly steps: readonly number[];
   readonly refusal: string | null;
+  /** Whether the refusal is due to nodes that do not respond, so that no other choice helps. */
+  readonly isOutage?: boolean;
   /** Whether the node would obey if the user takes the risk. */
   readonly canForce: boolean;
 }
@@ -177,7 +179,9 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
         : { node, stopHref: view.stopHref, chosen: kind }}
       form={form.props}
       choice={kind === "resize" ? <SizeChoice {...view} form={form} /> : undefined}
-      advice={kind === "resize"
+      advice={view.isOutage
+        ? "Start the nodes that are offline, or wait until they respond, and then try again."
+        : kind === "resize"
         ? `Choose another size${view.plan === null ? "" : ", or add a node"}.`
         : kind === "leave"
         ? "Add a node, or increase the capacity of another node."

@@ -4,6 +4,7 @@ import { formatDuration } from "../../../../shared/base/units.ts";
 import { bar } from "../../../charts/bar.ts";
 import { ring } from "../../../charts/ring.ts";
 import { IncidentList } from "../status/incident_list.tsx";
+import { keyHref } from "../../data/key_view.ts";
 import { Frame, Live, type PageProps } from "../../base/frame.tsx";
 import { nodeHref, signIn } from "../status/node_sign.ts";
 import { Fact, Glyph, Picture, Refusal, Section, Term } from "../../base/picture.tsx";
@@ -48,6 +49,8 @@ export interface RingLookup {
   readonly holders: readonly string[] | null;
   /** Whether no file has this name. */
   readonly missing: boolean;
+  /** Whether a key-value entry has it instead. */
+  readonly isEntry?: boolean;
 }
 
 export interface RingPageView {
@@ -197,7 +200,17 @@ function Lookup({ view }: { readonly view: RingPageView }) {
       <Refusal text={view.refusal} />
       {lookup !== null && (
         <dl class="kv kv-after" aria-live="polite">
-          {lookup.missing && <Term name="Stored">no: no file has this name</Term>}
+          {lookup.missing && (
+            <Term name="Stored">
+              {lookup.isEntry
+                ? (
+                  <>
+                    as <a href={keyHref(lookup.key)}>a key-value entry</a>, not as a file
+                  </>
+                )
+                : "no: no file has this name"}
+            </Term>
+          )}
           {lookup.holders?.length === 0 && <Term name="Stored">no: no online node has it</Term>}
           <Term name={lookup.answer.what === "name" ? "The name" : "The block"}>
             {placeWords(lookup.answer, nameOf)}
@@ -250,8 +263,8 @@ function Fingers({ view: { selected, pool } }: { readonly view: RingPageView }) 
           <p>
             {nameOf(selected.node)} knows {selected.fingers.length === 0
               ? "no other node yet"
-              : selected.fingers.map(nameOf).join(", ")}. Lookups start with the one that most
-            closely precedes the key.
+              : selected.fingers.map(nameOf).join(", ")}. A lookup on that node first asks the
+            finger or successor that most closely precedes the key.
           </p>
         )}
       <p>

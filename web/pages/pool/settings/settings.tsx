@@ -116,7 +116,6 @@ function Notifications(
           label={pool === undefined ? "Address" : `New address to replace ${pool}`}
           type="url"
           {...form.text("url")}
-          data-secret
           placeholder="https://ntfy.sh/my-topic"
           autocomplete="off"
           required
@@ -138,7 +137,9 @@ function Notifications(
         <Form {...buttonForm(dailyNotifyForm, { isDaily: !isDaily })} look="acts">
           <button type="submit" class="btn">{isDaily ? "Stop the" : "Send a"} daily summary</button>
           <span class="caption">
-            It is sent at {summaryHour}:00. If it does not arrive, the whole pool may be down.
+            It is sent at{" "}
+            {summaryHour}:00 in the time zone of the sending node's machine. If it does not arrive,
+            the whole pool may be down.
           </span>
         </Form>
       )}
@@ -264,7 +265,7 @@ function TokenForm({ frame }: Pick<PageProps<unknown>, "frame">) {
   }
   return (
     <Form {...form.props} look="stack">
-      <input type="hidden" name="token" value={token} data-secret />
+      <input type="hidden" name="token" value={token} />
       <CopyField label="The new token (shown only once)" value={token} />
       <Checkbox required>
         <span>I have saved it</span>

@@ -31,7 +31,7 @@ Deno.test("the verbs take a user from the invitation to the removal", () =>
     await say("group add office anna ben");
     assert.match(await say("group grant office write shared"), /office +anna, ben +shared\//);
     assert.match(await say("group remove office ben"), /office +anna +shared/);
-    assert.match(await say("user"), /anna +member +0 B +invited +office\nben +admin/);
+    assert.match(await say("user"), /anna +member +0 B +password pending +office\nben +admin/);
     const [, id] = /^id +(SKY\w+)/m.exec(await say("key create nas --user anna --read")) ?? [];
     assert.match(await say("key --user anna"), /nas +read only +never +never/);
     await say(`key revoke ${id}`);
