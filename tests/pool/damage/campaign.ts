@@ -71,13 +71,14 @@ export async function succeed(node: LocalNode, line: string): Promise<void> {
   assert.equal(code, 0, `${line}: ${text}`);
 }
 
-/** Sends a request until the node no longer answers "try again". */
+/** Sends a request until the node no longer answers "try again" or "this may be incomplete". */
 export function ask(node: LocalNode, path: string, init?: RequestInit) {
   let last = "";
   return until(`an answer to ${path} from ${node.name}`, async () => {
     const response = await node.fetch(path, init);
     last = await response.text();
-    return response.status !== 503 && { status: response.status, text: last };
+    const isFinal = response.status !== 503 && !response.headers.has("skyring-stale");
+    return isFinal && { status: response.status, text: last };
   }, { detail: () => last });
 }
 
