@@ -123,6 +123,7 @@ Deno.test("only those who may share a data set publish it, and readers get a usu
     const usual = await scene.link(bob, { names: [folder] });
     assert.ok(usual.url.endsWith(`/ipfs/${cid}/`) && !usual.id.startsWith("zzzzzzzz"));
     assert.equal((await stranger(`GET ${usual.url}?format=raw`)).status, 200);
+    assert.deepEqual((await order("GET /api/links?permanent=1")).items.map((one) => one.id), [id]);
     await order("PATCH /api/users/bob", { suspended: true });
     assert.equal((await stranger(`GET ${usual.url}?format=raw`)).status, 403);
 

@@ -48,7 +48,11 @@ function routeExistingLinks(app: App, services: Services): void {
   const { caller } = services;
   const ports = linkPortsOf(services);
   serve(app, linkApi.listLinks, async ({ query, request }) => {
-    const { items, next, stale } = await listLinks(ports, { ...pageIn(query), caller });
+    const { items, next, stale } = await listLinks(ports, {
+      ...pageIn(query),
+      caller,
+      onlyPermanent: query.permanent,
+    });
     const page = {
       items: items.map((one) => answerOf(one, request, services)),
       next: encodeCursor(next),

@@ -7,7 +7,7 @@ import { declareApi } from "../endpoint.ts";
 import { text } from "../fields.ts";
 import { sizeInput } from "../inputs.ts";
 import { linkAnswer, linkKinds, linkListAnswer } from "../link_answers.ts";
-import { pageParameters, required } from "../parameters.ts";
+import { onOff, pageParameters, required } from "../parameters.ts";
 
 const expires = v.pipe(
   v.union([v.number(), v.string()]),
@@ -62,7 +62,7 @@ export const linkApi = declareApi("Links", {
     summary: "Active links, ordered by initial expiry",
     access: "member",
     refusalOf: linkRefusalOf,
-    query: pageParameters,
+    query: { ...pageParameters, permanent: onOff("Lists only the links that never expire") },
     gives: linkListAnswer,
   },
   findLinks: {

@@ -30,7 +30,7 @@ import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { readLinkList } from "./open_link.ts";
 import { withStates } from "./link_states.ts";
 import type { PauseState } from "../../../../shared/access/people/pause_reasons.ts";
-import { isPermanent } from "../../../../shared/api/data_set_urls.ts";
+import { isPermanent, permanentIdPrefix } from "../../../../shared/api/data_set_urls.ts";
 
 /** A link as its maker sees it. */
 export interface ListedLink extends Omit<LinkRecord, "password">, PauseState {
@@ -67,9 +67,10 @@ export async function listedLink(
 /** A page of links, sorted by initial expiry. @throws {SkyringError} as OwnRecords.list() */
 export async function listLinks(
   ports: LinkPorts,
-  { caller, after, limit }: LinkOwner & {
+  { caller, after, limit, onlyPermanent }: LinkOwner & {
     readonly after: string | undefined;
     readonly limit: number;
+    readonly onlyPermanent?: boolean | undefined;
   },
 ): Promise<Omit<OwnPage<never>, "items"> & { readonly items: readonly ListedLink[] }> {
   const stale = after === undefined && !await ports.own.refresh();
@@ -79,7 +80,7 @@ export async function listLinks(
     ? [linkKeys.all]
     : [caller.id, ...owned].map((revoker) => linkKeys.revoker + revoker);
   const items: ListedLink[] = [];
-  let last = after?.slice(linkRecords.folder.length) ?? "";
+  let last = after?.slice(linkRecords.folder.length) ?? (onlyPermanent ? permanentIdPrefix : "");
   const isListed = ({ id, value }: OwnRecord<LinkRecord>): boolean =>
     id !== last && expiryOf(id, value) > ports.now() && mayRevoke(value, caller);
   while (items.length < limit) {
