@@ -63,7 +63,7 @@ Deno.test({
     const lan = await lab.lan(5);
     const [first, author, outsider] = [lan.host(0), lan.host(3), lan.host(4)];
     const nodes = [0, 1, 2].map((index) => lan.host(index).node([labSecret]));
-    await formPool(nodes, first.address);
+    await formPool(nodes, `${first.address}:8080`);
     const origin = `http://${first.address}:8080`;
     const skyring = (token: string) => (line: string) =>
       must(
@@ -101,7 +101,7 @@ Deno.test({
       const example = saveExample(outsider, "bash", link);
       const start = `export ${variables.join(" ")}; ${kuboSetup}; link=${link}; cid=${cid}`;
       const said = await must(outsider, `${start}; . ./${example}`);
-      assert.equal(said.split(/\s/).at(-1), cid);
+      assert.ok(said.endsWith(cid), said);
       await must(outsider, "diff -r copy from-kubo");
     });
     await test.step("DuckDB and PyArrow read its tables in place", async () => {

@@ -71,6 +71,7 @@ export const movingOn: Readonly<Record<string, RegExp>> = {
     /\/(computers|users|backup)\/remove$|\/(entries|sets|groups)\/delete$/,
   "it opens the file or folder that it has changed":
     /\/file\/(rename|copy|delete|save)$|\/files\/(move|copy|rename|detach|freeze)$|\/undo\/accept$/,
+  "it shows the link that it has created": /\/links\/publish$/,
   "it opens the picker or the editor": /\/files\/(pick-target|text)$/,
   "it ends a dialogue":
     /\/(policies|voters)\/set$|\/backup\/(create|edit|restore)$|\/revocation\/revoke$/,

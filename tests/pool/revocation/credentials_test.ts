@@ -105,6 +105,22 @@ simulatedTest("a retired key opens nothing beyond what a kept link records", asy
   ]);
 });
 
+simulatedTest("a revocation lists a permanent link, and keeps its URL", async () => {
+  await using pool = await LocalPool.start({ nodes: 1, flags: [secretFlag] });
+  const { url } = pool.node(0);
+  const admin = bearer(url, testToken);
+  await must(admin, "PUT /api/files/survey/a.txt", "a");
+  await must(admin, "POST /api/freeze", { from: "survey/", to: "cited/" });
+  const link = await must(admin, "POST /api/links", { names: ["cited/"], expires: "never" });
+  const page = await asking(url, { cookie: `${testSession().name}=${testSession().value}` })(
+    "GET /ui/revoke",
+  );
+  assert.match(page.text, /Permanent links.*cited\//s);
+  await must(admin, "POST /api/revocation", { token });
+  assert.deepEqual((await must(bearer(url, token), "GET /api/revocation")).paused, []);
+  assert.equal((await asking(url)(`GET ${link.url}a.txt`)).text, "a");
+});
+
 simulatedTest("the dialogue revokes, and health warns until everything is decided", async () => {
   await using pool = await LocalPool.start({ nodes: 1, flags: [secretFlag] });
   const { url, admin, all } = await furnish(pool);
