@@ -4,7 +4,7 @@
 
 import { loginApi } from "../../shared/api/endpoints/login_endpoints.ts";
 import { may } from "../../shared/access/people/rights.ts";
-import { isRefusal, messageOf } from "../../shared/base/errors.ts";
+import { isRefusal, messageOf, undefinedIf } from "../../shared/base/errors.ts";
 import {
   attachedWithin,
   attachmentLine,
@@ -91,6 +91,24 @@ export async function keepingSharedFolders(pass: Pass, steps: readonly Step[]): 
     if (!isRemoval(step) || !kept.some((name) => name.startsWith(step.name))) return [step];
     return kept.includes(step.name) ? [{ deed: "push", name: step.name }] : [];
   });
+}
+
+/**
+ * Before a first sync, uploads the markers of the shared folders that were emptied earlier.
+ * Listings omit the pool's own markers, so this computer would not get those folders otherwise.
+ */
+export async function listEmptiedFolders(pass: Pass): Promise<void> {
+  const { context: { client }, state, folder } = pass;
+  if (state.direction !== "two-way" || state.database.synced.hasWithin("")) return;
+  for (const name of new Set((await findShared(pass, [""])).shared)) {
+    const whole = `${folder}/${name}`;
+    if (name === "" || !(await client.files.list(whole).next()).done) continue;
+    const marker = await ifKnown(client.files.info(whole, { copies: false }));
+    if (marker === undefined) continue;
+    // A reader, or a pool that takes no writes, must still sync the files.
+    const options = { mode: marker.mode, onlyIf: "absent", patienceMs: 0 } as const;
+    await undefinedIf(isRefusal, client.files.put(whole, "", options));
+  }
 }
 
 /** Selects the emptied folders that are still shared, and whose markers the user may upload. */

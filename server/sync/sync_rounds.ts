@@ -52,7 +52,12 @@ import { bringsPatterns, holdUnsent, withoutUnfiltered } from "./sync_unsent.ts"
 import { remarksOnDeselected, withoutDeselected } from "./deselected_folders.ts";
 import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
 import { withSpaceConsent } from "./space_question.ts";
-import { keepingSharedFolders, pauseAbsentFolders, pauseBeforeDeleting } from "./absent_folders.ts";
+import {
+  keepingSharedFolders,
+  listEmptiedFolders,
+  pauseAbsentFolders,
+  pauseBeforeDeleting,
+} from "./absent_folders.ts";
 import { removeStoredFiles } from "./stored_files.ts";
 import { removeTransferLog } from "./transfer_log.ts";
 import { readShareAccess } from "./replaced_folders.ts";
@@ -142,6 +147,7 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
   database.run("UPDATE synced SET ctime = NULL, isRecent = NULL WHERE isRecent = 1");
   if (database.number("SELECT count(*) FROM dirty") > reportedMax) scanner.invalidate();
   else scanner.report(database.names("SELECT name FROM dirty"));
+  await listEmptiedFolders(rounds);
   let isFinished = false;
   for (let sweep = 0; sweep < sweepsMax && !isFinished; sweep++) {
     rounds.failed.clear();

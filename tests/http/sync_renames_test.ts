@@ -137,6 +137,16 @@ Deno.test("a shared folder that is emptied in the pool stays on disk", () =>
     assert.deepEqual(await attached("team/offers/"), []);
   }));
 
+Deno.test("a first sync creates a shared folder that was emptied before", () =>
+  withSyncedTeam(async (scene) => {
+    const { sync, anna, attached, folder } = scene;
+    await anna("DELETE /api/folders?name=team/offers");
+    assert.equal((await sync("first")).complaints, "");
+    assert.deepEqual([...Deno.readDirSync(join(folder, "first", "offers"))], []);
+    assert.deepEqual(await sync("first"), { said: "", complaints: "" });
+    assert.deepEqual(await attached("team/offers/"), [`team/offers/ ${share}`]);
+  }));
+
 Deno.test("sync pauses a deleted folder's share before it deletes the files", () =>
   withSyncedTeam(async ({ here, sync, anna, order }) => {
     Deno.removeSync(join(here, "offers"), { recursive: true });
