@@ -7,7 +7,7 @@ import { noFile } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { entryOf } from "../../files/file_records.ts";
 import { filePages } from "../../files/pool_reads.ts";
-import type { CheckPorts } from "./operation_kind.ts";
+import type { Catalog } from "../../names/catalog.ts";
 import type { DeletedFile } from "../../files/version_queries.ts";
 import type { Pool } from "../../files/pool.ts";
 import { trashPages } from "../bulk/trash_pages.ts";
@@ -42,14 +42,14 @@ export async function findOlderTrash(pool: Pool, prefix: string): Promise<OlderT
  * @returns undefined if `prefix` has no files, or the trash has none from before @throws as Pool
  */
 export async function findFormerFolder(
-  { ports: { pool }, names }: Pick<CheckPorts, "ports" | "names">,
+  { pool, catalog }: { readonly pool: Pool; readonly catalog: Pick<Catalog, "getAny"> },
   prefix: string,
 ): Promise<OlderTrash & { readonly until: number } | undefined> {
   if ((await pool.totals(prefix)).files === 0) return undefined;
   const trash = await readDeletions(pool, prefix);
   const periods: Period[] = [];
   const addPeriods = (name: string): void => {
-    timelineOf(entryOf(names, name)).forEach(({ from, content }, at, states) => {
+    timelineOf(entryOf({ catalog }, name)).forEach(({ from, content }, at, states) => {
       // The state from time 0 only says that nothing earlier is known.
       if (content !== noFile && from > 0) periods.push([from, states[at - 1]?.from ?? Infinity]);
     });

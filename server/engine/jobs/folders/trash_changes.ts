@@ -106,7 +106,8 @@ async function planRestore(
   const { prefix, picks, since, operation } = request;
   if ((since ?? operation) !== undefined) return request;
   if (picks === undefined) {
-    const former = request.to && await findFormerFolder({ ports, names }, prefix);
+    const former = request.to &&
+      await findFormerFolder({ pool: ports.pool, catalog: names.catalog }, prefix);
     return { ...request, ...former || await findOlderTrash(ports.pool, prefix) };
   }
   const found: (OlderTrash | undefined)[] = [];
