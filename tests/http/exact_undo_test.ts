@@ -110,7 +110,7 @@ for (const [when, method, to] of cancellations) {
       const [before, isStalled] = [await office.names(), stall(office, method)];
       const as = to.split("/").at(-2);
       const body = new URLSearchParams(`pick=anna/p/&into=team/offers&as=${as}`);
-      const moving = postForm(anna, "/ui/forms/files/move", body);
+      const moving = postForm(anna, "/ui/forms/files/move", body, { accepts: true });
       const job = async () => (await anna("GET /api/jobs")).json.items[0];
       await until("the job", async () => isStalled() && /moved/.test((await job())?.note));
       const { id } = await job();

@@ -80,9 +80,9 @@ Deno.test("Undo reverses a move or a deletion, and nothing else", () =>
     assert.deepEqual(await files(), before, "earlier deletions stay in the trash");
     await send(anna, "files/rename", "pick=anna/in/&as=to");
     assert.deepEqual(await files(), before, "a rename never merges two folders");
-    const merged = await send(anna, "files/move", `${picks}&into=anna/to/`);
-    assert.match(merged, /2 files were moved/);
-    assert.equal(undoOn(merged), "", "it would also move the file that was there before");
+    const asked = await send(anna, "files/move", `${picks}&into=anna/to/`);
+    assert.match(asked, /Merge the folders\?/);
+    assert.deepEqual(await files(), before);
   }));
 
 Deno.test("Undo never merges a folder into a new one that has its old name", () =>

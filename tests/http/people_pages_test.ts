@@ -215,7 +215,7 @@ Deno.test("a loss of access, a wide grant and an unknown folder each need consen
 Deno.test("a refused key keeps its limits, and names the field", () =>
   withOffice(async ({ anna }) => {
     const [page, action] = ["/ui/account", "/ui/forms/user-keys/create"];
-    const mistakes = { folder: { folder: "bob" }, allow: { allow: "all" }, label: { label: " " } };
+    const mistakes = { folder: { folder: "bob/" }, allow: { allow: "all" }, label: { label: " " } };
     for (const [field, mistake] of Object.entries(mistakes)) {
       const edits = { label: "nas", access: "read", days: "30", ...mistake };
       const { text } = await sendForm(anna, { page, action, edits });

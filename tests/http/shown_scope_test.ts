@@ -93,6 +93,15 @@ Deno.test("a file from the trash is still by its author", () =>
     assert.equal((await admin("GET /api/files/team/offers/bobs?view=info")).json.by, "bob");
   }));
 
+Deno.test("a member's new folder for an upload link is created in her home, after a question", () =>
+  withOffice(async ({ anna }) => {
+    const edits = { kind: "upload", name: "Inbox", size: "1 MB" };
+    const form = { page: "/ui/links", action: "/ui/forms/links/create", edits };
+    assert.match((await sendForm(anna, form)).text, /anna\/Inbox\/ does not exist yet/);
+    await sendForm(anna, { ...form, accepts: true });
+    assert.deepEqual((await anna("GET /api/links")).json.items[0].names, ["anna/Inbox/"]);
+  }));
+
 /** A member who has deleted enough files for a hold. */
 async function afterMassDeletion({ add, endpoint, stranger, admin }: Office) {
   const login = { name: "dora", password: "correct horse battery" };

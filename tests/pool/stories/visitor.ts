@@ -131,7 +131,9 @@ export class Visitor {
     if (!path.startsWith("/ui/forms/")) return await this.#post(path, fields, done);
     const stamp = Object.fromEntries(stamped());
     let answer = await this.#post(path, { ...stamp, ...fields, _consent: undefined });
-    for (let _consent; fields["_consent"] && (_consent = consentIn(answer.text));) {
+    // A story that moves a folder onto another one means to merge them, whatever else it declines.
+    const accepts = () => fields["_consent"] || answer.text.includes("Merge the folders?");
+    for (let _consent; accepts() && (_consent = consentIn(answer.text));) {
       answer = await this.#post(path, { ...stamp, ...fields, _consent });
     }
     const next = answer.headers.get("location")?.replace(/#.*/, "");

@@ -91,7 +91,7 @@ async function addLink(
   const { pool } = ui.services;
   const typed = kind === "upload"
     ? await typedFolder(ui.services, { field: "name", typed: name, confirm })
-    : fullNameOf(ui.services, name);
+    : await fullNameOf(ui.services, name);
   const create = async () => {
     const isFile = !typed.endsWith("/") && (await pool.find([typed])).items.length > 0 &&
       // As in `share --follow`, a folder takes precedence over a file with the same name.

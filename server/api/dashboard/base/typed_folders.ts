@@ -21,10 +21,16 @@ const suggestionsMax = 30;
  * The full name of a typed file or folder. A member may write "My files/Trip" or only "Trip" for
  * "anna/Trip".
  */
-export function fullNameOf({ caller }: FolderServices, typed: string): string {
+export async function fullNameOf({ caller, pool }: FolderServices, typed: string): Promise<string> {
   const [name, home] = [typed.trim().replace(/^\/+/, ""), homeOf(caller)];
   if (home === undefined || name === "" || sees(caller, name.replace(/\/?$/, "/"))) return name;
-  return homeLabel.test(name) ? name.replace(homeLabel, home) : home + name;
+  if (homeLabel.test(name)) return name.replace(homeLabel, home);
+  const inHome = home + name;
+  // A plain name may be a new folder. A path that is not in the home folder is someone else's.
+  if (!typed.includes("/")) return inHome;
+  const exists = await unlessRefused(hasFolder(pool, inHome.replace(/\/?$/, "/"))) ||
+    (await unlessRefused(pool.find([inHome])))?.items.length;
+  return exists ? inHome : name;
 }
 
 /**
@@ -39,7 +45,7 @@ export async function typedFolder(
     readonly confirm?: (warning: string) => void;
   },
 ): Promise<string> {
-  const name = fullNameOf(services, typed).replace(/\/?$/, "/");
+  const name = (await fullNameOf(services, typed)).replace(/\/?$/, "/");
   const folder = await atField(field, Promise.try(checkedFolder, name));
   // The engine explains a missing permission, and a pool that cannot list must not block the form.
   if (!sees(services.caller, folder)) return folder;

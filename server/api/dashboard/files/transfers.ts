@@ -55,7 +55,7 @@ async function transfer(
   const pairs = kind === "copy" ? await withFreeNames(wanted, pool) : wanted;
   if (kind === "move") {
     for (const pair of pairs) await assertNoTwin(ui.services, targetOf(pair), pair);
-    await confirmMerges(pairs, { pool, confirm });
+    await confirmMerges(ui, { pairs, confirm });
     await keepParents(ui.services, picks);
   }
   const newNames = pairs.filter(({ to }, at) => to !== wanted[at]?.to).map(({ to }) => baseOf(to));
@@ -95,12 +95,15 @@ async function rename(
 
 /** Asks before a folder is moved into one of the same name. */
 async function confirmMerges(
-  pairs: readonly Pair[],
-  { pool, confirm }: Pick<FormContext, "confirm"> & { readonly pool: Pool },
+  { services: { pool, own } }: Ui,
+  { pairs, confirm }: Pick<FormContext, "confirm"> & { readonly pairs: readonly Pair[] },
 ): Promise<void> {
   const taken: string[] = [];
   for (const pair of pairs.filter((pair) => isFolder(pair.from) && !isInPlace(pair))) {
-    if (await unlessRefused(hasFolder(pool, targetOf(pair)))) taken.push(targetOf(pair));
+    const to = targetOf(pair);
+    if (!await unlessRefused(hasFolder(pool, to))) continue;
+    // The target of an interrupted move is the folder itself.
+    if (!await own.facts.haveSameMove({ from: pair.from, to })) taken.push(to);
   }
   if (taken.length === 0) return;
   confirm(
