@@ -12,6 +12,23 @@ export interface PeerRefusal {
 
 const invitation = "--join and an invitation from `skyring invite`";
 
+/** Why a node has refused a tab, for the user of that tab. */
+export function explainToTab(code: RefusalReason): string {
+  switch (code) {
+    case "other_version":
+      return "the pool has been upgraded; if seeding does not resume, reload this page";
+    case "penalty":
+      return "the node received invalid data from this tab, and blocks it for a while";
+    case "too_many_connections":
+      return "the node has reached its limit of tabs";
+    case "bad_ticket":
+    case "expired_ticket":
+      return "the node did not accept this tab's ticket";
+    default:
+      return "the handshake with the node did not finish";
+  }
+}
+
 /** The sentence for a log. It is the same whichever side dialled. `peer` is a name or an ID. */
 export function explainRefusal({ code, by, isRevoked }: PeerRefusal, peer: string): string {
   const [refuser, refused] = by === "us" ? ["this node", peer] : [peer, "this node"];

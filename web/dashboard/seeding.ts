@@ -11,7 +11,7 @@ import { randomId, stored } from "./page/storage.ts";
 const sign = () => document.getElementById("seeding");
 const [seedsKey, nameKey] = ["skyring-seeds", "skyring-worker"];
 /**
- * At most this often, a new worker replaces one whose policy lacks the present nodes. A node can
+ * At most this often, a new worker replaces one that cannot reach the present nodes. A node can
  * repair from this tab only if the two are connected.
  */
 const renewMs = 15_000;
@@ -97,8 +97,9 @@ function hear(word: WorkerWord): void {
   if (word.t === "beyond") return renew(word.urls);
   if (word.t === "state") {
     const { mode, storage } = word.state;
-    if (mode !== latest?.state.mode) {
-      const resumes = mode === "running" && storage.kept === "indexeddb";
+    const resumes = mode === "running" && storage.kept === "indexeddb";
+    // The browser may have deleted the site's data since the mode changed.
+    if (resumes ? !wasSeeding() : mode !== latest?.state.mode) {
       stored(() => localStorage.setItem(seedsKey, resumes ? "yes" : "no"));
     }
     latest = word;
@@ -114,6 +115,8 @@ function renew(urls: readonly string[]): void {
   for (const url of urls) triedAt.set(url, now);
   renewedAt = now;
   end();
+  // If the new script fails to load, it is tried again like the first one.
+  latest = undefined;
   begin();
 }
 
@@ -123,7 +126,8 @@ function show(): void {
   const [link, words] = [sign(), sign()?.querySelector("span")];
   if (!link || !words) return;
   const isConnected = (latest?.state.nodes.length ?? 0) > 0;
-  const state = hasFailed ? "Seeding stopped" : isConnected ? "This tab seeds" : "Connecting…";
+  const waiting = latest?.state.trouble ? "Not connected" : "Connecting…";
+  const state = hasFailed ? "Seeding stopped" : isConnected ? "This tab seeds" : waiting;
   const text = seeds ? state : "This tab";
   link.hidden = !seeds && link.hasAttribute("data-hides");
   link.className = seeds ? `seeding tone ${isConnected ? "is-tab" : "is-wanted"}` : "seeding";

@@ -47,9 +47,8 @@ export async function addFile(
     await cut(entry, file, options);
   } catch (error) {
     // The file is incomplete, so it can get no name, and the user still has it.
-    if (signal.aborted) await ports.files.drop(entry.name);
-    else setPhase(entry, ports, { phase: "stuck", note: reasonOf(error) });
-    return;
+    const note = signal.aborted ? "seeding was paused; add the file again" : reasonOf(error);
+    return setPhase(entry, ports, { phase: "refused", note });
   }
   await nameFile(entry, ports, signal);
 }

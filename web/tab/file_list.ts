@@ -131,7 +131,8 @@ export function showFile(
   );
   const held = cells.filter((cell) => cell === "tab").length;
   const shown = { name, size, phase, cut, note, stored };
-  return { ...shown, blocks: blocks.length, held, cells: runsOf(cells) };
+  const inner = blocks.filter(({ kind }) => kind === "inner").length;
+  return { ...shown, blocks: blocks.length, held, inner, cells: runsOf(cells) };
 }
 
 /** A block to take; its codec tells its kind. */

@@ -3,6 +3,7 @@
 // blocks of equal rarity.
 
 import { messageOf } from "../../shared/base/errors.ts";
+import { counted } from "../../shared/base/words.ts";
 import { type KeepPorts, whyFull } from "./keep_file.ts";
 import { toTake } from "./file_list.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
@@ -52,7 +53,14 @@ export async function helpPool(
           return taken === "full" ? "enough" : "go on";
         },
       });
-      say(full ? whyFull(store) : "");
+      const absent = fitting.length - found;
+      const progress = absent > 0
+        ? `${counted(absent, "block", "was")} not found; retrying`
+        : missing.length === 0 && rare.length > 0
+        ? "this tab has all blocks that its node offers at the moment"
+        : "";
+      // A pause has cleared the note.
+      if (!signal.aborted) say(full ? whyFull(store) : progress);
       // With an empty list, the node has not looked through its files yet.
       const content = full || (rare.length > 0 && missing.length === 0) || (anyWay && found === 0);
       restMs = content ? contentMs : found === 0 ? againMs : 0;

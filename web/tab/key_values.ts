@@ -22,10 +22,10 @@ export interface KeyValues {
 }
 
 /** IndexedDB under this name, or memory when it cannot be used. Never rejects. */
-export async function openKeyValues(name: string): Promise<KeyValues> {
+export async function openKeyValues(name: string, onLost?: () => void): Promise<KeyValues> {
   let values: KeyValues | undefined;
   try {
-    values = databaseValues(name);
+    values = databaseValues(name, onLost);
     // A test write, because some private modes fail only then.
     await values.setMany([["probe", 1]]);
     await values.delMany(["probe"]);
@@ -46,9 +46,17 @@ export function reasonOf(error: unknown): string {
   return isStorageFull(error) ? "The browser's storage is full" : messageOf(error);
 }
 
-/** IndexedDB under this name. It opens on first use, and can be read even if it is full. */
-export function databaseValues(name: string): KeyValues {
-  const store = createStore(name, "values");
+/**
+ * IndexedDB under this name. It opens on first use, and can be read even if it is full. `onLost` is
+ * called when the browser closes the database, as it does to delete it. The next use reopens it.
+ */
+export function databaseValues(name: string, onLost?: () => void): KeyValues {
+  const opened = createStore(name, "values");
+  const store: typeof opened = (mode, use) =>
+    opened(mode, (table) => {
+      if (onLost !== undefined) table.transaction.db.addEventListener("close", onLost);
+      return use(table);
+    });
   return {
     kept: "indexeddb",
     get: (key) => get<unknown>(key, store),

@@ -1,5 +1,6 @@
 // Messages between a page and its worker, and between the tabs of one browser. Orders go to the
-// worker that runs the peer, and its state goes to all pages.
+// worker that runs the peer, and its state goes to all pages. After an upgrade, an open page starts
+// a newer worker, so messages may only gain fields.
 
 /** What the node tells the worker that it serves. */
 export interface Served {
@@ -32,7 +33,7 @@ export type TabOrder =
 export type WorkerWord =
   | { readonly t: "state"; readonly state: TabState; readonly mine: boolean }
   | { readonly t: "failed"; readonly why: string }
-  /** Living nodes that this worker's policy lacks. A new worker could dial them. */
+  /** What only a new worker could reach: nodes that this one's policy lacks, or a later release. */
   | { readonly t: "beyond"; readonly urls: readonly string[] };
 
 /** A message from one worker to all others of the browser. */
@@ -51,9 +52,19 @@ export interface TabFile {
   /** The number of all blocks (0 while unknown), and of those in this tab. */
   readonly blocks: number;
   readonly held: number;
+  /** How many of all blocks only list others. */
+  readonly inner: number;
   readonly cells: readonly CellRun[];
-  /** Files that were added here are in `cutting`, `naming` or `unnamed`. */
-  readonly phase: "asking" | "cutting" | "naming" | "unnamed" | "taking" | "whole" | "stuck";
+  /** Files that were added here are in `cutting`, `naming`, `unnamed` or, permanently, `refused`. */
+  readonly phase:
+    | "asking"
+    | "cutting"
+    | "naming"
+    | "unnamed"
+    | "refused"
+    | "taking"
+    | "whole"
+    | "stuck";
   /** Bytes cut, of an added file. */
   readonly cut: number;
   /** Details about the phase. */

@@ -3,7 +3,7 @@
 // each time from a permit, which is renewed because nodes change and tickets expire after a day.
 //
 // The worker's policy lists the nodes that were alive when it was loaded. Only a new worker can
-// dial later ones, so the keeper reports them.
+// dial later ones, or a node that refuses this worker's release, so the keeper reports both.
 
 import { backoffMs } from "../../shared/base/backoff.ts";
 import { isSkyringError, messageOf, undefinedIf } from "../../shared/base/errors.ts";
@@ -31,8 +31,8 @@ export interface NodeKeeperOptions {
   /** The network. The first permit creates it, because it names the group. */
   readonly network: (permit: Permit) => Promise<TabNetwork>;
   readonly onChange: () => void;
-  /** Called when the tab could use more connections, and the policy lacks these living nodes. */
-  readonly onBeyond: (urls: readonly string[]) => void;
+  /** Called with what only a new worker could reach: the URLs of nodes, or a node's release. */
+  readonly onBeyond: (targets: readonly string[]) => void;
   readonly now: () => number;
 }
 
@@ -98,7 +98,10 @@ export class NodeKeeper {
           await outcome.closed;
           this.#say("the connection was closed");
         } else if (outcome.why === "connected already") this.#say(null);
-        else this.#say(outcome.why);
+        else {
+          this.#say(outcome.why);
+          if (outcome.otherVersion !== undefined) this.#options.onBeyond([outcome.otherVersion]);
+        }
       } catch (error) {
         this.#say(messageOf(error));
       }

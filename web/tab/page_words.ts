@@ -198,10 +198,12 @@ function fileMarkup(file: TabFile): string {
   const cells = file.cells.flatMap(([cell, count]) => new Array<typeof cell>(count).fill(cell));
   const label = `${file.name}: ${whole(file.held)} of ${counted(file.blocks, "block")}`;
   const picture = row(cells.length === 0 ? ["off"] : cells, { label });
-  const phase = file.phase === "stuck" ? "failed" : isUpload(file) ? "uploading" : phaseText(file);
+  const hasFailed = file.phase === "stuck" || file.phase === "refused";
+  const phase = hasFailed ? "failed" : isUpload(file) ? "uploading" : phaseText(file);
   const amount = file.blocks === 0 ? phase : `${whole(file.held)} of ${whole(file.blocks)}`;
   // The list of uploads gives their details.
-  const note = isUpload(file) ? "" : noteMarkup(file.note);
+  const inner = file.inner > 0 ? `including ${counted(file.inner, "inner block")}` : "";
+  const note = noteMarkup(!isUpload(file) && file.note || inner);
   return `${link}${picture}<span class="amount">${amount} ` +
     `<button class="btn btn-bare" type="button" data-let-go="${name}">Remove</button></span>` +
     note;
@@ -225,7 +227,7 @@ export function addedMarkup(state: TabState): string {
 }
 
 function isUpload({ cut, phase }: TabFile): boolean {
-  return cut > 0 || phase === "unnamed";
+  return cut > 0 || phase === "unnamed" || phase === "refused";
 }
 
 function phaseText(file: TabFile): string {
@@ -242,6 +244,8 @@ function phaseText(file: TabFile): string {
       return "downloading";
     case "whole":
       return file.stored ? "stored in the pool" : "complete";
+    case "refused":
+      return `not uploaded: ${file.note}`;
     case "stuck":
       return file.note;
     default:

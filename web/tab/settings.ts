@@ -44,7 +44,11 @@ export async function identityOf(values: KeyValues): Promise<PrivateKey> {
   const saved = await values.get("identity");
   if (saved instanceof Uint8Array) return privateKeyFromProtobuf(saved);
   const key = await generateKeyPair("Ed25519");
-  // In a full browser, the peer gets a new identity at its next start.
-  await undefinedIf(isStorageFull, values.setMany([["identity", privateKeyToProtobuf(key)]]));
+  await writeIdentity(values, key);
   return key;
+}
+
+/** Saves the key. In a full browser, the peer gets a new identity at its next start. */
+export async function writeIdentity(values: KeyValues, key: PrivateKey): Promise<void> {
+  await undefinedIf(isStorageFull, values.setMany([["identity", privateKeyToProtobuf(key)]]));
 }

@@ -20,6 +20,7 @@ import {
   readSettings,
   type Settings,
   settingsDefault,
+  writeIdentity,
   writeSettings,
 } from "./settings.ts";
 import { keepFile } from "./keep_file.ts";
@@ -50,7 +51,7 @@ export interface TabOptions {
   readonly tabs: () => number;
   /** Called when a page should show something new. */
   readonly onChange: () => void;
-  /** Called when only a new worker could dial these nodes, and this one may be replaced. */
+  /** Called when only a new worker could reach these nodes, and this one may be replaced. */
   readonly onBeyond: (urls: readonly string[]) => void;
 }
 
@@ -225,6 +226,16 @@ export class Tab {
     }
   }
 
+  /** Saves its state again after the browser has deleted the site's data, and fetches blocks anew. */
+  async recover(): Promise<void> {
+    await this.#store.recount();
+    if (this.#settings.mode === "off") return this.#options.onChange();
+    await writeIdentity(this.#options.values, this.#key);
+    await this.#set({});
+    for (const entry of this.#files.all()) await this.#files.save(entry);
+    this.#followHelp();
+  }
+
   /** Dials again at once, because the machine is online again or awake. */
   wake(): void {
     this.#run?.keeper.wake();
@@ -257,7 +268,7 @@ export class Tab {
     this.#followHelp();
     for (const entry of this.#files.all()) {
       if (entry.phase === "unnamed" || entry.phase === "naming") this.#work(nameFile, entry);
-      else if (entry.phase !== "cutting") this.#work(keepFile, entry);
+      else if (entry.phase !== "cutting" && entry.phase !== "refused") this.#work(keepFile, entry);
     }
     this.#options.onChange();
   }
@@ -360,7 +371,8 @@ export class Tab {
   }
 
   #keep(name: string): void {
-    if (this.#files.get(name) !== undefined) return;
+    const known = this.#files.get(name);
+    if (known !== undefined && known.phase !== "refused") return;
     this.#work(keepFile, this.#files.add(name, "asking"));
     this.#options.onChange();
   }

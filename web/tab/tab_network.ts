@@ -21,8 +21,10 @@ import {
 } from "../../shared/base/limits.ts";
 import { admissionProtocol, type Ticket } from "../../shared/peer/admission.ts";
 import { dialExchange } from "../../shared/peer/admission_dial.ts";
+import type { ExchangeOutcome } from "../../shared/peer/admission_words.ts";
 import { createMailbox } from "../../shared/peer/mailbox.ts";
 import { channelProtocol } from "../../shared/peer/protocol.ts";
+import { explainToTab } from "../../shared/peer/refusal_advice.ts";
 import { webSocketDialer } from "../../shared/peer/websockets.ts";
 import type { Cipher } from "./cipher.ts";
 import { NodeLink, type NodeLinkOptions } from "./node_link.ts";
@@ -41,7 +43,8 @@ export interface TabNetworkOptions extends Omit<NodeLinkOptions, "connection"> {
 /** The result of a dial. */
 export type DialOutcome =
   | { readonly ok: true; readonly link: NodeLink; readonly closed: Promise<void> }
-  | { readonly ok: false; readonly why: string };
+  /** `otherVersion` is the release of a node that no longer accepts this code. */
+  | { readonly ok: false; readonly why: string; readonly otherVersion?: string };
 
 /** The tab's libp2p node. */
 export interface TabNetwork {
@@ -81,7 +84,14 @@ export async function startTabNetwork(options: TabNetworkOptions): Promise<TabNe
           if (!links.has(connection)) await connection.close();
           return { ok: false, why: "connected already" };
         }
-        await showTicket(connection, { ...options, selfId: node.peerId.toString(), ticket });
+        const selfId = node.peerId.toString();
+        const answer = await showTicket(connection, { ...options, selfId, ticket });
+        if (!answer.ok) {
+          connection.abort(new Error("Cannot use connection: the node has refused this tab"));
+          const refusal = { ok: false, why: explainToTab(answer.reason) } as const;
+          if (answer.reason !== "other_version") return refusal;
+          return { ...refusal, otherVersion: answer.speaks?.version ?? "" };
+        }
         const link = new NodeLink({ ...options, connection });
         links.set(connection, link);
         quicken(); // later than admission, which needs the bandwidth
@@ -107,13 +117,13 @@ function closeOf(connection: Connection): Promise<void> {
   return promise;
 }
 
-/** Runs admission. @throws {Error} with the reason if the node refuses this tab */
+/** Runs admission. @throws if the connection fails */
 async function showTicket(connection: Connection, options: {
   readonly group: string;
   readonly selfId: string;
   readonly bootId: string;
   readonly ticket: Ticket;
-}): Promise<void> {
+}): Promise<ExchangeOutcome> {
   const signal = AbortSignal.timeout(admissionDeadlineMs);
   const stream: Stream = await connection.newStream(admissionProtocol(options.group), { signal });
   const mail = createMailbox(stream, { messageBytesMax: admissionMessageBytesMax, signal });
@@ -125,7 +135,7 @@ async function showTicket(connection: Connection, options: {
     equal: () => false,
   });
   void mail.close();
-  if (!outcome.ok) throw new Error(outcome.reason);
+  return outcome;
 }
 
 async function createNode(privateKey: PrivateKey, crypto: ICryptoInterface): Promise<Libp2p> {

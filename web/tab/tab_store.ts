@@ -187,6 +187,15 @@ export class TabStore implements ServedBlocks {
     if (over > 0) await this.#letGo(this.#oldest(over, "all"));
   }
 
+  /** Forgets the blocks that the browser has deleted. */
+  async recount(): Promise<void> {
+    const indexed = [...this.#held].map(([cid, held]) => ({ cid, key: keyOf(cid, held) }));
+    const keys = new Set(await this.#values.keys());
+    await this.#letGo(indexed.filter(({ key }) => !keys.has(key)).map(({ cid }) => cid));
+    // The writes that the deletion has interrupted did not fail for lack of space.
+    this.forgetRefusal();
+  }
+
   /** Removes everything. */
   async clear(): Promise<void> {
     this.#held.clear();

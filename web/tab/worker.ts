@@ -44,9 +44,11 @@ export function start(served: Served): void {
 }
 
 async function run(served: Served): Promise<void> {
+  const onLost = () =>
+    void tab?.recover().catch((error) => say({ t: "failed", why: reasonOf(error) }));
   const [values, blocks] = await Promise.all([
-    openKeyValues("skyring-tab"),
-    openKeyValues("skyring-tab-blocks"),
+    openKeyValues("skyring-tab", onLost),
+    openKeyValues("skyring-tab-blocks", onLost),
   ]);
   // Without a shared database, every tab is a separate peer.
   if (values.kept === "indexeddb") join();
