@@ -21,11 +21,13 @@ export interface StoredBytes {
   readonly bytes: number;
 }
 
-/** What takes the space below a folder. Both lists have the largest item first. */
+/** What takes the space below a folder. All lists have the largest item first. */
 export interface FolderSpace {
   readonly bytes: SpaceBytes;
   readonly folders: readonly (SpaceBytes & { readonly name: string })[];
   readonly largestFiles: readonly { readonly name: string; readonly size: number }[];
+  /** The current files by who stored their content; "" for the admin token. */
+  readonly authors: readonly { readonly author: string; readonly bytes: number }[];
   /** `bytes` by storage form. It is known only for the whole pool, and otherwise empty. */
   readonly forms: readonly StoredBytes[];
   /** False while the file index is being built. */

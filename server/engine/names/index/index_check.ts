@@ -85,6 +85,7 @@ export function checkRollups(tables: IndexTables): string | undefined {
   const { size = 0, files = 0 } = tables.folder(trees.live, "") ?? {};
   const sql = `SELECT 1 WHERE (SELECT total(files) FROM space WHERE key = '') = ?1
     AND (SELECT total(bytes) FROM forms WHERE category = 'files') = ?1
+    AND (SELECT total(bytes) FROM authors WHERE folder = (SELECT id FROM space WHERE key = '')) = ?1
     AND (SELECT total(files) FROM activity WHERE parent = 0 AND tree = ${trees.live}) = ?2`;
   return tables.get(sql, size, files) ? undefined : "the totals of space or changes are wrong";
 }

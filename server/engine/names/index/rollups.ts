@@ -4,14 +4,17 @@
 //   space         the bytes of each category below a folder, and the size of its largest file
 //   forms         the pool's bytes by category and storage form
 //   activity      how many files each author stored or deleted below a folder, by hour
+//   authors       the bytes of the current files below a folder, by who stored their content
 //   rollup_state  the position of the backfill, and the seal
 //
-// 0.8.0 may have changed the file without updating these tables. So each commit saves a seal that
-// describes the other tables. If it no longer matches, the rollups are emptied and backfilled.
+// An earlier release may have changed the file without updating all these tables. So each commit
+// saves a seal that describes the other tables. If it no longer matches, the rollups are emptied
+// and backfilled.
 //
 // Invariant: a row of `names` is counted if and only if its ID is above `backfillId`.
 
 import { folderOf } from "../../../../shared/base/paths.ts";
+import { contentAuthorOf } from "../../../../shared/files/file_record.ts";
 import {
   noSpace,
   spaceCategories,
@@ -45,7 +48,13 @@ const schema = `
   ) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS activity_at ON activity (folder, tree, at);
   CREATE INDEX IF NOT EXISTS activity_parent ON activity (parent, tree, author, hour, at);
+  CREATE TABLE IF NOT EXISTS authors (
+    folder INTEGER, author, bytes INTEGER, PRIMARY KEY (folder, author)
+  ) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS rollup_state (backfill_id, seal);`;
+
+/** Part of the seal. Raise it with each new table, which earlier releases do not maintain. */
+const rollupsVersion = 2;
 
 const selectSpaceId = "SELECT id FROM space WHERE key = ?";
 // Maximums are read again from the folder's own files and its subfolders, because the largest or
@@ -84,6 +93,8 @@ interface PendingFolder {
   records: number;
   readonly bytes: Record<SpaceCategory, number>;
   readonly activity: Map<string, PendingActivity>;
+  /** Bytes by author; "" for the admin token. */
+  readonly authors: Map<string, number>;
 }
 
 /**
@@ -116,7 +127,7 @@ export class Rollups {
   /** Adds a record to its folder and all ancestors, or subtracts it if `sign` is -1. */
   count(
     { id, name }: { readonly id: number; readonly name: string },
-    { item, storedBytes }: RecordFacts,
+    { entry: { current }, item, storedBytes }: RecordFacts,
     sign: 1 | -1,
   ): void {
     const folderName = spaceFolderOf(name);
@@ -128,10 +139,15 @@ export class Rollups {
       const bytes = (this.#forms.get(key)?.bytes ?? 0) + weight * stored.bytes;
       this.#forms.set(key, { ...stored, bytes });
     }
+    const fileBytes = storedBytes.find(({ category }) => category === "files")?.bytes ?? 0;
+    const owner = (current && contentAuthorOf(current)) ?? "";
     let folder: PendingFolder | undefined = this.#open(folderName);
     for (; folder; folder = folder.parent) {
       folder.records += weight;
       for (const { category, bytes } of storedBytes) folder.bytes[category] += weight * bytes;
+      if (fileBytes > 0) {
+        folder.authors.set(owner, (folder.authors.get(owner) ?? 0) + weight * fileBytes);
+      }
       if (item === undefined || item.stored === null || isOwnName(name)) continue;
       const { tree, author } = item;
       const hour = Math.floor(item.stored / hourMs);
@@ -187,13 +203,18 @@ export class Rollups {
     const state = this.#tables.get<{ fingerprint: string | null }>("SELECT * FROM state");
     if (!state?.fingerprint) return null;
     const roots = Object.values(trees).map((tree) => this.#tables.folder(tree, ""));
-    return [state.fingerprint, ...roots.flatMap((root) => [root?.names, root?.versions])].join();
+    return [
+      rollupsVersion,
+      state.fingerprint,
+      ...roots.flatMap((root) => [root?.names, root?.versions]),
+    ].join();
   }
 
   /** Empties the rollups. @returns the ID at which the backfill starts */
   #reset(): number {
     this.#tables.exec(`DELETE FROM space; DELETE FROM forms; DELETE FROM activity;
-      DELETE FROM rollup_state; INSERT INTO rollup_state VALUES (NULL, NULL)`);
+      DELETE FROM authors; DELETE FROM rollup_state;
+      INSERT INTO rollup_state VALUES (NULL, NULL)`);
     return this.#tables.get<{ id: number | null }>("SELECT max(id) AS id FROM names")?.id ?? 0;
   }
 
@@ -201,14 +222,14 @@ export class Rollups {
     const known = this.#folders.get(name);
     if (known !== undefined) return known;
     const parent = name === "" ? undefined : this.#open(folderOf(name.slice(0, -1)));
-    const totals = { records: 0, bytes: { ...noSpace }, activity: new Map() };
+    const totals = { records: 0, bytes: { ...noSpace }, activity: new Map(), authors: new Map() };
     const folder = { name, key: folderKey(name), parent, ...totals };
     this.#folders.set(name, folder);
     return folder;
   }
 
   #writeFolder(
-    { key, records, bytes, activity }: PendingFolder,
+    { key, records, bytes, activity, authors }: PendingFolder,
     { id, parent }: { readonly id: number; readonly parent: number },
   ): void {
     const tables = this.#tables;
@@ -217,6 +238,13 @@ export class Rollups {
     for (const { tree, author, hour, files, edits } of activity.values()) {
       tables.run(updateActivity, id, tree, author, hour, parent, files, edits, key);
       if (files <= 0) tables.run(prune, id, tree, author, hour);
+    }
+    const addAuthor = `INSERT INTO authors VALUES (?, ?, ?)
+      ON CONFLICT DO UPDATE SET bytes = bytes + excluded.bytes`;
+    const pruneAuthor = "DELETE FROM authors WHERE folder = ? AND author = ? AND bytes = 0";
+    for (const [author, added] of authors) {
+      if (added !== 0) tables.run(addAuthor, id, author, added);
+      if (added < 0) tables.run(pruneAuthor, id, author);
     }
     tables.run(updateSpace, id, key, records, ...spaceCategories.map((one) => bytes[one]));
     if (records <= 0) tables.run("DELETE FROM space WHERE id = ? AND records = 0", id);

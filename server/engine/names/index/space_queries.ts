@@ -24,7 +24,7 @@ interface Candidate extends Sized {
   readonly siblings: Iterator<Sized, void>;
 }
 
-/** Reads a folder's bytes by category, its largest subfolders, and the largest files below it. */
+/** Reads a folder's bytes by category and by author, and its largest subfolders and files. */
 export function readSpace(tables: IndexTables, folder: string): Omit<FolderSpace, "isWhole"> {
   const id = spaceIdOf(tables, folder) ?? -1;
   const columns = spaceCategories.join();
@@ -35,6 +35,10 @@ export function readSpace(tables: IndexTables, folder: string): Omit<FolderSpace
     bytes: { ...noSpace, ...bytes },
     folders: tables.all(subfolders, folder, id),
     largestFiles: findLargestFiles(tables, { id, name: folder }),
+    authors: tables.all(
+      "SELECT author, bytes FROM authors WHERE folder = ? ORDER BY bytes DESC",
+      id,
+    ),
     forms: folder === "" ? tables.all("SELECT * FROM forms") : [],
   };
 }

@@ -178,7 +178,7 @@ async function checkRecent(view: View): Promise<void> {
 }
 
 async function checkSpace(view: View): Promise<void> {
-  const { bytes, folders, largestFiles } = await view.pool.space(view.prefix);
+  const { bytes, folders, largestFiles, authors } = await view.pool.space(view.prefix);
   for (
     const { name: folder, uploads: _, ...actual } of [{ ...bytes, name: view.prefix }, ...folders]
   ) {
@@ -194,6 +194,16 @@ async function checkSpace(view: View): Promise<void> {
     }
     assert.deepEqual(actual, expected, folder);
   }
+  const stored = view.records.filter(({ name, current }) =>
+    name.startsWith(view.prefix) && current?.size > 0
+  );
+  const byAuthor = Map.groupBy(stored, ({ current }) => current.author ?? current.by ?? "");
+  assert.deepEqual(
+    new Map(authors.map(({ author, bytes }) => [author, bytes])),
+    new Map(
+      [...byAuthor].map(([author, some]) => [author, sum(some.map(({ current }) => current.size))]),
+    ),
+  );
   const sizes = liveFiles(view).filter(({ name, size }) => size > 0 && !/(\/|\._x)$/.test(name))
     .map(({ size }) => size).sort((one, other) => other - one);
   assert.deepEqual(largestFiles.map(({ size }) => size), sizes.slice(0, 20));
