@@ -42,7 +42,7 @@ const node = {
   capacity: bytes,
   used: bytes,
   metadata: bytes,
-  blocks: v.object({ held: count, wanted: count, surplus: count }),
+  blocks: v.object({ held: count, wanted: count, surplus: count, unused: v.exactOptional(count) }),
   tokens: count,
   share,
   roundTripMs: v.nullable(v.number()),

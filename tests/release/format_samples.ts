@@ -375,6 +375,7 @@ export const samples = {
       ...profile,
       copies: { ...copies, confined: { blocks: 9, lastLeaves: 2, files: 3 }, full: "0123456789ab" },
     },
+    "with unused blocks": { ...profile, blocks: { ...profile.blocks, unused: 1 } },
     "about the disk": { ...profile, report: diskReport },
     "about the database": { ...profile, report: { slowDatabase: true } },
     "about damaged records": {

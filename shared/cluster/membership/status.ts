@@ -32,7 +32,13 @@ export interface NodeFacts {
   readonly capacity: number;
   readonly used: number;
   readonly metadata: number;
-  readonly blocks: { readonly held: number; readonly wanted: number; readonly surplus: number };
+  readonly blocks: {
+    readonly held: number;
+    readonly wanted: number;
+    readonly surplus: number;
+    /** The held blocks that no file needs, and that await deletion; absent if there are none. */
+    readonly unused?: number;
+  };
   /** Its roster epoch, and the number of slots whose registers it is still reading. */
   readonly epoch: number;
   readonly arriving: number;

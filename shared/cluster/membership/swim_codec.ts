@@ -168,7 +168,7 @@ const profileShape = v.object({
   capacity: count,
   used: count,
   metadata: count,
-  blocks: v.object({ held: count, wanted: count, surplus: count }),
+  blocks: v.object({ held: count, wanted: count, surplus: count, unused: v.exactOptional(count) }),
   epoch: count,
   arriving: count,
   ready: v.boolean(),

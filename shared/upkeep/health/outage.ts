@@ -114,6 +114,8 @@ export interface OutageMemory {
   readonly completeEpoch?: number | undefined;
   /** The figures of the repair at the last update, and for how long they have not changed. */
   readonly unchanged?: { readonly figures: string; readonly ms: number } | undefined;
+  /** The number of members at the last update. */
+  readonly members?: number;
   /** False until the first update, which cannot tell when an offline node failed. */
   readonly isWatching?: boolean;
 }
@@ -145,9 +147,11 @@ export function followOutage(memory: OutageMemory, facts: OutageFacts): OutageMe
   const pool = poolOf(facts);
   const missed = missedRemovals(pool, memory);
   const completeEpoch = isComplete(pool) ? facts.roster.epoch : memory.completeEpoch;
-  const next = { completeEpoch, isWatching: true };
+  const next = { completeEpoch, members: pool.members.length, isWatching: true };
   const { healed } = memory;
-  if (healed && pool.offline.length + missed.length === 0 && isRecent(healed, pool)) {
+  // A retirement is newer than the outage, and so ends its report.
+  const hasShrunk = pool.members.length < (memory.members ?? 0);
+  if (healed && pool.offline.length + missed.length === 0 && !hasShrunk && isRecent(healed, pool)) {
     return { ...next, ...afterHealing(healed, pool) };
   }
   const previous = healed ? undefined : memory.outage;

@@ -1,6 +1,7 @@
 // The blocks of a file: a chart of their copies with one row for each node that holds some, and a
 // list by CID. A large file is shown in parts, so that a view costs the same for any size.
 
+import { dagLevels } from "../../charts/dag.ts";
 import { pieces as piecesBar } from "../../charts/pieces.ts";
 import { row, type RowCell } from "../../charts/row.ts";
 import { formatBinarySize, formatSize } from "../../../shared/base/units.ts";
@@ -25,12 +26,16 @@ export function Blocks({ view }: { readonly view: FileView }) {
   }));
   const least = Math.min(due, ...cells.map(({ copies }) => copies));
   const rebuild = code === undefined ? "" : `; any ${need} shards can rebuild a block (${code})`;
+  const inner =
+    dagLevels({ leaves: file.blocks, links: view.links }).reduce((sum, level) => sum + level) -
+    file.blocks;
+  const listing = inner > 0 ? `, and ${counted(inner, "inner block")}` : "";
   const size = formatBinarySize(file.chunkBytes);
   return (
     <Section
       id="block-chart"
       title="Blocks"
-      small={`${counted(file.blocks, "block")} of up to ${size}, in file order${rebuild}`}
+      small={`${counted(file.blocks, "block")} of up to ${size}, in file order${listing}${rebuild}`}
       look=""
     >
       {view.whole !== null && <WholeBar view={view} sections={view.whole} holders={holders} />}

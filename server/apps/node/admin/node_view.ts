@@ -75,6 +75,7 @@ export function createNodeView(options: NodeViewOptions): NodeView {
     const use = engines.store.use();
     const agreed = consensus.status();
     const { missing, surplus } = engines.repair.view;
+    const unused = engines.repair.unusedBlocks();
     const tabs = engines.tabs.sketch();
     const copies = options.copies();
     const [http, addresses] = [options.http(), host.addresses()];
@@ -91,7 +92,7 @@ export function createNodeView(options: NodeViewOptions): NodeView {
       capacity: use.capacityBytes,
       used: use.blockBytes,
       metadata: use.metadataBytes,
-      blocks: { held: use.blocks, wanted: missing, surplus },
+      blocks: { held: use.blocks, wanted: missing, surplus, ...unused > 0 && { unused } },
       epoch: agreed.roster?.epoch ?? 0,
       arriving: agreed.arriving,
       ready: ready().ready,

@@ -116,7 +116,8 @@ export async function runResize(ports: ResizePorts, run: JobRun): Promise<void> 
     ports.setHandingOff(false);
   }
   await untilTrimmed(ports, bytes, run);
-  report({ note: "done", ...result() });
+  const note = shrinks ? "done" : "done; the node fetches its new blocks in the background";
+  report({ note, ...result() });
 }
 
 function presentOf({ consensus, ring }: ResizePorts): number {

@@ -78,6 +78,7 @@ const unchangedRest = { share: 1 / 4, timesMax: 200, msMax: 600_000 } as const;
 export class CopyCounter {
   readonly #options: CopyCounterOptions;
   #count: CopyCount | undefined;
+  #unused = 0;
   /** Some blocks without a copy: those of the last count, and of the one under way. */
   #bare: readonly Use[] = [];
   #finding: Use[] = [];
@@ -104,6 +105,11 @@ export class CopyCounter {
   /** The last count; undefined before the first. */
   get count(): CopyCount | undefined {
     return this.#count;
+  }
+
+  /** The blocks that this node held at the last count, but that no file needed. */
+  get unused(): number {
+    return this.#unused;
   }
 
   /** The `widest` of this node's report. A count expects no more copies than there are members. */
@@ -151,6 +157,8 @@ export class CopyCounter {
     this.#widest.counting = 0;
     const tally = await (this.#isCalm() ? this.#countCalm(basis) : this.#countAll(basis, signal));
     const count = tally && { ...tally, ...full };
+    const { rows } = this.#options.references;
+    this.#unused = await rows.whenCached(() => rows.unusedCount());
     this.#owedMs = this.#owed() + clock.now() - startedAt;
     this.#countedAt = clock.now();
     this.#previous = { repairing, tookMs: this.#countedAt - startedAt };

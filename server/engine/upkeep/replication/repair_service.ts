@@ -124,6 +124,8 @@ export interface RepairService {
   /** Removes unreferenced blocks of this node now. @throws as Collector.now() */
   readonly collect: Collector["now"];
   readonly measureUnused: Collector["measureUnused"];
+  /** The number of blocks that await deletion, as of the last count of copies. */
+  unusedBlocks(): number;
 }
 
 /** A job waits this long for the names of damaged files. */
@@ -224,6 +226,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     heal: (signal) => heal.run(signal),
     collect: (signal, onProgress) => collector.now(signal, onProgress),
     measureUnused: () => collector.measureUnused(),
+    unusedBlocks: () => copies.unused,
   };
 }
 

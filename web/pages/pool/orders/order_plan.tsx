@@ -48,6 +48,8 @@ export function Plan({ view, plan }: { readonly view: PlanView; readonly plan: M
   const bytes = view.bytes ?? node.capacity;
   const { copiesWanted = view.replicas, gainedBytes = 0 } = plan;
   const due = Math.min(copiesWanted, online);
+  const isExact = !plan.estimated && gainedBytes === 0;
+  const droppedBytes = isExact ? plan.heldBytes - plan.keptBytes - plan.neededBytes : 0;
   return (
     <>
       {shape !== null && kind !== "stop" && <BeforeAfter view={view} shape={shape} />}
@@ -60,6 +62,11 @@ export function Plan({ view, plan }: { readonly view: PlanView; readonly plan: M
             ? describeRecreation(plan)
             : describeGain(plan) ?? `${counted(plan.blocks, "block")}, ${formatSize(plan.bytes)}`}
         </Term>
+        {!stops && droppedBytes > 0 && (
+          <Term name="Need not move">
+            {formatSize(droppedBytes)}, which no file uses or other nodes already have
+          </Term>
+        )}
         <Term name="Free space on the others" class={needed > plan.freeBytes ? "is-risk tone" : ""}>
           {formatSize(plan.freeBytes)} free, {formatSize(needed)} needed
         </Term>

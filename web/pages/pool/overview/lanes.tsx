@@ -159,12 +159,14 @@ function NodeLane({ node, view, map }: LanesProps & { readonly node: NodeSnapsho
 }
 
 function NodeFigures({ node, view }: { readonly node: NodeSnapshot; readonly view: PoolView }) {
-  const { held, wanted, surplus } = node.blocks;
+  const { held, wanted, surplus, unused = 0 } = node.blocks;
   const sign = signIn(node, view);
   const state = sign === "picking" ? "scanning" : phaseWord(node, view).toLowerCase();
   return (
     <>
       {blockCount(held)} held
+      {sign === "seeding" && wanted + surplus === 0 && unused > 0 &&
+        ` (${blockCount(unused)} unused)`}
       {wanted > 0 && (
         <>
           ,{" "}
@@ -232,7 +234,7 @@ function TabLane({ tab, view, map }: LanesProps & { readonly tab: SeedingTab }) 
   );
 }
 
-/** The browser may already seed without this node knowing yet. Then the style sheet says so. */
+/** The browser may have begun to seed without this node knowing yet. Then the style sheet says so. */
 function IdleTabLane() {
   return (
     <Lane
@@ -246,7 +248,7 @@ function IdleTabLane() {
       figures={
         <>
           <span>not seeding</span>
-          <span>seeding</span>
+          <span>connecting…</span>
         </>
       }
     >

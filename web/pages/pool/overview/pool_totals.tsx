@@ -57,6 +57,9 @@ export function BlockTotals({ view, map, gain }: {
           One mark per {map.kind === "blocks" ? "block" : "range of the ring"}
         </p>
       )}
+      {view.nodes.some(({ state, blocks }) => state === "alive" && blocks.unused) && (
+        <p>Held blocks include unused ones, which await deletion.</p>
+      )}
       {room.limitedBy !== null && <p>{room.limitedBy} is the limiting node for free space.</p>}
       {zoneBacklog && zoneBacklog.bytes > 0 && <p>{describeBacklog(zoneBacklog)}</p>}
       {gain && isCalm && used >= capacity * hintFullnessMin && <CodeHint gain={gain} />}

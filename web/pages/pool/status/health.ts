@@ -258,7 +258,9 @@ function routineHeadline(
   problem: Problem,
   { view, covered }: { readonly view: HeadlineView; readonly covered: readonly Problem[] },
 ): Words {
-  const last = view.health.blocksShort === null ? view.ring?.copies : undefined;
+  // A report of missing copies is more recent than the last complete count.
+  const isCounting = view.health.blocksShort === null && problem.code !== "copies_missing";
+  const last = isCounting ? view.ring?.copies : undefined;
   const verdict = last && ` At the last count, ${sinceText(view.now - last.at)} ago, ` +
       `${last.short === 0 ? "no block" : counted(last.short, "block")} lacked a copy.`;
   return {
