@@ -55,7 +55,7 @@ export interface TabFile {
   /** How many of all blocks only list others. */
   readonly inner: number;
   readonly cells: readonly CellRun[];
-  /** Files that were added here are in `cutting`, `naming`, `unnamed` or, permanently, `refused`. */
+  /** Files that were added here are in `cutting`, `naming`, `unnamed` or `refused`. */
   readonly phase:
     | "asking"
     | "cutting"

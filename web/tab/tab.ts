@@ -226,7 +226,7 @@ export class Tab {
     }
   }
 
-  /** Saves its state again after the browser has deleted the site's data, and fetches blocks anew. */
+  /** Saves its state and fetches its blocks again, after the browser has deleted them. */
   async recover(): Promise<void> {
     await this.#store.recount();
     if (this.#settings.mode === "off") return this.#options.onChange();

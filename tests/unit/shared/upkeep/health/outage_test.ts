@@ -294,11 +294,12 @@ Deno.test("followOutage() counts every block that a replacement fetches, if it i
   assert.match(pool.see("a b x"), /copies of 10 blocks were recreated/);
 });
 
-Deno.test("followOutage() remembers a removal, and forgets a node that returns and leaves", () => {
+Deno.test("followOutage() remembers a removal, and ends its report when a node is retired", () => {
   const pool = healedPool();
   assert.match(pool.see("a b c d"), /d is back/);
   assert.equal(pool.outage?.nodes[0]?.wasRemoved, true);
-  assert.match(pool.see("a b c"), /^Healed: Every file has 3 copies again\. The missing/);
+  pool.see("a b c");
+  assert.equal(pool.outage, undefined);
 });
 
 Deno.test("followOutage() shows no countdown for a requested restart, unless it takes long", () => {
