@@ -5,6 +5,7 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { version } from "../../shared/base/version.ts";
 import axe from "../packages/axe_core.ts";
 import type { Browser, BrowserContext, Page } from "../packages/playwright.ts";
 import { NodePool } from "../e2e/node_pool.ts";
@@ -45,6 +46,7 @@ async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
         shares(watched, base));
       await test.step("a file added here is stored by the nodes", () => adds(watched, pool));
       await test.step("the quota is a hard limit", () => keepsToQuota(watched));
+      await test.step("an upload that is too large stays refused", () => staysRefused(watched));
       await test.step("it comes back when its node has started again", () =>
         comesBack(watched, pool));
       await test.step("the page has no fault at any size and theme", () => looksWell(watched));
@@ -54,6 +56,8 @@ async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
     if (isChromium(browser)) {
       await test.step("without IndexedDB it seeds from memory and says so", () =>
         privately(browser, base));
+      await test.step("it replaces outdated code, and outlives the deletion of its storage", () =>
+        keepsSeeding(browser, base));
       await test.step("a browser whose storage is full says so, and stops downloading", () =>
         withFullStorage(browser, { base, name: "bulk/1" }));
     }
@@ -195,6 +199,46 @@ async function keepsToQuota({ page }: Watched): Promise<void> {
   assert.ok(bytes > smallestQuota * .8, `${bytes} bytes are stored`);
   // What is kept has made room for itself: only what helps the pool has gone.
   await seen(page, "#tab-files", new RegExp(`${keptName}.*(?<!\\d)(\\d+) of \\1(?!\\d)`, "s"));
+}
+
+/** The pool has another file of that name. */
+async function staysRefused({ page }: Watched): Promise<void> {
+  await page.evaluate(`(${dropFiles})([{ name: "bulk", bytes: ${smallestQuota} }])`);
+  await seen(page, "#tab-added", /bulknot uploaded: the file needs/);
+  await page.getByRole("button", { name: "Pause" }).click();
+  await page.getByRole("button", { name: "Continue seeding" }).click();
+  await seen(page, "#tab-rates", /connected\s*3 nodes/);
+  assert.match(await page.locator("#tab-files").textContent(), /bulk(?!\d)\D*failed/);
+}
+
+async function keepsSeeding(browser: Browser, base: string): Promise<void> {
+  await withPage(browser, {}, async ({ page, context }) => {
+    await context.grantPermissions(["local-network-access"]);
+    await context.route(/tab-peer\.js/, async (route) => {
+      const response = await route.fetch();
+      const body = (await response.text()).replaceAll(`"${version}"`, '"0.0.1"');
+      await route.fulfill({ response, body });
+    }, { times: 1 });
+    let workers = 0;
+    page.on("worker", () => workers++);
+    await page.goto(`${base}/ui/tab`);
+    await page.getByRole("button", { name: "Seed from this tab" }).click();
+    await seen(page, "#tab-lead", /^Not connected: the pool has been upgraded/);
+    await seen(page, "#tab-files", /has all blocks that its node offers/);
+    assert.equal(workers, 2);
+
+    const [peer, bytes] = [await peerOf(page), await storedBytes(page)];
+    const devtools = await context.newCDPSession(page);
+    const storageTypes = "indexeddb,local_storage";
+    await devtools.send("Storage.clearDataForOrigin", { origin: base, storageTypes });
+    const hasDatabases = async () => await page.evaluate("indexedDB.databases().then((all) => all.length)") === 2;
+    await until("the blocks", async () => await hasDatabases() && await storedBytes(page) >= bytes);
+    await page.goto(`${base}/ui/files`);
+    await seen(page, "#seeding", /^This tab seeds$/);
+    await page.goto(`${base}/ui/tab`);
+    await seen(page, "h1", /seeds (it|them) to/);
+    assert.equal(await peerOf(page), peer);
+  });
 }
 
 /** Bytes of all blocks in IndexedDB, counted there. */

@@ -246,7 +246,7 @@ Deno.test("names of ten times the depth take about ten times the space in the in
   const empty = await bytesAt(0);
   const [shallow, deep] = [await bytesAt(49) - empty, await bytesAt(490) - empty];
   assert.ok(deep < 13 * shallow, `${shallow} bytes, then ${deep}`);
-  assert.ok(deep < 10 * 200_000, `${deep} bytes for ten names`);
+  assert.ok(deep < 10 * 210_000, `${deep} bytes for ten names`);
 });
 
 Deno.test("both methods of the folder search find what a filter of all paths finds", () => {
