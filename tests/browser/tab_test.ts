@@ -231,7 +231,8 @@ async function keepsSeeding(browser: Browser, base: string): Promise<void> {
     const devtools = await context.newCDPSession(page);
     const storageTypes = "indexeddb,local_storage";
     await devtools.send("Storage.clearDataForOrigin", { origin: base, storageTypes });
-    const hasDatabases = async () => await page.evaluate("indexedDB.databases().then((all) => all.length)") === 2;
+    const hasDatabases = async () =>
+      await page.evaluate("indexedDB.databases().then((all) => all.length)") === 2;
     await until("the blocks", async () => await hasDatabases() && await storedBytes(page) >= bytes);
     await page.goto(`${base}/ui/files`);
     await seen(page, "#seeding", /^This tab seeds$/);

@@ -6,6 +6,8 @@ import iconv from "iconv-lite";
 import { renderMarkdown } from "../../server/api/app/markdown.ts";
 import { now } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";
+import { textOn } from "./computer_bench.ts";
+import { withTeam } from "./team.ts";
 import { postForm, sendForm, stamped } from "./html_forms.ts";
 
 const form = (fields: Record<string, string>) => ({ body: stamped(fields) });
@@ -295,3 +297,16 @@ Deno.test("the page of a link shows thumbnails, and only while the link works", 
       assert.equal((await ask(first)).status, 403);
     }
   }, { thumbnails: { of: () => Promise.resolve(Uint8Array.of(0xff)) } }));
+
+Deno.test("People and Space show what a member has stored outside her own folder", () =>
+  withTeam(async ({ admin, add }) => {
+    const anna = await add("anna");
+    await admin("PUT /api/rights", { body: { user: "anna", folder: "lab/", access: "write" } });
+    await anna("PUT /api/files/anna/a", { body: "a".repeat(1_000) });
+    assert.equal((await anna("PUT /api/files/lab/b", { body: "b".repeat(5_000) })).status, 201);
+    await admin("PUT /api/files/lab/c", { body: "c".repeat(2_000) });
+    await admin("POST /api/moves", { body: { from: "lab/", to: "study/" } });
+    assert.match(await textOn(admin, "/ui/people"), /anna .* 1\.00 kB 6\.00 kB/);
+    assert.match(await textOn(admin, "/ui/space"), /By person.* anna 6\.00 kB .*token 2\.00 kB/);
+    assert.match(await textOn(admin, "/ui/space?folder=study/"), /By person.* anna 5\.00 kB/);
+  }));

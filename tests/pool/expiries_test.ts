@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
-import { computersOf, reportWith, submit } from "../http/computer_bench.ts";
+import { computersOf, submit, waitingSync } from "../http/computer_bench.ts";
 import { asking, teamAt } from "../http/team.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { passInShortJumps } from "./clock_gaps.ts";
@@ -13,14 +13,12 @@ const password = "seven herons cross the weir";
 
 /** A member, and the headers of her key and of her browser. */
 async function annaOf(pool: LocalPool) {
-  const { admin, add, stranger } = teamAt(pool.node(0).url);
-  const { key } = await add("anna");
-  const { url } = (await admin("POST /api/users/anna/invitation", { body: {} })).json;
-  const body = new URLSearchParams({ password, again: password });
-  const cookie = (await stranger(`POST ${url}`, { body })).headers.getSetCookie()
-    .map((one) => one.split(";")[0]).join("; ");
+  const { url } = pool.node(0);
+  const { key } = await teamAt(url).add("anna", { password });
+  const { headers } = await asking(url)("POST /login", { body: { name: "anna", password } });
+  const cookie = headers.getSetCookie().map((one) => one.split(";")[0]).join("; ");
   const session = { cookie, "sec-fetch-site": "same-origin" };
-  return { admin, key, session, program: { authorization: `Bearer ${key.secret}` } };
+  return { key, session, program: { authorization: `Bearer ${key.secret}` } };
 }
 
 /** Waits until every node gives the expected result. */
@@ -40,7 +38,10 @@ simulatedTest("a computer is paused and revoked through other nodes than its own
   const { key, session, program: headers } = await annaOf(pool);
   const [laptop, browser] = [asking(pool.node(1).url, headers), asking(pool.node(2).url, session)];
   const settings = { isPaused: false, rate: 0, applied: [] };
-  const report = await laptop("POST /api/syncs", reportWith({ folder: "anna", settings }));
+  const details = { ...waitingSync.details, errors: [], conflicts: [], questions: [], settings };
+  const report = await laptop("POST /api/syncs", {
+    body: { ...waitingSync, folder: "anna", details },
+  });
   assert.ok(report.status < 300, report.text);
   const name = await until("the computer", async () => (await computersOf(browser))[0]);
   const { tag } = (await laptop("GET /api/syncs/b")).json;

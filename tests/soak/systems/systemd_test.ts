@@ -104,10 +104,15 @@ async function connectedComputer(box: Box): Promise<void> {
     key=$(root skyring key create laptop --user dora --json --token $SKYRING_TOKEN |
       node -p 'JSON.parse(fs.readFileSync(0)).secret')
     anna skyring login http://127.0.0.1:8080 --token $key`);
-  assert.match(await box.run("anna skyring connect http://127.0.0.1:8080"), /installed skyring-sync/);
+  assert.match(
+    await box.run("anna skyring connect http://127.0.0.1:8080"),
+    /installed skyring-sync/,
+  );
   await box.run("anna cp /etc/group Skyring/first");
   await box.until("anna skyring stat dora/first");
-  await box.run("anna systemctl --user kill -s KILL 'skyring-sync*'; anna cp /etc/group Skyring/second");
+  await box.run(
+    "anna systemctl --user kill -s KILL 'skyring-sync*'; anna cp /etc/group Skyring/second",
+  );
   await box.until("anna skyring stat dora/second");
   await box.run("anna skyring service remove sync Skyring; anna skyring logout");
 }
@@ -166,7 +171,8 @@ Deno.test({
       await test.step("a replacement that fails", () => replacement(box));
       await test.step("a taken port, sync and backup", () => servicesOfUser(box));
       await test.step("a user's sync over HTTPS", () => ownAuthority(box));
-      await test.step("connect syncs as a service, which survives a crash", () => connectedComputer(box));
+      await test.step("connect syncs as a service, which survives a crash", () =>
+        connectedComputer(box));
       await test.step("an upgrade that runs no scripts", async () => {
         await box.run(`root systemctl stop skyring; rm -r local/lib; cp -al npm/lib local
           root systemctl start skyring`);

@@ -2,6 +2,8 @@
 
 import type { GroupRow, UserRow } from "../../../shared/api/people_answers.ts";
 import { accountNameRule } from "../../../shared/access/people/account_forms.ts";
+import { formatSize } from "../../../shared/base/units.ts";
+import type { FolderSpace } from "../../../shared/files/space_usage.ts";
 import { grantsText, loginText, usedText } from "../../../shared/words/people_words.ts";
 import { Checkbox, FormerAccessField, InputField } from "../base/fields.tsx";
 import { type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
@@ -18,6 +20,8 @@ import { newGroupForm, newUserForm, sharingSwitchForm } from "./people_forms.ts"
 
 export interface PeopleView {
   readonly users: readonly UserRow[];
+  /** Undefined if this node cannot read its index. */
+  readonly space: Pick<FolderSpace, "authors" | "isWhole"> | undefined;
   readonly groups: readonly GroupRow[];
   readonly sso: SsoPart;
   readonly membersShare: boolean;
@@ -36,7 +40,7 @@ export function PeoplePage({ view, frame }: PageProps<PeopleView>) {
         says="Each user has a login and a private folder. The admin token keeps working too."
       />
       <FormNotice frame={frame} />
-      {users.length > 0 && <UserTable users={users} />}
+      {users.length > 0 && <UserTable users={users} space={view.space} />}
       <NewUser frame={frame} />
       <Section
         id="groups"
@@ -65,12 +69,20 @@ export function PeoplePage({ view, frame }: PageProps<PeopleView>) {
   );
 }
 
-function UserTable({ users }: Pick<PeopleView, "users">) {
+function UserTable({ users, space }: Pick<PeopleView, "users" | "space">) {
+  const stored = new Map(space?.authors.map(({ author, bytes }) => [author, bytes]));
   return (
     <Table
       label="Users"
       look="table-links"
-      columns={["Name", "Role", ["Groups", "hide-s"], "Login", ["Used", "num"]]}
+      columns={[
+        "Name",
+        ["Role", "hide-s"],
+        ["Groups", "hide-s"],
+        "Login",
+        ["Own folder", "num"],
+        ["Uploaded", "num"],
+      ]}
     >
       {users.map((user) => (
         <tr>
@@ -78,10 +90,11 @@ function UserTable({ users }: Pick<PeopleView, "users">) {
             <a href={personHref(user.name)}>{user.name}</a>
             {user.displayName && <span class="soft">{` ${user.displayName}`}</span>}
           </td>
-          <td>{user.role}</td>
+          <td class="hide-s">{user.role}</td>
           <td class="hide-s said wraps">{user.groups.join(", ")}</td>
           <td>{loginText(user)}</td>
           <td class="num">{usedText(user)}</td>
+          <td class="num">{space?.isWhole ? formatSize(stored.get(user.name) ?? 0) : "unknown"}</td>
         </tr>
       ))}
     </Table>

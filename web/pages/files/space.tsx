@@ -2,7 +2,11 @@
 
 import { baseOf, folderOf, foldersOf } from "../../../shared/base/paths.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { describeFreeSpace, totalSpace } from "../../../shared/files/space_usage.ts";
+import {
+  describeFreeSpace,
+  type SpaceBytes,
+  totalSpace,
+} from "../../../shared/files/space_usage.ts";
 import { formWords } from "../../../shared/upkeep/policies/form.ts";
 import { bar } from "../../charts/bar.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
@@ -12,6 +16,7 @@ import { Table } from "../base/table.tsx";
 import { fileHref, indexingWords, sizeOf } from "../base/words.ts";
 import { filesHref, folderTitle } from "./file_list.tsx";
 import { HeldNotice, releasable, ReleaseChoices } from "./holds.tsx";
+import { SpaceByPerson } from "./space_by_person.tsx";
 import { UsageTable } from "./space_usage.tsx";
 import type { SpaceView } from "./space_view.ts";
 import { shortTrail } from "./trail.ts";
@@ -34,7 +39,7 @@ export function SpacePage({ view, frame }: PageProps<SpaceView>) {
         The pool uses <span class="nowrap">{sizeOf(disks.used, disks.capacity)}.</span>
       </>
     )
-    : `${folderTitle(folder, home)}: ${formatSize(totalSpace(view.bytes))}`;
+    : `${folderTitle(folder, home)}: ${sizeWords(view.bytes)}`;
   return (
     <Page view={frame} title="Space" page="space">
       <Head above={<Ancestors view={view} />} title={title} says={freeSpaceText(view)}>
@@ -58,7 +63,10 @@ export function SpacePage({ view, frame }: PageProps<SpaceView>) {
             </p>
           )}
         </Section>
-        {view.folders.length > 0 && <LargestFolders view={view} />}
+        <div>
+          {view.folders.length > 0 && <LargestFolders view={view} />}
+          {view.authors.length > 0 && <SpaceByPerson view={view} />}
+        </div>
       </div>
       {view.largestFiles.length > 0 && <LargestFiles view={view} />}
       {folder === home && view.inherited.map((name) => (
@@ -69,6 +77,14 @@ export function SpacePage({ view, frame }: PageProps<SpaceView>) {
       <ReclaimSheets view={view} />
     </Page>
   );
+}
+
+/** A quota does not count the whole total, so the files have their own figure. */
+function sizeWords(bytes: SpaceBytes): string {
+  const total = formatSize(totalSpace(bytes));
+  return bytes.files === totalSpace(bytes)
+    ? total
+    : `${formatSize(bytes.files)} of files, ${total} in all`;
 }
 
 function freeSpaceText({ disks, free: space }: SpaceView): string | undefined {

@@ -1,6 +1,7 @@
 // The data for the "Space" page.
 
 import type { FolderSpace, FreeSpace, SpaceBytes } from "../../../shared/files/space_usage.ts";
+import type { People } from "../base/words.ts";
 import type { Room } from "../../../shared/upkeep/health/problem.ts";
 import type { HeldView } from "./holds.tsx";
 
@@ -29,6 +30,7 @@ export interface SpaceView extends FolderSpace, HeldView {
   readonly folder: string;
   /** A member's home folder; undefined for an admin. */
   readonly home: string | undefined;
+  readonly people: People;
   /** The folders that a member has inherited from removed users. */
   readonly inherited: readonly string[];
   /** The pool's retention, or that of the folder's bucket if it is shorter. */

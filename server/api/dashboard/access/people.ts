@@ -14,7 +14,7 @@ import { viewSharing } from "../../../engine/team/shares/sharing.ts";
 import { ssoView } from "../../../engine/team/sso/sso_setting.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
-import { page, type Ui } from "../base/page_routes.ts";
+import { page, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { folderSuggestions } from "../base/typed_folders.ts";
 import { findGroup, serveGroupForms } from "./group_forms.ts";
 import { keysCreatedBy } from "./key_rows.ts";
@@ -30,6 +30,7 @@ export function routePeoplePages(app: App, ui: Ui): void {
   app.get("/ui/people", async ({ req: { raw } }) => {
     const view = {
       users: await listUsers(services),
+      space: await unlessRefused(services.pool.space("")),
       groups: await listGroups(services),
       sso: { ...await ssoView(services), origin: visitedOrigin(raw, services.config) },
       membersShare: (await viewSharing(services)).isOn,

@@ -22,6 +22,7 @@ import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { discardUploadsForm, purgeSpaceForm } from "../../../../web/pages/files/past_forms.ts";
 import { type Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { serveForm } from "../base/serve_form.ts";
+import { visitorOf } from "../views/file_views.ts";
 import { freeSpaceIn } from "../../app/free_space.ts";
 
 /** How long the page waits for a node's count of unused blocks. */
@@ -108,7 +109,7 @@ async function spaceView(services: Services, folder: string): Promise<SpaceView>
     now: services.now(),
     until,
     folder,
-    home: homeOf(caller),
+    ...await visitorOf(services),
     inherited: caller.inherited ?? [],
     retentionMs: Math.min(poolSettings.get("keep-versions"), await buckets.trashMsOf(folder)),
     // A quota's usage would wait for the index to be complete.

@@ -109,10 +109,17 @@ function FormerNodes({ nodes }: { readonly nodes: readonly NamedNode[] }) {
 
 function nodesSentence(view: PoolView): string {
   const { nodes } = view;
-  const answering = nodes.filter((node) => answers(node, view));
+  // A killed node counts as alive until it has missed some probes.
+  const offline = view.outage?.nodes.filter(({ state }) => state === "offline") ?? [];
+  const answering = nodes.filter((node) =>
+    answers(node, view) && !offline.some(({ id }) => id === node.id)
+  );
+  const isHealing = view.outage !== undefined && view.outage.stage !== "healed";
   const busy = answering.filter((node) => !isQuiet(node));
   const all = nodes.length === 1 ? "The only node is" : `All ${nodes.length} nodes are`;
-  if (answering.length === nodes.length && busy.length === 0) return `${all} up to date.`;
+  if (answering.length === nodes.length && busy.length === 0) {
+    return `${all} ${isHealing ? "online, but the pool has not healed" : "up to date"}.`;
+  }
   const online = answering.length === nodes.length
     ? `${all} online`
     : `${answering.length} of ${counted(nodes.length, "node")} ${
