@@ -28,7 +28,7 @@ async function onEachNode(pool: LocalPool, { headers, request, read, expected })
     const answers = await Promise.all(pool.nodes.map(({ url }) => asking(url, headers)(request)));
     results = answers.map(read);
     return results.every((result) => result === expected);
-  }, { detail: () => results.join() });
+  }, { everyMs: 3_000, detail: () => results.join() });
 }
 
 const statusOf = ({ status }) => status;

@@ -29,6 +29,7 @@ if (typeof document === "undefined") {
 
 function wire(box: HTMLElement): void {
   const name = box.dataset["decrypt"] ?? "";
+  const script = (document.currentScript as HTMLScriptElement).src;
   const [submit, cancel] = box.querySelectorAll("button");
   let worker: Worker | undefined;
   const show = (text: string) => {
@@ -43,7 +44,7 @@ function wire(box: HTMLElement): void {
   box.addEventListener("submit", (event) => {
     event.preventDefault();
     worker?.terminate();
-    worker = new Worker(import.meta.url, { type: "module" });
+    worker = new Worker(script);
     worker.addEventListener("error", () => end("Cannot decrypt: reload this page, and try again"));
     worker.addEventListener("message", ({ data }: MessageEvent<DecryptWord>) => {
       if (data.t === "progress") show(data.text);
