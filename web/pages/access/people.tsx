@@ -93,7 +93,7 @@ function UserTable({ users, space }: Pick<PeopleView, "users" | "space">) {
           <td class="hide-s">{user.role}</td>
           <td class="hide-s said wraps">{user.groups.join(", ")}</td>
           <td>{loginText(user)}</td>
-          <td class="num">{usedText(user)}</td>
+          <td class="num wraps">{usedText(user)}</td>
           <td class="num">{space?.isWhole ? formatSize(stored.get(user.name) ?? 0) : "unknown"}</td>
         </tr>
       ))}
