@@ -384,7 +384,7 @@ Deno.test("Space and Recent agree with the trash after a folder was moved out of
     await move(admin, "anna/old/", "bob/taken/");
     // The owner's trash keeps a copy of whatever someone else moves away.
     assert.match(await wordsOn(anna, "/ui/trash?prefix=anna/"), /\b9 B/);
-    assert.match(await wordsOn(anna, "/ui/space"), /My files: 9 B/);
+    assert.match(await wordsOn(anna, "/ui/space"), /My files: 0 B of files, 9 B in all/);
     const words = await wordsOn(anna, `/ui/recent?before=${Date.now() + 60_000}`);
     assert.match(words, /You deleted mine/);
     assert.doesNotMatch(words, /taken/);
