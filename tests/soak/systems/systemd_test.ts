@@ -100,21 +100,18 @@ async function ownAuthority(box: Box): Promise<void> {
 
 /** The approval in a browser is tested without systemd, so this computer has a saved login. */
 async function connectedComputer(box: Box): Promise<void> {
-  await box.run(`root skyring user add dora --token $SKYRING_TOKEN
-    key=$(root skyring key create laptop --user dora --json --token $SKYRING_TOKEN |
+  const [dora, url] = ["anna env SKYRING_HOME=/home/anna/dora skyring", "http://127.0.0.1:8080"];
+  await box.run(`anna skyring user add dora
+    key=$(anna skyring key create laptop --user dora --json |
       node -p 'JSON.parse(fs.readFileSync(0)).secret')
-    anna skyring login http://127.0.0.1:8080 --token $key`);
-  assert.match(
-    await box.run("anna skyring connect http://127.0.0.1:8080"),
-    /installed skyring-sync/,
-  );
+    ${dora} login ${url} --token $key`);
+  assert.match(await box.run(`${dora} connect ${url}`), /installed skyring-sync/);
   await box.run("anna cp /etc/group Skyring/first");
   await box.until("anna skyring stat dora/first");
-  await box.run(
-    "anna systemctl --user kill -s KILL 'skyring-sync*'; anna cp /etc/group Skyring/second",
-  );
+  await box.run(`anna systemctl --user kill -s KILL 'skyring-sync*'
+    anna cp /etc/group Skyring/second`);
   await box.until("anna skyring stat dora/second");
-  await box.run("anna skyring service remove sync Skyring; anna skyring logout");
+  await box.run(`${dora} service remove sync Skyring`);
 }
 
 async function lateDisk(box: Box): Promise<void> {
