@@ -231,9 +231,10 @@ async function keepsSeeding(browser: Browser, base: string): Promise<void> {
     const devtools = await context.newCDPSession(page);
     const storageTypes = "indexeddb,local_storage";
     await devtools.send("Storage.clearDataForOrigin", { origin: base, storageTypes });
-    const hasDatabases = async () =>
-      await page.evaluate("indexedDB.databases().then((all) => all.length)") === 2;
-    await until("the blocks", async () => await hasDatabases() && await storedBytes(page) >= bytes);
+    // Opening the database first would create it without its table.
+    const hasDatabase = async () =>
+      /skyring-tab-blocks/.test(await page.evaluate("indexedDB.databases().then(JSON.stringify)"));
+    await until("the blocks", async () => await hasDatabase() && await storedBytes(page) >= bytes);
     await page.goto(`${base}/ui/files`);
     await seen(page, "#seeding", /^This tab seeds$/);
     await page.goto(`${base}/ui/tab`);

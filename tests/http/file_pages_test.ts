@@ -300,8 +300,7 @@ Deno.test("the page of a link shows thumbnails, and only while the link works", 
 
 Deno.test("People and Space show what a member has stored outside her own folder", () =>
   withTeam(async ({ admin, add }) => {
-    const anna = await add("anna");
-    await admin("PUT /api/rights", { body: { user: "anna", folder: "lab/", access: "write" } });
+    const anna = await add("anna", { grants: [{ folder: "lab", access: "write" }] });
     await anna("PUT /api/files/anna/a", { body: "a".repeat(1_000) });
     assert.equal((await anna("PUT /api/files/lab/b", { body: "b".repeat(5_000) })).status, 201);
     await admin("PUT /api/files/lab/c", { body: "c".repeat(2_000) });

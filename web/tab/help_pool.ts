@@ -55,7 +55,7 @@ export async function helpPool(
       });
       const absent = fitting.length - found;
       const progress = absent > 0
-        ? `${counted(absent, "block", "was")} not found; retrying`
+        ? `${counted(absent, "block")} could not be fetched yet`
         : missing.length === 0 && rare.length > 0
         ? "this tab has all blocks that its node offers at the moment"
         : "";
