@@ -24,7 +24,7 @@ import {
   writeSettings,
 } from "./settings.ts";
 import { keepFile } from "./keep_file.ts";
-import { type KeyValues, reasonOf } from "./key_values.ts";
+import { isStorageFull, type KeyValues, reasonOf } from "./key_values.ts";
 import type { TabLookup, TabOrder, TabState } from "./messages.ts";
 import { Meter } from "./meter.ts";
 import { createNodeApi, type TabReport } from "./node_api.ts";
@@ -105,6 +105,7 @@ export class Tab {
   /** Ends the jobs that also run while the tab is paused. */
   readonly #closed = new AbortController();
   #isSaved = true;
+  #mayHaveLostData = false;
   /** Whether the node has been told of last copies, so that it must be told of their end too. */
   #hadLastCopies = false;
   #key: PrivateKey;
@@ -143,7 +144,8 @@ export class Tab {
     this.#ticking = setInterval(() => {
       this.#meter.tick(performance.now());
       if (this.#meter.read().lateMs > 0) this.#run?.keeper.wake();
-      if (!this.#isSaved) void this.#set({});
+      if (this.#mayHaveLostData) void this.#recover();
+      else if (!this.#isSaved) void this.#set({});
       options.onChange();
     }, 1_000);
   }
@@ -226,14 +228,9 @@ export class Tab {
     }
   }
 
-  /** Saves its state and fetches its blocks again, after the browser has deleted them. */
-  async recover(): Promise<void> {
-    await this.#store.recount();
-    if (this.#settings.mode === "off") return this.#options.onChange();
-    await writeIdentity(this.#options.values, this.#key);
-    await this.#set({});
-    for (const entry of this.#files.all()) await this.#files.save(entry);
-    this.#followHelp();
+  /** Notes that the browser has closed a database, as it does to delete the site's data. */
+  noteLoss(): void {
+    this.#mayHaveLostData = true;
   }
 
   /** Dials again at once, because the machine is online again or awake. */
@@ -295,6 +292,22 @@ export class Tab {
     this.#since = Date.now();
     Object.assign(this.#help, { coming: 0, note: "" });
     await run.network.stop();
+  }
+
+  /** Saves the tab's state and fetches its blocks again. Never rejects. */
+  async #recover(): Promise<void> {
+    this.#mayHaveLostData = false;
+    try {
+      await this.#store.recount();
+      if (this.#settings.mode === "off") return;
+      await writeIdentity(this.#options.values, this.#key);
+      await this.#set({});
+      for (const entry of this.#files.all()) await this.#files.save(entry);
+      this.#followHelp();
+    } catch (error) {
+      // A database cannot be opened until its deletion has ended, so the next tick tries again.
+      this.#mayHaveLostData ||= !isStorageFull(error);
+    }
   }
 
   async #forget(): Promise<void> {

@@ -44,8 +44,7 @@ export function start(served: Served): void {
 }
 
 async function run(served: Served): Promise<void> {
-  const onLost = () =>
-    void tab?.recover().catch((error) => say({ t: "failed", why: reasonOf(error) }));
+  const onLost = () => tab?.noteLoss();
   const [values, blocks] = await Promise.all([
     openKeyValues("skyring-tab", onLost),
     openKeyValues("skyring-tab-blocks", onLost),

@@ -234,7 +234,7 @@ function TabLane({ tab, view, map }: LanesProps & { readonly tab: SeedingTab }) 
   );
 }
 
-/** The browser may have begun to seed without this node knowing yet. Then the style sheet says so. */
+/** The browser may be connecting without this node knowing yet. Then the style sheet says so. */
 function IdleTabLane() {
   return (
     <Lane
