@@ -129,6 +129,8 @@ Deno.test("only those who may share a data set publish it, and readers get a usu
 
     const form = { page: `/ui/sharing?name=${folder}`, action: "/ui/forms/links/publish" };
     assert.match((await sendForm(anna, form)).text, /Works without a login until it is revoked/);
+    const listed = /A permanent link, published by anna, shows the data set/;
+    assert.match((await anna(`GET ${form.page}`)).text, listed);
     await order("PUT /api/sharing", { isOn: false });
     assert.equal((await publish(anna)).status, 403);
     assert.doesNotMatch((await anna(`GET ${form.page}`)).text, /Publish this data set/);

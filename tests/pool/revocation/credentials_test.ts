@@ -144,6 +144,14 @@ simulatedTest("the dialogue revokes, and health warns until everything is decide
     assert.match(result.text, /new secret and admin token.*Keep anyway/s, visit);
   }
 
+  const { id, value: oldUrl } = all["folder link"];
+  assert.match((await asking(url)(`GET ${oldUrl}a.txt`)).text, /paused, because the pool's secret/);
+  const { attached } = await must(bearer(url, shown), "GET /api/folders?name=anna/");
+  const { items } = await must(bearer(url, shown), "GET /api/links");
+  for (const list of [attached, items]) {
+    assert.equal(list.find((one) => one.id === id).pausedBy, "url-replaced");
+  }
+
   const member = bearer(url, all.computer.value);
   const own = await must(member, "GET /api/revocation");
   assert.deepEqual([own.paused.map(({ id }) => id), own.checklist], [[all["member's key"].id], []]);
