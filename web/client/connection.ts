@@ -414,6 +414,8 @@ function settled(error: SkyringError, doubt: SkyringError | undefined): SkyringE
     "busy",
     "node_too_old",
   ];
+  // A node that has crashed since refuses connections, which says nothing about the change.
+  if (doubt !== undefined && error.data["refused"] === true) return doubt;
   if (doubt === undefined || !claimsNothing.includes(error.code)) return error;
   const text = `Cannot tell whether the change was made: ${doubt.message}`;
   return new SkyringError("outcome_unknown", text, { data: error.data, cause: error });

@@ -69,7 +69,7 @@ export function RecentPage({ view, frame }: PageProps<RecentView>) {
         title="Recent"
         says="Uploads, deletions and renames in the folders that you can access."
       />
-      <RunningTransfers />
+      <RunningTransfers isMember />
       <RecentChanges view={view} />
     </Page>
   );

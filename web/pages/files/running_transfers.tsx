@@ -7,18 +7,26 @@ import { Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, whole } from "../base/words.ts";
 
-/** The section that keeps itself up to date. Without `view`, the first poll fills it. */
-export function RunningTransfers({ view }: { readonly view?: TransferList | undefined }) {
+interface TransfersProps {
+  /** Without it, the first poll fills the section. */
+  readonly view?: TransferList | undefined;
+  /** A member sees the section only while it has rows. */
+  readonly isMember?: boolean;
+}
+
+/** The section that keeps itself up to date. */
+export function RunningTransfers(props: TransfersProps) {
   return (
     <Live id="running-transfers" part="/ui/part/transfers">
-      <TransfersPart view={view} />
+      <TransfersPart {...props} />
     </Live>
   );
 }
 
 /** The part that a poll replaces. */
-export function TransfersPart({ view }: { readonly view?: TransferList | undefined }) {
+export function TransfersPart({ view, isMember }: TransfersProps) {
   const count = view === undefined ? 0 : view.items.length + view.omitted;
+  if (isMember && count === 0) return <></>;
   const small = view === undefined
     ? "asking the nodes"
     : `${count ? whole(count) : "none"} running`;

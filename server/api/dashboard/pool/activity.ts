@@ -4,6 +4,7 @@ import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/f
 import { ActivityPage } from "../../../../web/pages/pool/status/activity.tsx";
 import { cancelJobForm, JobsPart, type JobsView } from "../../../../web/pages/pool/status/jobs.tsx";
 import { TransfersPart } from "../../../../web/pages/files/running_transfers.tsx";
+import { isMember } from "../../../../shared/access/people/rights.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { page, part, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
@@ -25,7 +26,11 @@ export function routeActivity(app: App, ui: Ui): void {
   const transfers = () => services.transfers(services.caller);
   openTo(app, "member").get(
     "/ui/part/transfers",
-    async ({ req }) => part(req.raw, TransfersPart({ view: await transfers() })),
+    async ({ req }) =>
+      part(
+        req.raw,
+        TransfersPart({ view: await transfers(), isMember: isMember(services.caller) }),
+      ),
   );
   routeLive(app, ui, {
     path: "recent",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { connect } from "../../../../web/client/connection.ts";
+import { connect, mayHaveHappened } from "../../../../web/client/connection.ts";
 import { bodyOf } from "../../../../web/client/sent_body.ts";
 
 Deno.test("a change is repeated, with its key, after its only node resets the connection", async () => {
@@ -20,6 +20,8 @@ Deno.test("a change is repeated, with its key, after its only node resets the co
     // Without a key, the node could apply it twice.
     await assert.rejects(connection.askJson("POST", "/api/moves"), { code: "unreachable" });
     assert.equal(keys.length, 3);
+    server.prependOnceListener("request", () => server.close());
+    await assert.rejects(connection.askJson("DELETE", "/api/files/a"), mayHaveHappened);
   } finally {
     await new Promise((resolve) => server.close(resolve));
   }
