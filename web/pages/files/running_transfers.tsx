@@ -36,7 +36,7 @@ export function TransfersPart({ view, isMember }: TransfersProps) {
         <Table
           label="Running transfers"
           look="table-stack"
-          columns={["File", "User", "Node", ["Rate", "num"], ["Queued", "num"], "Waits for"]}
+          columns={["File", "User", "Node", ["Rate", "num"], ["Queued", "num hide-s"], "Waits for"]}
         >
           {view.items.map((transfer) => <Row transfer={transfer} />)}
         </Table>
@@ -50,7 +50,7 @@ function Row({ transfer }: { readonly transfer: TransferList["items"][number] })
   const { who, what, rate, waited, cause } = transferWords(transfer);
   return (
     <tr>
-      <td class="clip" title={what}>
+      <td class="name clip" title={what}>
         <span class="soft">{transfer.direction}</span> <bdi>{what}</bdi>
       </td>
       <td>{who}</td>
@@ -58,9 +58,7 @@ function Row({ transfer }: { readonly transfer: TransferList["items"][number] })
         <span class="only-s">on</span> {transfer.node}
       </td>
       <td class="num">{rate}</td>
-      <td class="num">
-        <span class="only-s">queued</span> {waited}
-      </td>
+      <td class="num hide-s">{waited}</td>
       <td class="soft">
         <span class="only-s">waits for</span> {cause}
       </td>

@@ -215,7 +215,7 @@ Deno.test("MemoryBudget lets a client copy, however many downloads or uploads it
   }
 });
 
-Deno.test("MemoryBudget limits each owner's polls, never evicts them, and counts their places", () => {
+Deno.test("MemoryBudget limits and counts each owner's polls, and never evicts them", () => {
   const seen = observed();
   let key = 100;
   const opened = (owner: string): number =>
