@@ -26,7 +26,7 @@ export function RunningTransfers(props: TransfersProps) {
 /** The part that a poll replaces. */
 export function TransfersPart({ view, isMember }: TransfersProps) {
   const count = view === undefined ? 0 : view.items.length + view.omitted;
-  if (isMember && count === 0) return <></>;
+  if (isMember && count === 0) return <div hidden></div>;
   const small = view === undefined
     ? "asking the nodes"
     : `${count ? whole(count) : "none"} running`;
