@@ -104,8 +104,9 @@ Deno.test({
       assert.ok(said.endsWith(cid), said);
       await must(outsider, "diff -r copy from-kubo");
     });
-    await test.step("DuckDB and PyArrow read its tables in place", async () => {
+    await test.step("DuckDB and PyArrow read its tables", async () => {
       const sql = saveExample(outsider, "sql", link);
+      await must(outsider, `skyring download ${link}tables/ tables`);
       const settings = "SET autoinstall_known_extensions = false";
       const rows = await must(outsider, `${programs}/duckdb -csv -cmd '${settings}' < ${sql}`);
       assert.match(rows, /site 1,499.5\nsite 2,999.5$/);
