@@ -95,7 +95,7 @@ Deno.test("a file from the trash is still by its author", () =>
 
 Deno.test("a member's new folder for an upload link is created in her home, after a question", () =>
   withOffice(async ({ anna }) => {
-    const edits = { kind: "upload", name: "Inbox", size: "1 MB" };
+    const edits = { kind: "upload", name: "Inbox" };
     const form = { page: "/ui/links", action: "/ui/forms/links/create", edits };
     assert.match((await sendForm(anna, form)).text, /anna\/Inbox\/ does not exist yet/);
     await sendForm(anna, { ...form, accepts: true });
