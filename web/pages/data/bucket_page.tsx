@@ -152,7 +152,7 @@ function ObjectLock({ view: { name, lock }, frame }: PageProps<BucketView>) {
             placeholder="not set"
           />
         </div>
-        <Checkbox {...form.box("sure")}>
+        <Checkbox {...form.box("sure")} required>
           <span>
             {lock === null
               ? "I understand that object lock and versioning cannot be disabled later"
