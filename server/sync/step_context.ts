@@ -1,7 +1,7 @@
 // What the steps of a sync round share: their local paths, and the state that both sides have in
 // common after each step.
 
-import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
+import { assumedChunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { bare, foldersAbove, isFolder } from "../../shared/base/paths.ts";
 import { type Content, isSameStamp } from "../../shared/sync/sides.ts";
 import { commonOf } from "../../shared/sync/sync_plan.ts";
@@ -59,7 +59,7 @@ export function note(
   { survey, common }: Pick<Round, "survey" | "common">,
   { name, local, file, hash }: { name: string; local: LocalEntry; file: Content; hash?: string },
 ): void {
-  const [old, chunkBytes] = [common.get(name), file.chunkBytes || chunkBytesOf(file.size)];
+  const [old, chunkBytes] = [common.get(name), file.chunkBytes || assumedChunkBytesOf(file.size)];
   const isChecked = survey.cids.get(name)?.includes(file.cid) === true;
   const known = hash ?? (isChecked ? survey.hashes.get(name)?.get(chunkBytes) : undefined) ??
     (old?.cid === file.cid ? old.hash : undefined);

@@ -15,7 +15,7 @@
 // step touches a held name, and a fault concerns one name and what lies below it.
 
 import { isPrivate, kindOf } from "../files/file_attributes.ts";
-import { chunkBytesOf } from "../blocks/file_layout.ts";
+import { assumedChunkBytesOf } from "../blocks/file_layout.ts";
 import type { Direction } from "./direction.ts";
 import { pairMoves } from "./moves.ts";
 import { findCaseClashes } from "./name_clashes.ts";
@@ -180,7 +180,8 @@ export function unknownToPool(sides: CheckedSides): Set<string> {
 /** The common version of a local file that has this content of the pool. */
 export function commonOf(
   local: Pick<CommonFile, "mtime" | "ctime" | "inode" | "born" | "mode" | "isRecent">,
-  { id, cid, size, chunkBytes = chunkBytesOf(size), hash, mode: poolMode, modifiedAt }: Content,
+  { id, cid, size, chunkBytes = assumedChunkBytesOf(size), hash, mode: poolMode, modifiedAt }:
+    Content,
 ): CommonFile {
   const { mtime, ctime, inode, born, mode, isRecent } = local;
   const stamp = { size, mtime, ctime, inode, born };

@@ -174,6 +174,9 @@ Deno.test("what leaves a data set alone is an ordinary file", () =>
     await freeze(bob);
     await withCommandLine(office, async ({ run }) => {
       await run("cp", "-r", "team/paper", "team/copy");
+      const { said, complaints } = await run("freeze", "team/copy", "team/again");
+      assert.match(said, /^froze team\/copy\/ as team\/again\/ \(2 files, 14 B\)\nbafy\w+$/m);
+      assert.match(complaints, /2 files changed within a minute/);
     });
     assert.equal(await frozenOf(office, "team/copy/"), undefined);
     await order("PUT /api/files/team/copy/a.txt", "edited");
@@ -350,7 +353,8 @@ Deno.test("the dashboard freezes a folder, shows its CID, and offers no changes 
   withOffice(async (office) => {
     const { admin } = office;
     const form = { page: "/ui/freeze?folder=team/offers/", action: "/ui/forms/files/freeze" };
-    await sendForm(admin, { ...form, edits: { name: "team/paper" } });
+    const { text } = await sendForm(admin, { ...form, edits: { name: "team/paper" } });
+    assert.match(text, /2 files were frozen. 2 files changed within a minute/);
     const { cid } = await frozenOf(office, paper.to);
     const textOf = async (path: string) => (await admin(`GET /ui/${path}`)).text;
     const pages = {

@@ -12,7 +12,6 @@ import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Command, Notice, TextNotice } from "../base/picture.tsx";
 import { counted, exactTime } from "../base/words.ts";
 import { filesHref, Folders } from "./file_list.tsx";
-import { actionResult } from "./list_forms.ts";
 import { sharingHref } from "./share_mark.tsx";
 
 /** `name` is the data set's whole path. `at` selects an earlier state, in ms since the epoch. */
@@ -20,7 +19,6 @@ export const freezeForm = {
   action: "/ui/forms/files/freeze",
   subject: ["folder"],
   fields: { name: required("Enter a name for the data set"), at: v.optional(v.string()) },
-  result: actionResult,
 } as const satisfies FormSpec;
 
 /** The folder to freeze. */

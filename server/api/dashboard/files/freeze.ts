@@ -58,7 +58,7 @@ async function freeze(ui: Ui, { subject, values }: FormInput<typeof freezeForm>)
       ...rewrittenBytes > 0 ? [rewritten] : [],
       ...warnings.map((warning) => warning.startsWith(from) ? warning : capital(warning)),
     ].map((sentence) => `${sentence}.`).join(" ");
-    return { next: filesHref({ prefix: to }), result: { told } };
+    return { next: filesHref({ prefix: to }), told };
   };
   const operation = { kind: "freeze", from, to, at: timeOf(values.at) } as const;
   return await runOrShowJob(ui, operation, { folder: to, answer });

@@ -34,7 +34,8 @@ async function freeze(command: Command, [source, target]: [string, string]): Pro
   const { cid, files, bytes, rewrittenBytes, warnings } = frozen;
   for (const warning of warnings) terminal.warn(warning);
   const size = `${counted(files, "file")}, ${formatSize(bytes)}`;
-  terminal.report(`froze ${shown} as ${to} (${size})\n${cid}`, frozen);
+  terminal.report(`froze ${shown} as ${to} (${size})`, frozen);
+  terminal.say(cid);
   if (rewrittenBytes > 0) {
     terminal.remark(
       `stored ${formatSize(rewrittenBytes)} again, because those files had another block layout`,
