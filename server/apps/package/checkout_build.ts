@@ -21,6 +21,7 @@ import { withStableNames } from "./chunk_names.ts";
 import { withLazyBuiltins } from "./lazy_builtins.ts";
 import { withMergedImports } from "./merged_imports.ts";
 import { minify } from "./minify.ts";
+import { referenceTexts, withoutTexts } from "./reference_texts.ts";
 
 const builtFolder = join(checkout, "built");
 /** The other scripts share one document, so each gets a scope of its own. */
@@ -38,8 +39,6 @@ const serverEntries: readonly string[] = [
 ];
 /** Keeps 1.8 MB of encoding tables out of every node's script. Deno loads them on first use. */
 export const serverExternals: readonly string[] = ["--external=jschardet", "--external=iconv-lite"];
-/** The summary in a minified declaration. Only the API reference reads it. */
-const operationSummary = /(\bat:"[A-Z]+ \/[^"]*"),summary:"[^"\\]*"(?=[,}])/g;
 /** A build that hangs, for example in a download, must not keep pages waiting indefinitely. */
 const buildMsMax = 10 * 60_000;
 
@@ -106,8 +105,9 @@ async function buildLibrary(folder: string, signal: AbortSignal): Promise<Bundle
     ["--platform", "browser", "--minify", "--code-splitting", libraryEntry],
     signal,
   );
+  const texts = referenceTexts(join(checkout, "shared/api"));
   const files = readdirSync(folder).map((name) =>
-    [name, Deno.readTextFileSync(join(folder, name)).replace(operationSummary, "$1")] as const
+    [name, withoutTexts(Deno.readTextFileSync(join(folder, name)), texts)] as const
   );
   const renamed = [...withStableNames(new Map(files))];
   return Object.fromEntries(renamed.map(([name, text]) => [name, packScript(text, 6)]));
