@@ -11,7 +11,7 @@ import { flagNames } from "../../../../../server/command/verb_flags.ts";
 const commands = [...withoutAliases(verbs).map(([, verb]) => verb), serviceSyntax];
 const allModes = commands.flatMap((command) => command.modes.map((mode) => ({ command, mode })));
 /** Operands whose form selects a mode. */
-const samples = { "FOLDER/@TIME": "a/@2h", "COPIES|K+M": "4+2" };
+const samples = { "FOLDER/@TIME": "a/@2h", "COPIES|K+M": "4+2", URL: "http://pool/s/link" };
 
 /** A line for a mode, with its selector and all its operands. */
 function lineOf({ selector = "", operands = "" }, more = []) {

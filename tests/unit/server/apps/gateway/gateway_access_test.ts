@@ -17,8 +17,11 @@ Deno.test("the gateway judges Host, Origin and token as a node does", async () =
       return Number(/^HTTP\/1\.1 (\d+)/.exec(await socket.closed())?.[1]);
     };
     assert.equal(await ask("/api/status", { host: "evil.example" }), 403);
-    assert.equal(await ask("/dav/f", { origin: "http://evil.example" }, "DELETE"), 403);
-    assert.equal(await ask("/dav/f", { "sec-fetch-site": "cross-site" }, "PUT"), 403);
+    // Other origins may use WebDAV with a key, but never with what the browser adds by itself.
+    const cookie = "session=1";
+    assert.equal(await ask("/dav/f", { origin: "http://evil.example", cookie }, "DELETE"), 403);
+    assert.equal(await ask("/dav/f", { "sec-fetch-site": "cross-site", cookie }, "PUT"), 403);
+    assert.equal(await ask("/dav/f", { origin: "http://evil.example" }, "POST"), 403);
     assert.equal(await ask("/api/status", { authorization: "" }), 401);
     assert.deepEqual(nodes[0]?.asked, []);
     assert.equal(

@@ -49,7 +49,8 @@ function withBench(use: (bench: Bench) => Promise<void>): Promise<void> {
 }
 
 Deno.test("a move keeps a file that is moved back while the job runs", async () => {
-  for (const [from, to] of [["a/1", "b/1"], ["a/", "b/"]] as const) {
+  // A folder's rename also takes what arrives under its old name meanwhile.
+  for (const [from, to, end] of [["a/1", "b/1", "a/1"], ["a/", "b/", "b/1"]] as const) {
     await withBench(async ({ put, all, pool, ports }) => {
       await put("a/1", "only copy");
       const move = (used: Pool, pair: { from: string; to: string }) =>
@@ -58,11 +59,11 @@ Deno.test("a move keeps a file that is moved back while the job runs", async () 
       let back: Promise<unknown> | undefined;
       const rename: Pool["rename"] = async (source, options) => {
         const result = await pool.rename(source, options);
-        await (back ??= move(pool, { from: to, to: from }));
+        await (back ??= move(pool, { from: "b/1", to: "a/1" }));
         return result;
       };
       await move({ ...pool, rename }, { from, to });
-      assert.deepEqual((await all()).filter((line) => line.includes("1")), ["a/1=only copy"]);
+      assert.deepEqual((await all()).filter((line) => line.includes("1")), [`${end}=only copy`]);
     });
   }
 });
