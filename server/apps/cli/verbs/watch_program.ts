@@ -39,6 +39,8 @@ export async function runForFile(
   const output = terminal.json ? child.stdout.pipeThrough(new TextDecoderStream()) : [];
   for await (const text of output) terminal.complain(text);
   const { success, code, signal: killedBy } = await child.status;
+  // A program that is asked to stop may exit with 0 before it has finished.
+  signal.throwIfAborted();
   if (success) return;
   throw new Error(`${program} ${killedBy ? `was ended by ${killedBy}` : `exited with ${code}`}`);
 }

@@ -37,8 +37,8 @@ export const watchVerb: Verb = defineVerb({
   name: "watch",
   group: "Files",
   help: "reports each file that arrives in a pool folder, until Ctrl-C",
-  details: "It remembers the files that it has handled, separately for each FOLDER and COMMAND. " +
-    "After a crash, it may repeat a file, but skips none.",
+  details: "It remembers the files that it has handled, separately for each FOLDER, COMMAND and " +
+    "directory in which COMMAND runs. After a crash, it may repeat a file, but skips none.",
   examples: ["watch lab/runs", "watch lab/runs --settle 2m --exec ./analyze.sh"],
   flags: watchFlags,
   modes: (mode) => [
@@ -60,9 +60,10 @@ async function watch(
   command: Command<FlagsOf<typeof watchFlags>>,
   [name]: [string],
 ): Promise<ExitCode | void> {
-  const { args: { flags }, terminal, statusRoot = homeFolder() } = command;
+  const { args: { flags }, terminal, userFolder, statusRoot = homeFolder() } = command;
   const [folder, words] = [watchedFolder(name), flags.get("exec")];
-  const id = toHex(sha256Text(JSON.stringify([folder, words]))).slice(0, 32);
+  // In another directory, the same words may run another program, which must get all files too.
+  const id = toHex(sha256Text(JSON.stringify([folder, words, words && userFolder]))).slice(0, 32);
   using position = new WatchPosition(join(statusRoot, "data", ".watched", `${id}.db`));
   if (position.wasDamaged) {
     terminal.warn("the saved position is damaged, so all files are repeated");

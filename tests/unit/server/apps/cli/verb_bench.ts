@@ -27,7 +27,9 @@ export interface VerbBench {
   readonly given: unknown[];
   readonly output: { isTerminal: boolean; showsProgress: boolean };
   /** Further fields for the next commands, such as a home folder. */
-  readonly extras: { -readonly [Key in "statusRoot" | "addresses"]?: Command[Key] };
+  readonly extras: {
+    -readonly [Key in "statusRoot" | "addresses" | "userFolder" | "now"]?: Command[Key];
+  };
   /** Stores a text under a name without the command line. */
   store(name: string, text: string): Promise<void>;
   /** Runs a verb. @returns its output and its warnings; @throws {CliFailure} as it does */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { splitCommand } from "../../../../../shared/base/shell.ts";
 import { until } from "../../../../e2e/until.ts";
@@ -55,6 +56,10 @@ Deno.test("watch --exec gets names as text, and repeats only the files that fail
     assert.equal(await watch(exec, "--skip-existing"), "in/bad");
     const lines = [odd, "in/good", "in/bad"].map((name) => `a b|${name}|${name}|2\n`);
     assert.equal(Deno.readTextFileSync(path("log")), lines.join(""));
+    Deno.mkdirSync(path("other"));
+    Deno.writeTextFileSync(path("other/run.sh"), "#!/bin/sh\n", { mode: 0o755 });
+    bench.extras.userFolder = path("other");
+    assert.match(await watch(exec), /in\/good/, "another program of that name gets all files");
     assert.match(await failureOf(bench, ...words, "--exec=./nothing"), /no such program/);
     assert.match(await failureOf(bench, ...words, "--exec=a | b"), /No shell runs it/);
   }));
@@ -80,6 +85,19 @@ Deno.test("watch waits until a file has stopped changing, and runs only once at 
       await running;
     }
   }));
+
+Deno.test("watch does not count a stopped program as successful", async () => {
+  await withVerbs(async (bench) => {
+    const script = "#!/bin/sh\ntrap 'exit 0' TERM\n: > started\nwhile sleep 0.05; do :; done\n";
+    Deno.writeTextFileSync(join(bench.folder, "run.sh"), script, { mode: 0o755 });
+    await bench.store("in/a", "1");
+    const running = watcherOn(bench)("--exec=./run.sh");
+    await until("the program", () => existsSync(join(bench.folder, "started")));
+    bench.interrupt();
+    await assert.rejects(running);
+    assert.deepEqual(bench.given, []);
+  });
+});
 
 Deno.test("splitCommand() groups quoted words, and refuses what needs a shell", () => {
   const words = ["C:\\My Tools\\a.exe", "--x=it's", "", "$1 | b"];
