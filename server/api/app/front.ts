@@ -173,7 +173,10 @@ async function authenticated(
   if (caller === undefined) throw notLetIn(question);
   // This POST only finds names, of which an address could not hold enough.
   const finds = question.method === "POST" && question.url.pathname === "/api/files";
-  if (!caller.mayWrite && !finds) assertOnlyReads(question);
+  // A mirror with a user's read-only key still reports its own state.
+  const reports = caller.kind === "user" && question.method === "POST" &&
+    question.url.pathname === "/api/syncs";
+  if (!caller.mayWrite && !finds && !reports) assertOnlyReads(question);
   const stillHolds = async () => JSON.stringify(await identify()) === JSON.stringify(caller);
   return { caller, stillHolds };
 }

@@ -13,7 +13,7 @@ export function routeSyncReports(app: App, services: Services): void {
   serve(app, syncApi.reportSync, async ({ body: report }) => {
     await receiveReport(services, report);
     for (const { id, folder, suspicious: files } of report.details?.questions ?? []) {
-      if (!files || folder === "") continue;
+      if (!files || folder === "" || !services.caller.mayWrite) continue;
       await services.undoFor(services.caller).reportWithheld({ id, folder, files });
     }
   });
