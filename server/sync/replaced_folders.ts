@@ -139,7 +139,7 @@ export async function holdForNewReaders(pass: Pass, names: readonly string[]): P
 }
 
 /** Lists the permissions, keys and links that open a folder or its subfolders. */
-async function readAccess({ context, folder }: Pass, name: string): Promise<string[]> {
+export async function readAccess({ context, folder }: Pass, name: string): Promise<string[]> {
   const whole = `${folder}/${name}`;
   const { attached = [], hiddenAccess } = await ifKnown(context.client.folders.info(whole)) ?? {};
   // A home folder keeps its identity even if it is emptied.
@@ -150,7 +150,7 @@ async function readAccess({ context, folder }: Pass, name: string): Promise<stri
 }
 
 /** Adds the entries that a list lacks. @returns whether there were any */
-function addNew(known: string[], entries: readonly string[]): boolean {
+export function addNew(known: string[], entries: readonly string[]): boolean {
   const added = entries.filter((one) => !known.includes(one));
   known.push(...added);
   return added.length > 0;

@@ -50,7 +50,8 @@ export async function bindState(context: SyncContext, opening: Opening): Promise
   const user = host.userId ? await host.userId() : saved?.user ?? null;
   const binding = { pool, user, folder, formerName };
   if (!session.resets && await wasRenamedTo(context, { state, binding })) {
-    Object.assign(state, { folder, isUnbound: true, cursor: undefined, checkpoint: undefined });
+    const outdated = { cursor: undefined, checkpoint: undefined, namedAt: undefined };
+    Object.assign(state, { folder, isUnbound: true }, outdated);
     saved &&= { ...saved, folder };
   }
   session.questions.clear("pool");
@@ -149,16 +150,19 @@ function withoutForeignFiles(
   return resetState(state, { ...kept, mounts });
 }
 
-/** Like --unexclude, a flag applies only to the first pass. A share follows the home folder. */
+/**
+ * Like --unexclude, a flag applies only to the first pass. A share follows the home folder. A
+ * running sync keeps its direction even if it loses both the state and the copy of its binding.
+ */
 function flowOf(
   { options }: SyncContext,
-  { session: { host, hasCommitted }, saved }: {
+  { session: { host, hasCommitted, status }, saved }: {
     session: SyncSession;
     saved?: SavedBinding | undefined;
   },
 ): Flow {
   const { direction = "two-way", removeAfterMs } = (hasCommitted ? undefined : options.flow) ??
-    host.homeBinding?.() ?? saved ?? {};
+    host.homeBinding?.() ?? saved ?? status.flow ?? {};
   return { direction, removeAfterMs };
 }
 

@@ -49,7 +49,8 @@ export interface FolderRow extends FileIdentity {
   readonly isInPool?: boolean | undefined;
   /**
    * The path that the folder had in the pool at time `formerAt`. Sync uses this path and time to
-   * ask the pool where the folder is now.
+   * ask the pool where the folder is now. With upload-only, `formerAt` is the time of the newest
+   * file that was stored in the folder.
    */
   readonly formerName?: string | undefined;
   readonly formerAt?: number | undefined;

@@ -31,6 +31,7 @@ import { recordAbsentFolders } from "./absent_folders.ts";
 import { awaitsMissedRenames } from "./sync_state.ts";
 import { requireSendable } from "./upload_guard.ts";
 import { unapprovedReason } from "./upload_question.ts";
+import { noteStoredTimes, storedAt } from "./upload_readers.ts";
 import { ChangedMeanwhile } from "../transfer/local/local_entry.ts";
 import type { SyncContext } from "./sync_context.ts";
 
@@ -82,14 +83,16 @@ export async function sendLocalRenames(
  * omits folders that sync is currently skipping, such as those with a pending rename.
  */
 export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
-  const { folders, remote } = pass.state.database;
+  const { state, state: { database: { folders, remote } } } = pass;
   const isFree = (name: string) => outermostIn(name, survey.held) === undefined;
-  if (pass.state.direction === "two-way") await recordAbsentFolders(pass, survey);
+  if (state.direction === "two-way") await recordAbsentFolders(pass, survey);
+  const times = state.direction === "upload-only" ? noteStoredTimes(state, survey) : undefined;
   for (const name of survey.scope) {
     if (!isFolder(name) || !isFree(name)) continue;
     const entry = survey.here.get(name);
+    const formerAt = times && (times.get(name) ?? storedAt(state, name));
     if (entry === undefined) folders.delete(name);
-    else folders.set(name, { ...entry, isInPool: remote.hasWithin(name) });
+    else folders.set(name, { ...entry, isInPool: remote.hasWithin(name), formerAt });
   }
 }
 

@@ -284,6 +284,8 @@ function restWatch(now: () => number, needsRest: () => boolean) {
     },
     isPostponed: (name: string): boolean => since.has(name) || before.has(name),
     countRestless: (): number => since.size,
+    listOverdue: (): string[] =>
+      [...since].filter(([, at]) => needsRest() && now() - at > restlessMsMax).map(([one]) => one),
     /** @returns whether the run has left files for later */
     endRun: (): boolean => {
       [before, since] = [since, new Map()];

@@ -46,6 +46,8 @@ export interface SyncSession extends SyncedFolder {
   readonly isRestless: (entry: Pick<LocalEntry, "inner" | "mtime" | "size">) => boolean;
   /** Counts the files that isRestless() has postponed in this pass. */
   readonly countRestless: () => number;
+  /** Lists those that an upload-only sync has postponed for a long time. */
+  readonly listOverdue: () => string[];
   /** Waits while the user is deleting files. @returns whether it had to wait */
   readonly awaitRemovals: () => Promise<boolean>;
   /** Makes the next scan a full one if that is due. Absent with --once, which watches nothing. */
@@ -110,6 +112,7 @@ export function createSession(
     batchSize: 1_500,
     isRestless: () => false,
     countRestless: () => 0,
+    listOverdue: () => [],
     awaitRemovals: () => Promise.resolve(false),
     failures: new Map(),
     removals: { retryAt: -Infinity, remarks: [] },

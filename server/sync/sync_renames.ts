@@ -32,8 +32,10 @@ export async function requireNotRenamed(
     SELECT 1 FROM remote WHERE remote.name = dirty.name AND coalesce(remote.id = synced.id, 1))`;
   const hasFiles = () =>
     state.database.synced.names(`NOT ${conditions.isFolder} LIMIT 1`).length > 0;
-  const move = namedAt !== undefined && folder === givenFolder && !hasFiles()
-    ? await ifKnown(context.client.folders.movedSince(folder, namedAt))
+  // The files of an upload-only sync may all have left the disk, or the pool's folder.
+  const since = state.namedAt ?? (folder === givenFolder && !hasFiles() ? namedAt : undefined);
+  const move = since !== undefined
+    ? await ifKnown(context.client.folders.movedSince(folder, since))
     : await moveSince(context, { folder, state, files: isForbidden ? "synced" : gone });
   if (!move?.isMoved) return;
   const why = move.to === null
@@ -58,7 +60,8 @@ export async function wasRenamedTo(
   const freedAt = state.database.number(
     `SELECT max(modifiedAt) FROM synced WHERE wasIgnored = ${freedValue}`,
   );
-  const seenAt = state.folderSamples.reduce((at, one) => Math.max(at, one.seenAt), freedAt);
+  const seenAt = state.namedAt ??
+    state.folderSamples.reduce((at, one) => Math.max(at, one.seenAt), freedAt);
   const move = await moveSince(context, { folder, state, files: "synced" }) ??
     (seenAt > 0 ? await ifKnown(context.client.folders.movedSince(folder, seenAt)) : undefined);
   return move?.to === `${binding.folder}/`;

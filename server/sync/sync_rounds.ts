@@ -11,6 +11,7 @@ import type { Step } from "../../shared/sync/sides.ts";
 import { planRound, type SyncPlan } from "../../shared/sync/sync_plan.ts";
 import type { CliFailure } from "../command/cli_failure.ts";
 import type { FailedFile } from "../command/command.ts";
+import { someOf } from "../command/question.ts";
 import { infoAt } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
 import { isPartName } from "../transfer/local/local_name.ts";
@@ -62,6 +63,7 @@ import { removeStoredFiles } from "./stored_files.ts";
 import { removeTransferLog } from "./transfer_log.ts";
 import { readShareAccess } from "./replaced_folders.ts";
 import { askAboutUploads, holdUnconfirmedUploads, withoutUnapproved } from "./upload_question.ts";
+import { holdForReusedNames } from "./upload_readers.ts";
 
 /** How a pass ended. */
 export interface RunResult {
@@ -169,6 +171,8 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
   }
   restores.finish();
   if (!restores.isHolding) rounds.nextPassInMs = await removeStoredFiles(rounds);
+  const overdue = pass.listOverdue().sort();
+  if (overdue.length > 0) pass.remarks.add(`not sent while still changing: ${someOf(overdue)}`);
   for (const name of pass.failures.keys()) {
     const isDirty = database.number("SELECT 1 FROM dirty WHERE name = ?", name) > 0;
     const isDue = (pass.failures.get(name)?.retryAt ?? 0) < pass.startedAt;
@@ -280,6 +284,7 @@ async function runRound(
   state.mounts = [...sides.expectedMounts];
   for (const [name, hold] of held) if (!sides.held.get(name)?.why) sides.held.set(name, hold);
   markIgnored(sides);
+  await holdForReusedNames(rounds, sides);
   await forgetForeignFiles(rounds, sides);
   await protectLostVersions(rounds, sides);
   holdUnconfirmedUploads(rounds, sides);

@@ -98,6 +98,10 @@ export const settingsShape = v.object({
   /** The saved direction (direction.ts). */
   direction: v.optional(v.picklist(oneWayDirections)),
   removeAfterMs: number,
+  /** With upload-only: a time of the pool at which the pool folder had its name. */
+  namedAt: number,
+  /** With upload-only: the pool's time of the newest stored file (upload_readers.ts). */
+  storedAt: number,
   /** Whether folders were selected, and sync has yet to check that they fit on the disk. */
   needsSpaceCheck: flag,
   /** Whether a mass deletion is waiting for confirmation. */

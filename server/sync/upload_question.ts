@@ -68,7 +68,9 @@ export async function askAboutUploads(
   // A held file that is only excluded would be uploaded once its pattern is removed.
   const isExcluded = (name: string) =>
     [name, ...foldersAbove(name)].some((one) => database.local.get(bare(one))?.skipped);
-  state.isUnapproved &&= state.unapprovedNames.some(isExcluded) || hasPrivateFiles(database);
+  // The folder of an upload-only sync never shows that it now leads to other readers.
+  state.isUnapproved &&= state.direction === "upload-only" ||
+    state.unapprovedNames.some(isExcluded) || hasPrivateFiles(database);
   if (!state.isUnapproved) state.unapprovedNames = [];
   const names = state.unconfirmed = state.unconfirmed
     .filter((name) => database.local.has(name) && !isOutcomeKnown(database, name)).sort();

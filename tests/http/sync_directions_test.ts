@@ -2,11 +2,13 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { outerPath } from "../../server/sync/state_file.ts";
+import { until } from "../e2e/until.ts";
 import { type VerbBench, withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { change, failureOf, storedNames, textsOf } from "../unit/server/sync/synced_folders.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
 import { runVerb } from "../pool/local_verbs.ts";
-import { textOn } from "./computer_bench.ts";
+import { textOn, withComputer } from "./computer_bench.ts";
 import { asking } from "./team.ts";
 import { testToken } from "./token_fetch.ts";
 
@@ -79,6 +81,86 @@ Deno.test("a direction outlasts --reset and damage, and ends without deletions",
     assert.match(await failureOf(bench, "sync", "--hide-names", out), /cannot encrypt.*upload -r/);
   }));
 
+Deno.test("a running upload-only sync names a restless file, and outlasts its whole state", () =>
+  withVerbs(async (bench) => {
+    const out = join(bench.folder, "out");
+    let skippedMs = 0;
+    bench.extras.now = () => performance.now() + skippedMs;
+    const isStored = (name: string) => storedNames(bench).includes(`runs/${name}`);
+    await bench.store("runs/theirs", "1");
+    measure(out, "a", "a");
+    change(out, "log", "1");
+    const writing = setInterval(() => Deno.utimeSync(join(out, "log"), 0, new Date()), 500);
+    const running = bench.run("sync", "--upload-only", out, "runs");
+    try {
+      await until("the first upload", () => isStored("a"));
+      await until("the remark", () => {
+        skippedMs += 660_000;
+        return /while still changing: log/.test(bench.warnings.join());
+      });
+      for (const path of [outerPath(out, "binding"), join(out, ".skyring-sync")]) {
+        Deno.removeSync(path);
+      }
+      measure(out, "b", "b");
+      await until("the next upload", () => isStored("b"));
+      assert.match(Deno.readTextFileSync(outerPath(out, "binding")), /upload-only/);
+      assert.ok(!("theirs" in textsOf(out)));
+    } finally {
+      clearInterval(writing);
+      bench.interrupt();
+      await running;
+    }
+  }));
+
+Deno.test("sync --upload-only sends nothing to the new readers of a reused name", () =>
+  withComputer(async (bench) => {
+    const { office, office: { order }, run } = bench;
+    const out = join(bench.folder, "camera");
+    const words = ["sync", "--once", "--upload-only", out, "dora/camera"];
+    const share = (folder: string) =>
+      order("PUT /api/rights", { folder, user: "carl", access: "read" });
+    const rename = (from: string, to: string) => order("POST /api/moves", { from, to });
+    // The disk is cleared after each upload, so no synced file identifies a folder.
+    const send = async (name: string) => {
+      measure(out, name, name);
+      await run(...words);
+      change(out, name, undefined);
+      await run(...words);
+    };
+    const stored = async (text: string) =>
+      (await office.names()).filter((name) => name.includes(text));
+    await order("PUT /api/files/dora/camera/inbox/theirs", "1");
+    await share("dora/camera/inbox");
+    for (const name of ["inbox/1", "trip/1"]) await send(name);
+    for (const name of ["1", "theirs"]) await order(`DELETE /api/files/dora/camera/inbox/${name}`);
+    await order("PUT /api/files/dora/camera/inbox/later", "2");
+    await send("inbox/2");
+    await share("dora/camera/trip");
+    await send("trip/2");
+
+    await rename("dora/camera/trip/", "dora/camera/private/");
+    await order("PUT /api/files/dora/camera/trip/public", "public");
+    await share("dora/camera/trip");
+    measure(out, "trip/secret", "secret");
+    for (let count = 0; count < 2; count++) {
+      assert.match(await failureOf(bench, ...words), /camera\/trip\/ may .* other readers/);
+    }
+    assert.deepEqual(await stored("secret"), []);
+    change(out, "trip/secret", undefined);
+    await run(...words);
+    measure(out, "trip/secret", "secret");
+    assert.match(await failureOf(bench, ...words), /other readers/);
+    change(out, "trip/secret", undefined);
+    await run(...words, "--reset");
+    await send("inbox/3");
+
+    await rename("dora/camera/", "dora/old/");
+    await order("PUT /api/files/dora/camera/public", "public");
+    await share("dora/camera");
+    for (const name of ["inbox/secret", "secret"]) await send(name);
+    assert.deepEqual(await stored("secret"), ["dora/old/inbox/secret", "dora/old/secret"]);
+  }));
+
 Deno.test("one-way sync works with an append-only and a read-only key", inProcess, async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const [{ url }, { folder }] = [pool.node(0), pool];
@@ -114,6 +196,7 @@ Deno.test("one-way sync works with an append-only and a read-only key", inProces
   change(mirror, "day/log (2)", "an edit");
   change(mirror, "scratch/a", "scratch");
   assert.doesNotMatch(await compute("sync --once mirror"), /Cannot/);
+  assert.match(await textOn(admin, "/ui/computers"), /anna\/runs \(download only/);
   const { "day/log": first, "day/log (2)": second, ...local } = textsOf(mirror);
   assert.deepEqual([first, second, Object.values(local)], ["1", "12", ["an edit", "scratch"]]);
 });
