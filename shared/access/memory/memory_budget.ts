@@ -13,7 +13,7 @@
 // can exceed the budget. A client's requests of one direction start in the order of their arrival.
 
 import { assert } from "../../base/assert.ts";
-import { type OpenKind, OpenRequests } from "./open_requests.ts";
+import { type OpenKind, type OpenRequest, OpenRequests } from "./open_requests.ts";
 
 /** Shorter than the 30 seconds after which davfs2, several S3 SDKs and our library give up. */
 export const shareWaitMsMax = 20_000;
@@ -135,8 +135,9 @@ export class MemoryBudget<Key> {
   }
 
   /** Starts or refuses a request that stays open. It may take the place of a waiting one. */
-  open(key: Key, request: { readonly kind: OpenKind; readonly owner: string }): Verdict<Key>[] {
-    const hasPlace = this.#shares.size < this.#places && this.#open.add(key, request);
+  open(key: Key, request: OpenRequest): Verdict<Key>[] {
+    // One place is kept for a waiting request, since only that can evict a stalled share.
+    const hasPlace = this.#open.add(key, request, this.#places - this.#shares.size - 1);
     return hasPlace ? [{ kind: "start", key }, ...this.#refuseExcess()] : [{ kind: "refuse", key }];
   }
 

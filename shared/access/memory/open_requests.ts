@@ -6,13 +6,18 @@ import { eventListenersMax } from "../../base/limits.ts";
 
 export type OpenKind = "poll" | "stream";
 
+export interface OpenRequest {
+  readonly kind: OpenKind;
+  readonly owner: string;
+}
+
 /** The limit for both kinds together. */
 export const openRequestsMax = 640;
 
 /** The open requests of one server. A key names a request. */
 export class OpenRequests<Key> {
   readonly #max: number;
-  readonly #requests = new Map<Key, { readonly kind: OpenKind; readonly owner: string }>();
+  readonly #requests = new Map<Key, OpenRequest>();
   readonly #owners: Record<OpenKind, Map<string, number>> = { poll: new Map(), stream: new Map() };
   readonly #counts: Record<OpenKind, number> = { poll: 0, stream: 0 };
 
@@ -28,12 +33,15 @@ export class OpenRequests<Key> {
     return this.#counts[kind];
   }
 
-  /** @returns false if the owner has too many already */
-  add(key: Key, request: { readonly kind: OpenKind; readonly owner: string }): boolean {
+  /**
+   * @param spare the places that transfers leave for this and further requests
+   * @returns false if the owner has too many already
+   */
+  add(key: Key, request: OpenRequest, spare: number): boolean {
     const { kind, owner } = request;
     const freeOfKind = kind === "stream" ? eventListenersMax - this.#counts.stream : Infinity;
     const held = this.#owners[kind].get(owner) ?? 0;
-    if (held >= Math.min(this.#max - this.size, freeOfKind)) return false;
+    if (held >= Math.min(this.#max - this.size, freeOfKind, spare)) return false;
     this.#requests.set(key, request);
     this.#owners[kind].set(owner, held + 1);
     this.#counts[kind]++;

@@ -6,6 +6,10 @@ import {
   shareWaitMsMax,
   type Verdict,
 } from "../../../../../shared/access/memory/memory_budget.ts";
+import {
+  baseShareBytes,
+  budgetLimitsOf,
+} from "../../../../../shared/access/memory/request_shares.ts";
 import { fc } from "../../../../property.ts";
 
 const limits: BudgetLimits = {
@@ -228,4 +232,27 @@ Deno.test("MemoryBudget limits and counts each owner's polls, and never evicts t
   assert.deepEqual(seen.budget.step({ stalled: [100, 101], now: 1 }), []);
   for (const open of [100, 101, 102, 103]) seen.release(open);
   assert.equal(opened("a"), 2);
+});
+
+Deno.test("MemoryBudget keeps places free while owners stall and poll with many keys", () => {
+  const budget = new MemoryBudget<number>(budgetLimitsOf(Infinity).clients);
+  let key = 0;
+  const ask = (client: string) =>
+    budget.ask(key, { demand: demandOf(client, baseShareBytes), now: 0 })
+      .find((verdict) => verdict.key === key)?.kind;
+  const flood = (owner: string): void => {
+    for (const end = key + 700; key < end; key++) {
+      if (ask(`${owner}${key % 50}`) !== "start") budget.release(key);
+    }
+    for (const kind of ["poll", "stream"] as const) {
+      for (let count = 0; count < 700; count++) budget.open(key++, { kind, owner });
+    }
+  };
+  flood("a");
+  assert.equal(ask("z"), "start");
+  budget.release(key++);
+  for (const owner of "bcdefghijklm") flood(owner);
+  assert.equal(ask("z"), undefined, "it waits");
+  const verdicts = budget.step({ stalled: [...budget.holders()], now: 1 });
+  assert.deepEqual(verdicts.at(-1), { kind: "start", key });
 });
