@@ -53,7 +53,7 @@ interface UploadGuard {
 
 /** How one file is pushed. */
 export interface PushOptions
-  extends Pick<WriteOptions, "unlessRenamed" | "unlessLocked" | "operation"> {
+  extends Pick<WriteOptions, "unlessRenamed" | "unlessLocked" | "operation" | "insists"> {
   readonly task: Task;
   readonly encrypt: EncryptFor | undefined;
   readonly progress: Progress;
@@ -117,6 +117,7 @@ export async function pushFile(
     unlessRenamed: given.unlessRenamed,
     unlessLocked: given.unlessLocked,
     operation: given.operation,
+    insists: given.insists,
     onWait: ({ message }: Error) => progress.wait(printable(`${name} is waiting: ${message}`)),
   };
   // Encrypted content is new each time, and blocks of another size have other hashes.

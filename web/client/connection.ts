@@ -290,8 +290,9 @@ async function askOne(
     const { reason } = watch.signal;
     const error = reason instanceof SkyringError ? reason : unreachable(base, cause);
     // A node that has responded before is probably still there after one broken connection.
-    const isReset = monitor.release !== undefined && isCutOff(error) && !isTooSlow();
-    return { error, waitMs: request.insists || isReset ? retryAfterMsDefault : undefined };
+    const isReset = monitor.release !== undefined && isCutOff(error);
+    const mayPass = (request.insists || isReset) && !isTooSlow();
+    return { error, waitMs: mayPass ? retryAfterMsDefault : undefined };
   } finally {
     watch.end();
   }
@@ -413,6 +414,8 @@ function settled(error: SkyringError, doubt: SkyringError | undefined): SkyringE
     "no_quorum",
     "busy",
     "node_too_old",
+    // The change may have replaced the credential.
+    "unauthorized",
   ];
   // A node that has crashed since refuses connections, which says nothing about the change.
   if (doubt !== undefined && error.data["refused"] === true) return doubt;

@@ -20,6 +20,8 @@ export interface WriteOptions extends CallOptions, FileAttributes, RenameConditi
   readonly need?: number | undefined;
   /** An ID by which `versions()` shows whether this write was applied. */
   readonly operation?: string | undefined;
+  /** Also waits for a node that refuses connections, as during a restart. */
+  readonly insists?: boolean | undefined;
   /** True refuses to replace a file. A CID replaces only that version. */
   readonly onlyIf?: "absent" | { readonly cid: string } | undefined;
 }
@@ -88,16 +90,16 @@ export class FileWrites {
   /** @returns the node's description of the file */
   async write(
     name: string,
-    { replicas, need, onlyIf, signal, patienceMs, onWait, mtime, mode, operation, ...unless }:
-      WriteOptions,
+    { replicas, need, onlyIf, mtime, mode, operation, ...options }: WriteOptions,
     { sent, batched, beforeCommit, ...write }: Write,
   ): Promise<unknown> {
+    const { signal, patienceMs, onWait, insists = false, unlessRenamed, unlessLocked } = options;
     const attributes = { mtime: mtime?.toString(), mode: mode?.toString(8) };
     const query = { ...write.query, ...attributes, replicas, need, operation };
-    const headers = { ...renameHeaders(unless.unlessRenamed), ...lockHeaders(unless.unlessLocked) };
+    const headers = { ...renameHeaders(unlessRenamed), ...lockHeaders(unlessLocked) };
     if (onlyIf === "absent") headers["if-none-match"] = "*";
     else if (onlyIf !== undefined) headers["if-match"] = `"${onlyIf.cid}"`;
-    const [call, params] = [{ signal, patienceMs, onWait }, { name }];
+    const [call, params] = [{ signal, patienceMs, onWait, insists }, { name }];
     const sendAlone = async (more: Omit<Ask, "json">) => {
       beforeCommit?.();
       const ask = { ...sent && { body: sent.body, onSent: sent.onProgress }, ...call, ...more };

@@ -112,16 +112,16 @@ async function push(command: Command<PushFlags>, as?: string): Promise<void> {
   const context = transferContextOf(command);
   const work = async (task: Task) => {
     const onGrown = () => void grown.add(task.name);
-    const onUnsent = () => unsent++;
     const onKept = (bytes: number) => void (keptBytes += bytes);
     const options = {
       task,
       encrypt,
       progress,
-      onUnsent,
+      onUnsent: () => unsent++,
       onKept,
       onGrown,
       isBatched: isBatched(task),
+      insists: true,
       ...storageOptionsIn(command.args.flags),
     };
     const file = await pushLatest(context, options);
