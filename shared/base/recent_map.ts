@@ -80,6 +80,8 @@ export class RecentMap<Key, Item> {
 
   clear(): void {
     this.#kept.clear();
+    // The old iterator would keep the old table alive, with all its entries.
+    this.#eldest = this.#kept.keys();
     this.#size = 0;
   }
 }

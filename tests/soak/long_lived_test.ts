@@ -1,5 +1,5 @@
-// One node does 1,000 rounds of mixed work. Its large caches fill during the first half, but in the
-// second, its heap, open files and timers must level off.
+// One node does 1,000 rounds of mixed work. In the second half, its open files, its timers and the
+// heap outside its bounded caches must level off.
 
 import assert from "node:assert/strict";
 import { KiB, MiB } from "../../shared/base/limits.ts";
@@ -13,11 +13,8 @@ import type { Measures } from "./measured_node.ts";
 
 const rounds = 1_000;
 const roundsPerMeasure = 100;
-/**
- * The large caches are full after 500 rounds. The small ones, such as those of ballots and copy
- * counts, and the index of records that expire after days, still gain about 10 KiB in each round.
- */
-const heapBytesPerRoundMax = 16 * KiB;
+/** Allows for the index of the records that each round leaves, which expire after days. */
+const heapBytesPerRoundMax = 4 * KiB;
 const lockBody = '<lockinfo xmlns="DAV:"><lockscope><exclusive/></lockscope>' +
   "<locktype><write/></locktype></lockinfo>";
 

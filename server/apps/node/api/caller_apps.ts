@@ -16,6 +16,11 @@ import { perCaller } from "../../../engine/access/people/per_caller.ts";
 import { addressesHeader } from "../../../../shared/api/pool_addresses.ts";
 import { offerAddresses } from "../../../api/app/pool_addresses.ts";
 import { waitedHeader } from "../../../api/rest/sync/changes.ts";
+import { MiB } from "../../../../shared/base/limits.ts";
+import { nodeMemory } from "../../launch/machine_memory.ts";
+
+/** Each key and session has an app of about 1 MiB. Together they get a sixteenth of the memory. */
+const memoryPerApp = 16 * MiB;
 
 /** All routes over some services, and the answer where none fits. */
 export type Routes = (services: Services) => {
@@ -38,7 +43,7 @@ export function appForAll(node: Services, routes: Routes): App {
   };
   const app = appOf(node.caller);
   const route = app.fetch;
-  const appOfUser = perCaller(appOf);
+  const appOfUser = perCaller(appOf, Math.ceil(nodeMemory() / memoryPerApp));
   const answer = async (
     request: Request,
     { who: { caller, stillHolds }, connection }: { who: Authentication; connection: Connection },

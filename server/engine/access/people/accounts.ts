@@ -95,6 +95,8 @@ export interface AccountsOptions extends ChallengeContext {
 
 /** The use of a key is a write that all nodes copy. */
 const noteUseMs = 600_000;
+/** The next use of a key that has dropped out counts as its first, and is stored at once. */
+const notedKeysMax = 20_000;
 
 /** The accounts as one node knows them. */
 export class Accounts implements Visitors {
@@ -113,9 +115,8 @@ export class Accounts implements Visitors {
   readonly #startedAt: number;
   #displayNames: ReadonlyMap<string, string> = new Map();
   #listens = false;
-  /** When this node last stored the use of each key. */
   /** When each key was last used at this node, and which of those times are not stored yet. */
-  readonly #notedAt = new Map<string, number>();
+  readonly #notedAt = new RecentMap<string, number>(notedKeysMax);
   readonly #unstoredUses = new Set<string>();
   #usePeriod: number | undefined;
 
@@ -182,7 +183,8 @@ export class Accounts implements Visitors {
       const found = await this.findKey(keyIdIn(credential.key) ?? "");
       if (found === undefined || !isSame(hashOf(credential.key), found.key.hash)) return undefined;
       // Record only the first heartbeat as a use of the key, so that idle disks can spin down.
-      if (!credential.isHeartbeat || !this.#notedAt.has(found.key.id)) this.noteUse(found.key.id);
+      const { id } = found.key;
+      if (!credential.isHeartbeat || this.#notedAt.get(id) === undefined) this.noteUse(id);
       return found.caller;
     }
     for (const { user, id } of await this.#signed(credential.sessions)) {
@@ -294,7 +296,7 @@ export class Accounts implements Visitors {
    * stored at once, so that a client that only reads lets idle disks spin down.
    */
   noteUse(id: string): void {
-    const isFirst = !this.#notedAt.has(id);
+    const isFirst = this.#notedAt.get(id) === undefined;
     this.#notedAt.set(id, this.options.now());
     if (isFirst) void this.#storeUse(id);
     else this.#unstoredUses.add(id);
@@ -319,7 +321,8 @@ export class Accounts implements Visitors {
   }
 
   async #storeUse(id: string): Promise<void> {
-    const [{ own, log }, at] = [this.options, this.#notedAt.get(id) ?? 0];
+    const [{ own, log }, at] = [this.options, this.#notedAt.get(id)];
+    if (at === undefined) return;
     await own.change(keyUseRecords, { id, edit: (last) => ({ at: Math.max(at, last?.at ?? 0) }) })
       .catch((error) => {
         this.#unstoredUses.add(id);
