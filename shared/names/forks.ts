@@ -15,10 +15,15 @@ import type { Roster } from "../cluster/ring/roster.ts";
 export function judgeFork(loser: Value, winner: Value): "certain" | "likely" | undefined {
   // The key may have been deleted, and created again after its tombstone had expired.
   if (winner.stamp[0] - loser.stamp[0] > catalogStaleMsMax) return undefined;
-  if (winner.n - loser.n >= winner.recent.length) {
+  if (isFarBehind(loser, winner)) {
     return compareStamps(loser.stamp, winner.stamp) > 0 ? "likely" : undefined;
   }
   return winner.recent.some((one) => sameBallot(one, loser.version)) ? undefined : "certain";
+}
+
+/** Whether `winner` has had too many changes to show whether it follows from `loser`. */
+export function isFarBehind(loser: Value, winner: Value): boolean {
+  return winner.n - loser.n >= winner.recent.length;
 }
 
 /** Whether voters may lack a version because nodes were declared lost after its epoch (H5). */

@@ -32,6 +32,13 @@ Deno.test("pools recover from flipped bits in every table", () =>
     return `${tree}, remedy: ${remedy}`;
   }));
 
+Deno.test("pools recover from flipped bits in derived databases", () =>
+  campaign(async (seed) => {
+    const file = seed % 2 === 0 ? "index.db" : "references.db";
+    const { tree, remedy } = await flipBit(seed, { file });
+    return `${file} ${tree}, remedy: ${remedy}`;
+  }));
+
 Deno.test("pools notice rollbacks, and keep what any disk has", () =>
   campaign(async (seed) => {
     await rollBack(seed);

@@ -111,7 +111,9 @@ function replacementOf(database: Database, old: OldRow): MarkedEntry {
   const key = hasOwnKey(old) ? old as RecordKey : findKey(database, old);
   // A gap with the record's ID would keep comparisons from fetching that record.
   if (key === undefined) {
-    return gapOf({ ...old, kind: `${old.kind}`, name: `${old.name}`, id: noBytes });
+    // Health can report a gap, and an admin can reset it, only under a valid key.
+    const kind = recordKeyOf(`${old.kind}\0`)?.kind ?? "file";
+    return gapOf({ ...old, kind, name: `${old.name}`, id: noBytes });
   }
   const row = { ...old, kind: key.kind, name: key.name, point: pointOf(key) };
   const mark = hashedMark(row);

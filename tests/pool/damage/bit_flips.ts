@@ -36,11 +36,14 @@ const recordTrees = /^catalog(_names|_point|_deleted)?$|register_row/;
 const usualProblems = /^(few_copies|single_zone|zone_needed)$/;
 
 /** Runs a seed, which also selects a pool of one, two or three nodes. */
-export function flipBit(seed: number, tree?: string): Promise<FlipReport> {
+export function flipBit(
+  seed: number,
+  { file = "skyring.db", tree }: { readonly file?: string; readonly tree?: string } = {},
+): Promise<FlipReport> {
   return withFilledPool({ nodes: 1 + seed % 3, seed }, async (trial) => {
     const { pool, prng } = trial;
     const victim = pool.node(prng.int(pool.nodes.length));
-    const flipped = flipInTree(`${victim.folder}/skyring.db`, { prng, seed, tree });
+    const flipped = flipInTree(`${victim.folder}/${file}`, { prng, seed, tree });
     try {
       await Promise.all(pool.nodes.filter((node) => node !== victim).map((node) => node.start()));
       return { tree: flipped.tree, remedy: await recover(trial, victim) };
@@ -127,9 +130,10 @@ function flipInTree(
   const bytes = Buffer.from(Deno.readFileSync(path));
   const pageAt = (number: number) => bytes.subarray((number - 1) * pageBytes, number * pageBytes);
   const turn = Math.floor(seed / 3);
+  const strikesAny = turn % 2 === 0 || !all.some(({ name }) => recordTrees.test(name));
   const trees = all.filter(({ name, rootpage }) =>
     cellsOf(pageAt(rootpage)).length > 0 &&
-    (tree ? name === tree : turn % 2 === 0 || recordTrees.test(name))
+    (tree ? name === tree : strikesAny || recordTrees.test(name))
   );
   const { name, rootpage } = trees[Math.floor(turn / 2) % trees.length];
   let page = pageAt(rootpage);

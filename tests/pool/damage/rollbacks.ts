@@ -25,7 +25,9 @@ import {
 const paths = [...filePaths.slice(0, 4), ...filePaths.slice(-2), ...keyPaths.slice(0, 2)];
 
 const newKey = "/api/kv/new";
-const touched = [...paths, newKey, filePaths[9]];
+/** The restored nodes change it more often than a value lists versions. */
+const busyFile = filePaths[8];
+const touched = [...paths, newKey, busyFile, filePaths[9]];
 
 /** Runs a seed. An even one restores two of three nodes, and an odd one a single node. */
 export function rollBack(seed: number): Promise<void> {
@@ -37,6 +39,7 @@ export function rollBack(seed: number): Promise<void> {
     const restored = prng.shuffle(pool.nodes).slice(0, 2 - seed % 2);
     const snapshots = restored.map(({ folder }) => readFolder(folder));
     const atSnapshot = new Map(model);
+    await write(pool.node(0), model, [busyFile, "forgotten"]);
     await change(trial, { through: pool.nodes, tag: "forgotten" });
     await write(pool.node(0), model, [newKey, "only on the intact nodes"]);
     await waitFor(prng.between(1_000, 5_000));
@@ -53,17 +56,17 @@ export function rollBack(seed: number): Promise<void> {
   });
 }
 
-/** Makes some changes through random nodes. @returns the paths that it changed */
+/** Makes some changes through random nodes. @returns whether it deleted each changed path */
 async function change(
   { prng, model }: Trial,
   { through, tag }: { readonly through: readonly LocalNode[]; readonly tag: string },
-): Promise<Set<string>> {
-  const changed = new Set<string>();
+): Promise<Map<string, boolean>> {
+  const changed = new Map<string, boolean>();
   for (let left = prng.int(16); left > 0; left--) {
     const path = prng.pick(paths);
     const deletes = model.get(path) !== undefined && prng.chance(0.15);
     await write(prng.pick(through), model, [path, deletes ? undefined : `${tag} ${left}`]);
-    changed.add(path);
+    changed.set(path, deletes || changed.get(path) === true);
   }
   return changed;
 }
@@ -73,7 +76,10 @@ async function afterMajority(
   { restored, branch }: { readonly restored: readonly LocalNode[]; readonly branch: Model },
 ): Promise<void> {
   const { pool, model: forgotten } = trial;
+  const atSnapshot = new Map(branch);
   const changed = await change({ ...trial, model: branch }, { through: restored, tag: "after" });
+  for (let count = 0; count < 10; count++) await write(restored[0], branch, [busyFile, `${count}`]);
+  changed.set(busyFile, false);
   // The others may have declared the intact node dead by now.
   await waitFor(trial.prng.pick([0, 8_000]));
   await pool.nodes.find((node) => !node.isRunning).start();
@@ -90,7 +96,9 @@ async function afterMajority(
     assert.ok(bodies.includes(current), `${path} is ${current}, and none of ${bodies}`);
     if (!changed.has(path) || keyPaths.includes(path)) continue;
     const kept = [current, ...await versionsOf(node, path)];
-    for (const one of bodies) {
+    // A file that a client has deleted belongs to the trash, and not to its successor's versions.
+    const deleted = changed.get(path) ? atSnapshot.get(path) : undefined;
+    for (const one of bodies.filter((one) => one !== deleted)) {
       assert.ok(!one || kept.includes(one), `${path} lacks ${one}: ${kept}`);
     }
   }

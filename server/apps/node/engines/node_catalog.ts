@@ -160,7 +160,8 @@ function makeRecordUpkeep(
   catalog.onDamage(upkeep.noteDamage);
   consensus.onDamage(upkeep.noteDamage);
   const ports = { database, catalog, consensus, operate: offers.operate, now: Date.now, log };
-  return { recordUpkeep: upkeep, rollbacks: new RollbackWatch(ports) };
+  const reports = () => netmap.aliveOthers().map((id) => netmap.profileOf(id)?.report);
+  return { recordUpkeep: upkeep, rollbacks: new RollbackWatch({ ...ports, reports }) };
 }
 
 function makeSync(

@@ -74,7 +74,8 @@ export class RecordUpkeep {
   #check: Check | undefined;
 
   constructor(ports: RecordUpkeepPorts) {
-    this.#isUrgent = ports.database.hasMiscount;
+    // A crash may have interrupted a rebuild, whose damage is then still in the catalog.
+    this.#isUrgent = ports.database.hasMiscount || hasOldCatalog(ports.database);
     const ask = openRecordTalk(ports, {
       copy: (key) => this.#readCopy(key),
       digests: (keys) => readDigests(ports, keys),
@@ -190,7 +191,9 @@ export class RecordUpkeep {
   async #step(isDiskResting: boolean, task: TaskState | undefined): Promise<StepReport> {
     const { repair, hasSums, clock, catalog } = this.#ports;
     await repair.repairDue();
-    if (repair.count === 0 && this.hasDamage) {
+    // The old rows hold back garbage collection, so they stay while a pass may find more damage.
+    const isScrubbing = this.#pass !== undefined || this.#isUrgent && hasSums();
+    if (repair.count === 0 && this.hasDamage && !isScrubbing) {
       for (const key of await catalog.findGaps()) repair.note(registerKey(key));
     }
     // A time in the future comes from a wrong clock.

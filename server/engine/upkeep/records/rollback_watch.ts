@@ -19,7 +19,7 @@ import {
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import { withOverwritten } from "../../../../shared/files/overwritten_file.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
-import { judgeFork, predatesLoss } from "../../../../shared/names/forks.ts";
+import { isFarBehind, judgeFork, predatesLoss } from "../../../../shared/names/forks.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
 import { orAborted } from "../../../../shared/peer/wait.ts";
 import { lacksContent } from "../../../../shared/names/key_record.ts";
@@ -35,6 +35,7 @@ import {
   isFork,
   type Overwritten,
   readOverwritten,
+  saveOverwritten,
 } from "../../names/overwritten_table.ts";
 import type { Operate } from "../../names/records.ts";
 
@@ -43,6 +44,8 @@ export interface RollbackWatchPorts {
   readonly catalog: Pick<Catalog, "onChange">;
   readonly consensus: Pick<ConsensusDriver, "answers" | "history" | "onForgotten">;
   readonly operate: Operate;
+  /** The reports of the other members. */
+  readonly reports: () => readonly (NodeReport | undefined)[];
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   readonly log: Pick<Log, "warn">;
@@ -54,6 +57,9 @@ const reportedMs = 24 * 3_600_000;
 const lateMs = 10_000;
 /** Further changes return to their voters when a client next uses them. */
 const suspectsMax = 50_000;
+/** A file that may have lost a fork is kept if a rollback is noticed this close to that. */
+const doubtMs = 10 * 60_000;
+const doubtsMax = 1_000;
 const batchSize = 32;
 const everyMs = 100;
 const retryMs = 2_000;
@@ -64,6 +70,8 @@ export class RollbackWatch {
   readonly #startedAt: number;
   /** The versions of late changes, by register key. */
   readonly #suspects = new Map<string, Ballot>();
+  /** Files whose replacements are too far ahead to show a fork, with the times of that. */
+  readonly #doubts = new Map<CatalogEntry, number>();
   #noticedAt: number | undefined;
   #afterId = 0;
   #kept = 0;
@@ -109,17 +117,44 @@ export class RollbackWatch {
 
   #observe(change: CatalogChange): void {
     const { key, value } = change.entry;
-    if (isFork(change)) this.#wake();
-    const isLate = value.stamp[0] < Math.max(this.#startedAt, this.#ports.now() - lateMs);
-    if (!isLate || this.#suspects.size >= suspectsMax) return;
+    if (isFork(change) || this.#noteDoubt(change)) this.#wake();
+    if (!this.#isLate(value) || this.#suspects.size >= suspectsMax) return;
     const register = registerKey(key);
     if (!this.#ports.consensus.answers(ringPlacement.slotOf(register))) return;
     this.#suspects.set(register, value.version);
     if (this.#suspects.size === 1) this.#wake();
   }
 
+  #isLate({ stamp }: Value): boolean {
+    return stamp[0] < Math.max(this.#startedAt, this.#ports.now() - lateMs);
+  }
+
+  /** @returns whether the change has replaced a file that it may never have seen */
+  #noteDoubt({ entry, before }: CatalogChange): boolean {
+    if (before === undefined || !isFarBehind(before.value, entry.value)) return false;
+    const isFile = entry.key.kind === "file" && isUserData(entry.key);
+    if (!isFile || !this.#isLate(before.value) || this.#doubts.size >= doubtsMax) return false;
+    this.#doubts.set(before, this.#ports.now());
+    return true;
+  }
+
+  /** Saves doubtful files as overwritten once any node has noticed a rollback. */
+  async #settleDoubts(): Promise<void> {
+    const { database, reports, now } = this.#ports;
+    const noticed = [this.report(), ...reports().map((report) => report?.rollback)];
+    const doubts = [...this.#doubts];
+    const lost = doubts.filter(([, at]) =>
+      noticed.some((one) => one !== undefined && Math.abs(one.at - at) < doubtMs)
+    );
+    const expired = doubts.filter(([, at]) => Math.abs(now() - at) >= doubtMs);
+    const statements = lost.map(([entry]) => saveOverwritten(database, entry));
+    if (statements.length > 0) await database.write(statements);
+    for (const [entry] of [...lost, ...expired]) this.#doubts.delete(entry);
+  }
+
   async #step(): Promise<StepReport> {
     const { database } = this.#ports;
+    if (this.#doubts.size > 0) await this.#settleDoubts();
     const page = { after: this.#afterId, limit: batchSize };
     const saved = this.isSaving ? readOverwritten(database, page) : [];
     this.#afterId = saved[batchSize - 1]?.id ?? 0;
@@ -127,7 +162,7 @@ export class RollbackWatch {
     const drops = saved.filter((_, at) => written[at]).map(({ drop }) => drop);
     if (drops.length > 0) await database.write(drops);
     const hasProbed = await this.#probe();
-    const isIdle = !this.isSaving && this.#suspects.size === 0;
+    const isIdle = !this.isSaving && this.#suspects.size + this.#doubts.size === 0;
     return {
       more: !isIdle && (hasProbed || drops.length > 0),
       restMs: isIdle ? reportedMs : retryMs,

@@ -93,3 +93,11 @@ Deno.test("Catalog.rebuild() keeps the old rows, and fails listings, until a gap
     assert.deepEqual([await catalog.findGaps(), hasOldCatalog(database)], [[], false]);
     assert.deepEqual([namesOf(catalog), catalog.count("file")], [allNames, count]);
   }));
+
+Deno.test("Catalog.rebuild() gives a valid key to the gap of an unrecognizable row", () =>
+  withDamage(() => {}, async (catalog, database) => {
+    const sql = "UPDATE catalog SET kind = 'fxxe', point = 1 WHERE name = ?";
+    await database.write([{ sql, params: [nameAt(300)] }]);
+    assert.equal(await catalog.rebuild(), 1);
+    assert.deepEqual((await catalog.findGaps()).map(({ kind }) => kind), ["file"]);
+  }));
