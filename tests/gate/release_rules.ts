@@ -10,7 +10,6 @@ export const migrations: ReadonlySet<string> = new Set([
   "server/engine/blocks/store/old_sums.ts",
   "server/engine/cluster/consensus/tombstone_task.ts",
   "server/engine/names/index/index_tables.ts",
-  "server/engine/names/index/rollups.ts",
   "server/engine/upkeep/replication/references/root_prefixes.ts",
   "server/sync/state_migrations.ts",
 ]);
