@@ -137,6 +137,25 @@ Deno.test("a reader loses a file that is deleted, moved or replaced", () =>
     assert.equal(await versionCount(carl, redacted), 1);
   }));
 
+Deno.test("a reader loses the blocks of a deleted file, however they learned the CIDs", () =>
+  withOffice(async ({ anna, carl }) => {
+    await put(anna, { "anna/trip/readme": "hello" });
+    await share(anna, "anna/trip/", "carl", "read");
+    const path = `api/files/${deleted}`;
+    for (const way of ["view=blocks", "view=block-hashes", "version-id=null"]) {
+      const body = way.padEnd(300_000, "-");
+      const { cid } = (await anna(`PUT /${path}?chunk-size=256KiB`, { body })).json;
+      const { items } = (await anna(`GET /${path}?view=blocks`)).json;
+      const leaf = items.find((one) => one.cid !== cid).cid;
+      const status = async () =>
+        (await carl(`GET /api/blocks/${way === "version-id=null" ? cid : leaf}`)).status;
+      assert.equal((await carl(`GET /${path}?${way}`)).status, 200, way);
+      assert.equal(await status(), 200, way);
+      await anna(`DELETE /${path}`);
+      assert.equal(await status(), 404, way);
+    }
+  }));
+
 Deno.test("a reader keeps fixed links after an edit, and the versions that a bucket keeps", () =>
   withOffice(async ({ anna, carl, order, link, stranger }) => {
     await put(anna, { [redacted]: "first" });

@@ -155,7 +155,7 @@ export function createPool(given: PoolPorts): Pool {
     async blocks(name, page) {
       const { file, stale } = await read(name);
       requireCurrent({ name, stale }, page);
-      return { ...await blockRows(ports, { file, ...page, loadInner }), stale };
+      return { ...await blockRows(ports, { file, ...page, loadInner }), cid: file.cid, stale };
     },
 
     async block(cid, signal, { isSentOnce, bySums } = {}) {

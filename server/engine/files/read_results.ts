@@ -129,6 +129,8 @@ export interface BlockRow {
 }
 
 export interface BlockPage {
+  /** The file's CID. */
+  readonly cid: Cid;
   readonly items: readonly BlockRow[];
   readonly next: number | null;
   /** True when the file may have a newer version. */

@@ -50,8 +50,8 @@ export function guardedPool(whole: Pool, caller: Caller): Guarded {
   const onlyReadsSome = caller.permissions?.some(({ isReadOnly }) => isReadOnly) === true;
   const seesPast = (name: string): boolean =>
     !onlyReadsSome || showsVersion(caller.permissions, { name, version: { replacedAt: Infinity } });
-  const { block, peek, stat } = pool;
-  const content = new ReadableContent({ filesByContent, block, peek, stat, seesPast });
+  const { block, peek, stat, open } = pool;
+  const content = new ReadableContent({ filesByContent, block, peek, stat, open, seesPast });
   const reads = guardedReads({ ...pool, ...lists, filesByContent }, { caller, content });
   const changes = guardedChanges(pool, { caller, content, reads });
   const kept = { ...guardedVersions(pool.kept, caller), list: lists.keptList };
@@ -177,8 +177,8 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
   return {
     async open(name, options) {
       const file = await pool.open(readable(name), options);
-      // A version that a bucket keeps is readable although it is not current.
-      content.note([options?.versionId === undefined ? file.info : { cid: file.info.cid }]);
+      const { cid } = file.info;
+      content.noteWithin({ name, cid, versionId: options?.versionId }, [{ cid }]);
       return file;
     },
     async stat(name, options) {
@@ -192,7 +192,11 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
       content.note(versions.deleted ?? []);
       return noted(versions);
     },
-    blocks: async (name, page) => noted(await pool.blocks(readable(name), page)),
+    async blocks(name, query) {
+      const page = await pool.blocks(readable(name), query);
+      content.noteWithin({ name, cid: page.cid }, page.items);
+      return page;
+    },
     find: async (names, options) =>
       noted(await pool.find(names.filter((one) => may(caller, "read", one)), options)),
     list: async (query) => listed(await pool.list(query)),
