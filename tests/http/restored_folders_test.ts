@@ -41,6 +41,21 @@ for (const [way, query] of [["page by page", "&limit=1"], ["as a job", "&limit=1
     }));
 }
 
+Deno.test("a restore under another name is a job that no node of 0.11.0 takes over", () =>
+  withOffice(async (office) => {
+    const { anna } = office;
+    await shareWithoutSecret(office);
+    await anna(deletion);
+    const [shown, { pool }] = [Promise.withResolvers<void>(), office.ports];
+    const { copy } = pool;
+    pool.copy = (...order) => shown.promise.then(() => copy(...order));
+    const { json, text } = await anna(`${restoral}&to=anna/copy/&wait=0`);
+    const id = json.job?.id ?? assert.fail(text);
+    const { kind } = (await anna(`GET /api/jobs/${id}`).finally(shown.resolve)).json;
+    assert.equal(kind, "restore-to");
+    assert.equal((await anna(`${restoral}&to=anna/copy/&job=${id}&wait=30`)).json.files, 2);
+  }));
+
 Deno.test("`restore` says what stays in the trash, and names those who would see it", () =>
   withOffice(async (office) => {
     const { anna, carl } = office;

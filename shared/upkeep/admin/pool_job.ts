@@ -31,6 +31,7 @@ const fileJobKinds: readonly string[] = [
   "restore",
   "purge",
   "undo",
+  "restore-to",
   "revert",
   "recovery",
 ];

@@ -84,6 +84,7 @@ const folderKinds = {
   copy: copyKind,
   delete: deleteKind,
   restore: trashKind("restored"),
+  "restore-to": trashKind("restored"),
   purge: trashKind("purged"),
   revert: reversalKind,
 };
@@ -147,13 +148,13 @@ export class Operations {
     await onChecked?.();
     return await this.#outcomeOf(
       caller,
-      await jobs.run(operation.kind, { ...request, key, signal }, waitMs),
+      await jobs.run(jobKindOf(operation), { ...request, key, signal }, waitMs),
     );
   }
 
   /** Checks an operation, and starts it as a listed job. */
   async start(caller: Caller, operation: Operation): Promise<JobSnapshot> {
-    return await this.#ports.jobs.start(operation.kind, await this.#check(caller, operation));
+    return await this.#ports.jobs.start(jobKindOf(operation), await this.#check(caller, operation));
   }
 
   /** Waits for an operation that this caller has started, on any node. */
@@ -251,6 +252,14 @@ export class Operations {
       undo: parseOffer(params["undo"]),
     };
   }
+}
+
+/**
+ * A node of the previous release takes over only the kinds that it knows. It would ignore a
+ * restore's `to`, and merge the old files into the folder that has their name now.
+ */
+function jobKindOf(operation: Operation): string {
+  return operation.kind === "restore" && operation.to !== undefined ? "restore-to" : operation.kind;
 }
 
 function parseOffer(json: string | undefined): UndoOffer | undefined {
