@@ -23,6 +23,7 @@ export const accessKeyListAnswer = answer(
     label: v.optional(text),
     usedAt: v.optional(time),
     grants: v.optional(keyGrantsField),
+    state: v.optional(v.pipe(v.picklist(["paused"]), v.description("Set by a revocation"))),
     pausedIn: pausedInField,
     ...madeByFields,
   })),

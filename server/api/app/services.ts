@@ -43,7 +43,7 @@ import type { Challenge } from "../http/token_proof.ts";
 import type { AnswerCount } from "../http/request_end.ts";
 import type { PoolHealth } from "../../engine/upkeep/health/pool_health.ts";
 import { Accounts } from "../../engine/access/people/accounts.ts";
-import type { Caller } from "../../../shared/access/people/rights.ts";
+import { type Caller, tokenHolder } from "../../../shared/access/people/rights.ts";
 import type { Buckets } from "../../engine/files/buckets/bucket_rules.ts";
 import type { UndoFor } from "../../engine/jobs/undo/undo.ts";
 import type { ChangeFeed } from "../../engine/team/changes/change_feed.ts";
@@ -252,4 +252,9 @@ export interface TabService {
   addresses(): readonly string[];
   /** How many tabs may be connected at once. */
   readonly max: number;
+}
+
+/** The IDs of all links and keys that a revocation has paused, whoever asks. */
+export function pausedByRevocationOf({ revocations }: Services): ReadonlySet<string> {
+  return new Set(revocations.status(tokenHolder).paused.map(({ id }) => id));
 }

@@ -3,13 +3,7 @@
 import { Buffer } from "node:buffer";
 import { linkRefusalOf } from "../../../shared/api/endpoints/link_endpoints.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import {
-  type Caller,
-  makerOf,
-  may,
-  tokenHolder,
-  whyNotShare,
-} from "../../../shared/access/people/rights.ts";
+import { type Caller, makerOf, may, whyNotShare } from "../../../shared/access/people/rights.ts";
 import { isoTime } from "../../../shared/base/times.ts";
 import { formerKeysOf, marksOf, openingKeys } from "../../engine/access/auth/former_keys.ts";
 import { restoredSecrets } from "../../engine/access/auth/restored_secrets.ts";
@@ -23,7 +17,7 @@ import type { LinkMaker } from "../../engine/access/links/new_links.ts";
 import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { withStale } from "../../engine/files/pool_reads.ts";
 import { servicesOf } from "../app/caller_services.ts";
-import type { Services } from "../app/services.ts";
+import { pausedByRevocationOf, type Services } from "../app/services.ts";
 import type { AccessPorts } from "../../engine/jobs/folders/access_list.ts";
 import { findSplit } from "../../engine/jobs/folders/split_folders.ts";
 import { markOf } from "../../engine/access/auth/stored_keys.ts";
@@ -63,8 +57,7 @@ export function linkPortsOf(services: Services): LinkPorts {
     isUser,
     keyOf,
     hasEarlierKey: async (id) => await earlierKeyOf(services, id) !== undefined,
-    pausedByRevocation: () =>
-      new Set(services.revocations.status(tokenHolder).paused.map(({ id }) => id)),
+    pausedByRevocation: () => pausedByRevocationOf(services),
     keyMark: () => markOf(poolKeys()[0] ?? new Uint8Array(0)),
     now,
     rightsOf,

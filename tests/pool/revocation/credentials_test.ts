@@ -151,6 +151,10 @@ simulatedTest("the dialogue revokes, and health warns until everything is decide
   for (const list of [attached, items]) {
     assert.equal(list.find((one) => one.id === id).pausedBy, "url-replaced");
   }
+  const keyId = all["stored key"].id;
+  assert.equal(attached.find((one) => one.id === keyId).pausedBy, "secret-replaced");
+  const keys = await must(bearer(url, shown), "GET /api/access");
+  assert.deepEqual(keys.items.map(({ state }) => state), ["paused", "paused"]);
 
   const member = bearer(url, all.computer.value);
   const own = await must(member, "GET /api/revocation");

@@ -52,7 +52,8 @@ async function shownAccessKeys(
     const { id, label = "", expiresAt: expires = null } = key;
     const rights = accessRightsText(key) + pausedText(pausedInOf(key));
     const usedAt = await accounts.usedAt(id) ?? null;
-    items.push({ id, label, rights, expires, usedAt, ...madeByOf(key.maker) });
+    const state = key.isPaused ? "paused" : undefined;
+    items.push({ id, label, rights, expires, usedAt, state, ...madeByOf(key.maker) });
   }
   return items;
 }

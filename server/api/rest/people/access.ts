@@ -17,7 +17,7 @@ import {
 } from "../../../engine/access/auth/access_keys.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
-import type { Services } from "../../app/services.ts";
+import { pausedByRevocationOf, type Services } from "../../app/services.ts";
 import { withKeyAudit } from "../../../engine/access/people/access_key_audit.ts";
 import { storedRightsOf } from "../../../../shared/formats/records/access_key.ts";
 
@@ -25,7 +25,17 @@ import { storedRightsOf } from "../../../../shared/formats/records/access_key.ts
 export function keyPortsOf(services: Services): KeyPorts {
   const { accessKeys, formerKeys, accounts, own, now, rootKey } = services;
   const audited: KeyPorts["audited"] = (key, change) => withKeyAudit(services, key, change);
-  return { own, accounts, poolKeys: accessKeys, formerKeys, now, rootKey, audited };
+  const pausedByRevocation = () => pausedByRevocationOf(services);
+  return {
+    own,
+    accounts,
+    poolKeys: accessKeys,
+    formerKeys,
+    now,
+    rootKey,
+    audited,
+    pausedByRevocation,
+  };
 }
 
 /** Adds the routes. */
@@ -49,6 +59,7 @@ export function routeAccess(app: App, services: Services): void {
         label,
         grants,
         usedAt: await services.accounts.usedAt(id),
+        ...key.isPaused && { state: "paused" as const },
         ...pausedInOf(key),
         ...madeByOf(key.maker),
       };

@@ -147,7 +147,7 @@ async function list({ client, terminal }: Command): Promise<void> {
     (grants ? keyRightsText(grants.map(asGrant)) : bucket ?? "all buckets") + pausedText(more),
     expires === null || isNever(expires) ? "no expiry" : `until ${timeText(expires).slice(0, 10)}`,
     more.usedAt === undefined ? "never used" : `used ${timeText(more.usedAt).slice(0, 10)}`,
-    [more.label, more.madeBy && `made by ${more.madeBy}`].filter(Boolean).join(", "),
+    [more.label, more.madeBy && `made by ${more.madeBy}`, more.state].filter(Boolean).join(", "),
   ]);
   terminal.table(rows, { items: keys });
 }

@@ -49,11 +49,13 @@ import {
   unrecordedKey,
   upgradeDerivedKey,
 } from "../../../../shared/formats/v0_11/derived_key.ts";
+import type { PauseState } from "../../../../shared/access/people/pause_reasons.ts";
 
 /** A key in a list. Times in ms since the epoch. */
 export interface MadeKey extends KeyFacts {
   readonly id: string;
   readonly madeAt: number;
+  readonly isPaused?: boolean;
 }
 
 /** A key that works now. During a change of the group's secret, a derived key has two secrets. */
@@ -102,6 +104,8 @@ export interface KeyPorts {
   readonly formerKeys: () => FormerKeys | undefined;
   readonly now: () => number;
   readonly rootKey?: AccessKey | undefined;
+  /** The IDs of the keys that a revocation has paused. Without it, lists omit those keys. */
+  readonly pausedByRevocation?: () => ReadonlySet<string>;
   /** Runs the write that creates or revokes a key, and records it in the audit log. */
   readonly audited?: (
     key: { readonly verb: "create" | "revoke"; readonly id: string },
@@ -171,7 +175,10 @@ function checkWish({ buckets, expiresAt, grants }: KeyWish, now: number): void {
   }
 }
 
-/** The derived keys that work now, then the stored ones. @throws as Pool.entries() */
+/**
+ * The derived keys that work now or are paused by a revocation, then the stored ones.
+ * @throws as Pool.entries()
+ */
 export async function listKeys(
   ports: KeyPorts,
   { after, limit }: { readonly after: string | undefined; readonly limit: number },
@@ -246,12 +253,21 @@ async function workingKeys(
   { includesOutdated = false } = {},
 ): Promise<MadeKey[]> {
   const keys: MadeKey[] = [];
+  const paused = ports.pausedByRevocation?.();
   for (const { id, madeAt } of records) {
     const key = await workingKey(ports, id);
-    if (key === undefined || key.isOutdated && !includesOutdated) continue;
-    keys.push({ id, madeAt, ...key.facts });
+    const isPaused = key?.isOutdated && paused?.has(id);
+    if (key === undefined || key.isOutdated && !includesOutdated && !isPaused) continue;
+    keys.push({ id, madeAt, ...key.facts, ...isPaused && { isPaused } });
   }
   return keys;
+}
+
+/** The state of an access key in a list of who has access; undefined if it has ended. */
+export async function stateOfKey(ports: KeyPorts, id: string): Promise<PauseState | undefined> {
+  const key = await workingKey(ports, id);
+  if (key?.isSuspended) return { pausedBy: "suspended" };
+  return key && (key.isOutdated ? { pausedBy: "secret-replaced" } : {});
 }
 
 /** A key that works now; undefined when it is unknown, expired or revoked. It needs no quorum. */

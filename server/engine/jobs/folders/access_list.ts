@@ -11,11 +11,12 @@ import {
   isKnownTo,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { stateOfKey } from "../../access/auth/access_keys.ts";
 import { type LinkPorts, linkRecords } from "../../access/links/link_records.ts";
 import { stateOfLink } from "../../access/links/link_states.ts";
 import { isSuspended } from "../../access/people/directory.ts";
 import { reasonOfPause } from "../../access/people/pause_states.ts";
-import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
+import { attachmentsOf, type FolderPorts, keyPortsFor, pausedAttachments } from "./attachments.ts";
 import type { FolderLinks } from "./folder_links.ts";
 import { findSplit } from "./split_folders.ts";
 
@@ -79,6 +80,9 @@ export async function withAccessStates(
       const record = await own.peek(linkRecords, id, { tolerate: true });
       const hasPassword = record?.value.password !== undefined;
       return record && await stateOfLink(linkPorts, { ...record.value, id, hasPassword }, revoked);
+    }
+    if (kind === "derived-key" || kind === "stored-key") {
+      return await stateOfKey(keyPortsFor(ports), id);
     }
     if (kind !== "own-folder" && kind !== "user-right" && kind !== "user-key") return {};
     const key = kind === "user-key" ? id : undefined;
