@@ -109,6 +109,26 @@ visitTest("download refuses wrong bytes, and the next run keeps what was right",
   assert.deepEqual(readdirSync(join(folder, "private")), []);
 });
 
+visitTest("download survives an endless error, and a link in place of its stage", async (visit) => {
+  const { run, link, folder, proxy } = visit;
+  let mebibytes = 0;
+  const endless = new ReadableStream({
+    pull: (body) => ++mebibytes > 200 ? body.close() : body.enqueue(new Uint8Array(MiB)),
+  });
+  proxy.tamper = () => new Response(endless, { status: 400 });
+  await assert.rejects(run("download", link, "copy"), /responded with 400/);
+  assert.ok(mebibytes < 100, `${mebibytes} MiB`);
+
+  proxy.tamper = altering("value\n2");
+  await assert.rejects(run("download", link, "copy"), /wrong bytes/);
+  const staged = join(folder, readdirSync(folder)[0], "files");
+  Deno.renameSync(staged, join(folder, "private"));
+  Deno.writeTextFileSync(join(folder, "private/thesis"), "");
+  Deno.symlinkSync(join(folder, "private"), staged);
+  await assert.rejects(run("download", link, "copy"));
+  assert.ok(existsSync(join(folder, "private/thesis")));
+});
+
 visitTest("download continues after a short response and an outage", async (visit) => {
   const { run, link, folder, proxy } = visit;
   const faults: Tamper[] = [

@@ -26,6 +26,8 @@ export interface LinkTarget {
 type LinkRequest = Omit<RequestInit, "headers" | "signal"> & {
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal: AbortSignal | undefined;
+  /** Reads the body of an error, in place of Response.text(). */
+  readonly read?: (response: Response) => Promise<string>;
 };
 
 /** The node has answered, and a retry would get the same answer. `cause` says why. */
@@ -161,7 +163,7 @@ export class LinkApi {
 export async function askLink(
   { path, password }: LinkTarget,
   query: string,
-  { headers: given, signal, ...init }: LinkRequest,
+  { headers: given, signal, read, ...init }: LinkRequest,
 ): Promise<Response> {
   const login = password && btoa(String.fromCharCode(...utf8Of(`:${password}`)));
   const response = await fetch(`${path}?${query}`, {
@@ -173,7 +175,7 @@ export async function askLink(
   });
   if (response.ok) return response;
   const { status, headers } = response;
-  const cause = errorOfAnswer(status, await response.text());
+  const cause = errorOfAnswer(status, await (read?.(response) ?? response.text()));
   const isFromNode = headers.get("content-type")?.includes("problem+json") ?? false;
   // A proxy may answer 403 or 404 while the node restarts. That does not mean a revoked link.
   const isOutage = status >= 500 || status === 408 || (!isFromNode && [403, 404].includes(status));

@@ -86,7 +86,9 @@ function partOf({ root, segments }: DataSetLink, target: string): string {
   const part = join(info === undefined ? dirname(target) : target, name);
   const isFree = info === undefined ||
     info.isDirectory && Iterator.from(Deno.readDirSync(target)).every((one) => one.name === name);
-  if (isFree && infoAt(part)?.isDirectory !== false) return part;
+  // A resumed download deletes what it does not expect, so it must not follow a symbolic link.
+  const isPlain = (path: string): boolean => infoAt(path)?.isDirectory !== false;
+  if (isFree && isPlain(part) && isPlain(join(part, "files"))) return part;
   const text = `Cannot download to ${target}: it is not an empty folder; choose another, or ` +
     "check it with `skyring verify`";
   throw new CliFailure(exitCodes.failed, text);

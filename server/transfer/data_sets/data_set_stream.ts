@@ -7,6 +7,7 @@ import { type DataSetUrl, parseDataSetUrl } from "../../../shared/api/data_set_u
 import { joined } from "../../../shared/base/bytes.ts";
 import { hasCode, isSkyringError, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
+import { KiB } from "../../../shared/base/limits.ts";
 import { CheckedCar } from "../../../shared/blocks/checked_car.ts";
 import { type TreeStep, walkTree } from "../../../shared/blocks/tree_walk.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
@@ -19,6 +20,7 @@ const quietMsMax = 30_000;
 /** So many attempts in a row may fail without progress, which takes about a minute. */
 const attemptsMax = 15;
 const pauseMs = { first: 250, max: 5_000 } as const;
+const errorLengthMax = 64 * KiB;
 
 /** A folder in a data set's link. */
 export interface DataSetLink extends DataSetUrl, LinkTarget {}
@@ -130,7 +132,8 @@ async function* bodyOf(
   };
   try {
     const signal = AbortSignal.any([outer, request.signal]);
-    const reader = (await watched(askLink(link, query, { signal }))).body?.getReader();
+    const { body } = await watched(askLink(link, query, { signal, read: errorTextOf }));
+    const reader = body?.getReader();
     while (reader !== undefined) {
       const { value } = await watched(reader.read());
       if (value === undefined) return;
@@ -139,6 +142,15 @@ async function* bodyOf(
   } finally {
     request.abort();
   }
+}
+
+/** Anyone can send a link, so its server may respond without end. */
+async function errorTextOf({ body }: Response): Promise<string> {
+  let text = "";
+  for await (const piece of body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    if ((text += piece).length > errorLengthMax) break;
+  }
+  return text;
 }
 
 function unreachable({ path }: DataSetLink, error: unknown): CliFailure {
