@@ -80,7 +80,8 @@ export async function chooseRun(
 /** A frozen file is an ordinary one unless its whole data set is in the selected folder. */
 function asSelected(record: SavedRecord, folder: string): SavedRecord {
   const label = labelOf(decodeEntry(record.value).current);
-  if (label === undefined || frozenRootOf(record.key.name, label).startsWith(folder)) return record;
+  const name = record.key.name.normalize("NFC");
+  if (label === undefined || frozenRootOf(name, label).startsWith(folder)) return record;
   return { ...record, value: withoutFrozenLabel(record.value) };
 }
 

@@ -77,3 +77,24 @@ simulatedTest("every node guards a data set, and a backup restores it with its C
   assert.match(await heir.run("rm lab/paper/0/0.txt", [1, 4, 5]), /is a frozen data set/);
   await assert.rejects(heir.send("PUT /api/files/lab/paper/new", "new"), /is a frozen data set/);
 });
+
+simulatedTest("a later backup does not take the marker from a data set", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const admin = operate(pool);
+  await admin.send("PUT /api/files/lab/data/a", "a");
+  await admin.run("freeze lab/data lab/paper");
+  const [early, late] = ["early", "late"].map((name) => join(pool.node(0).folder, name));
+  await admin.run(`backup --files-only ${early}`);
+  await admin.run("rm -r --force lab/paper");
+  await admin.send("PUT /api/files/lab/paper/a", "other");
+  // A link gives its folder an implied marker.
+  const link = { kind: "folder", names: ["lab/paper/"], expires: Date.now() + 9_000_000 };
+  await admin.send("POST /api/links", link);
+  await admin.run(`backup --files-only ${late}`);
+
+  await using other = await LocalPool.start({ nodes: 1 });
+  const heir = operate(other);
+  await heir.run(`backup --restore ${early}`);
+  await heir.run(`backup --restore ${late}`, [0, 1, 4, 5]);
+  assert.equal((await frozenOf(heir, "lab/paper/"))?.isComplete, true);
+});

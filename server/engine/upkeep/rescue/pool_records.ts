@@ -296,9 +296,10 @@ async function offer(
       if (key.kind !== "file") return offered;
       const isLater = offered !== undefined;
       if (isLater) {
-        const present = decodeEntry(before);
-        if (offered.deleted && labelOf(present.current) !== undefined) return undefined;
-        guardFrozen(present, decodeEntry(offered), { name: key.name, wholeFolder: "", above });
+        const [present, saved] = [decodeEntry(before), decodeEntry(offered)];
+        const removes = saved.current === undefined || isImplied(saved.current);
+        if (removes && labelOf(present.current) !== undefined) return undefined;
+        guardFrozen(present, saved, { name: key.name, wholeFolder: "", above });
       }
       if (before === undefined) return offered;
       const after = restoredOver(offered ?? value, before, { isLater, open });
