@@ -30,6 +30,12 @@ export interface FrozenLabel {
   readonly content?: FrozenContent | undefined;
 }
 
+/** A data set, as its marker identifies it. `root` ends with a slash. */
+export interface FrozenFolder {
+  readonly id: string;
+  readonly root: string;
+}
+
 /** The data set that a folder is, or is in. */
 export interface FrozenPlace {
   readonly root: string;
@@ -65,6 +71,18 @@ export function headersOfLabel({ id, depth, content }: FrozenLabel): Record<stri
 export function frozenRootOf(name: string, { depth }: Pick<FrozenLabel, "depth">): string {
   const segments = name.replace(/\/$/, "").split("/");
   return `${segments.slice(0, Math.max(0, segments.length - depth)).join("/")}/`;
+}
+
+/**
+ * Whether a record belongs to the data set at `root`. The ID alone does not show that, because the
+ * trash can restore a data set under several names.
+ */
+export function isPartOf(
+  { id, root }: FrozenFolder,
+  file: NonNullable<Labelled> & { readonly name: string },
+): boolean {
+  const label = labelOf(file);
+  return label?.id === id && frozenRootOf(file.name, label) === root;
 }
 
 /** The depth of a name in the data set whose folder is `root`. */

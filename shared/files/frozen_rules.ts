@@ -2,7 +2,7 @@
 //
 //   1. A labelled file keeps its content, mode, date and content headers. Only a job for its whole
 //      data set, or for a folder above it, may remove it. The record alone decides this.
-//   2. Below a data set's marker, only files with its ID may arrive.
+//   2. Below a data set's marker, only its own files may arrive.
 //   3. A label arrives only with such a job: a freeze, a move or a restore. Every other write drops
 //      it, so a copy of a frozen file is an ordinary file.
 
@@ -10,13 +10,14 @@ import { hasCode, SkyringError } from "../base/errors.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { isImplied, labelsOfContent } from "./file_labels.ts";
 import type { FileLabels, FileRecord } from "./file_record.ts";
-import { frozenHeader, type FrozenLabel, frozenRootOf, labelOf } from "./frozen.ts";
-
-/** A data set, as its marker identifies it. `root` ends with a slash. */
-export interface FrozenFolder {
-  readonly id: string;
-  readonly root: string;
-}
+import {
+  type FrozenFolder,
+  frozenHeader,
+  type FrozenLabel,
+  frozenRootOf,
+  isPartOf,
+  labelOf,
+} from "./frozen.ts";
 
 /** The circumstances of a change. */
 export interface FrozenChange {
@@ -43,7 +44,7 @@ export function guardFrozen(before: FileEntry, after: FileEntry, change: FrozenC
   assertMayLeave(old, next === undefined || isCompletion ? change : { name });
   if (next === undefined) return after;
   const keepsLabel = label !== undefined && isWhole(label, change);
-  if (above !== undefined && !(keepsLabel && label.id === above.id)) {
+  if (above !== undefined && !(keepsLabel && isPartOf(above, { ...next, name }))) {
     throw frozenError(name, above.root);
   }
   if (keepsLabel || label === undefined) return after;

@@ -168,6 +168,26 @@ Deno.test("a data set stays frozen through a rename, the trash and an undo", () 
     await assertWhole("team/later/");
   }));
 
+Deno.test("a second copy of a data set from the trash never becomes a part of the first", () =>
+  withOffice(async (office) => {
+    const { bob, order } = office;
+    await freeze(bob);
+    await order(`DELETE /api/folders?name=${paper.to}`);
+    const restore = (to: string) => bob(`POST /api/trash?prefix=${paper.to}&to=team/${to}`);
+    assert.equal((await restore("twin/")).status, 200);
+    const before = await namesIn(office, "team/twin/");
+    const { status, text } = await restore("twin/inner/");
+    assert.deepEqual(await namesIn(office, "team/twin/"), before);
+    assert.equal(status, 403, text);
+    const source = await office.ports.pool.stat("team/twin/a.txt");
+    const copy = { name: "team/twin/inner/a.txt", wholeFolder: "" };
+    await assert.rejects(office.ports.pool.copy(source, copy), { code: "forbidden" });
+
+    await order("POST /api/moves", { from: "team/twin/", to: "team/paper/inner/" });
+    const around = await bob(`POST /api/trash?prefix=${paper.to}`);
+    assert.match(around.json.detail, /another folder has that name/);
+  }));
+
 Deno.test("what leaves a data set alone is an ordinary file", () =>
   withOffice(async (office) => {
     const { bob, order } = office;

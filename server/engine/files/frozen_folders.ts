@@ -4,8 +4,14 @@ import { foldersAbove, foldersOf, isFolder } from "../../../shared/base/paths.ts
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
-import { type FrozenPlace, labelOf, markerLabelOf } from "../../../shared/files/frozen.ts";
-import { frozenError, type FrozenFolder } from "../../../shared/files/frozen_rules.ts";
+import {
+  type FrozenFolder,
+  type FrozenPlace,
+  isPartOf,
+  labelOf,
+  markerLabelOf,
+} from "../../../shared/files/frozen.ts";
+import { frozenError } from "../../../shared/files/frozen_rules.ts";
 import type { FrozenView } from "../../../shared/api/folder_answers.ts";
 import { entryOf } from "./file_records.ts";
 import type { Pool } from "./pool.ts";
@@ -54,7 +60,7 @@ export async function describeFrozen(
   let [files, bytes, hasOthers] = [0, 0, false];
   for await (const page of filePages(pool, { prefix: folder })) {
     for (const file of page) {
-      if (labelOf(file)?.id !== label.id) hasOthers ||= !isImplied(file);
+      if (!isPartOf({ id: label.id, root: folder }, file)) hasOthers ||= !isImplied(file);
       else if (!isFolder(file.name)) [files, bytes] = [files + 1, bytes + file.size];
     }
   }

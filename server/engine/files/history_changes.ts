@@ -48,11 +48,8 @@ import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
 import { upgradeForChange } from "../../../shared/formats/v0_7/timed_traces.ts";
 import type { PoolPorts } from "./pool_ports.ts";
 import { withDisplacedFiles } from "../../../shared/files/displaced_files.ts";
-import {
-  type FrozenFolder,
-  guardFrozen,
-  isFrozenError,
-} from "../../../shared/files/frozen_rules.ts";
+import type { FrozenFolder } from "../../../shared/files/frozen.ts";
+import { guardFrozen, isFrozenError } from "../../../shared/files/frozen_rules.ts";
 import { frozenAbove, isStillFrozen } from "./frozen_folders.ts";
 
 /** What the parts of a pool share: its node's ports, and one cache of histories. */

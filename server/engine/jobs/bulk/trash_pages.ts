@@ -18,7 +18,7 @@ import { purgeFiles, type Purger } from "./purges.ts";
 import { isFolder, movedName } from "../../../../shared/base/paths.ts";
 import { changeEach, isCounted, type Work } from "./work.ts";
 import { filePages, requireWhole } from "../../files/pool_reads.ts";
-import { labelOf, markerLabelOf } from "../../../../shared/files/frozen.ts";
+import { isPartOf, labelOf, markerLabelOf } from "../../../../shared/files/frozen.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 
 /** What to do with which page. */
@@ -132,9 +132,9 @@ function wholeFolderOf(
 /** Refuses to restore data sets among other files. Each marker comes before its files. */
 async function assertNamesFree(pool: Pool, markers: readonly DeletedFile[]): Promise<void> {
   for (const marker of markers) {
-    const [{ name }, id] = [marker, labelOf(marker)?.id];
+    const [{ name }, id] = [marker, labelOf(marker)?.id ?? ""];
     for await (const page of filePages(pool, { prefix: name })) {
-      if (page.every((file) => isImplied(file) || labelOf(file)?.id === id)) continue;
+      if (page.every((file) => isImplied(file) || isPartOf({ id, root: name }, file))) continue;
       const text = `Cannot restore the data set ${name}: another folder has that name now. ` +
         "Rename that folder first, or restore the data set under another name";
       throw new SkyringError("conflict", text, { data: { name } });

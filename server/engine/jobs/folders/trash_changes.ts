@@ -30,6 +30,7 @@ import { isFolder, overlaps } from "../../../../shared/base/paths.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { entryOf } from "../../files/file_records.ts";
+import { assertNoFrozenChange } from "./frozen_checks.ts";
 import { stillPaused, withResumedAccess } from "./resumed_access.ts";
 import { endTimeOf } from "../../../../shared/files/version_fates.ts";
 
@@ -103,6 +104,7 @@ async function planRestore(
   given: TrashRequest,
 ): Promise<TrashRequest & Partial<TrashPlan>> {
   const request = { ...given, to: await checkedTarget(ports, given) };
+  await assertNoFrozenChange({ ports, names }, { added: request.to ? [request.to] : [] });
   const { prefix, picks, since, operation } = request;
   if ((since ?? operation) !== undefined) return request;
   if (picks === undefined) {
