@@ -11,6 +11,8 @@ import { findUneditedLines } from "../../../shared/files/unedited_lines.ts";
 import { unicodeEncodingOf } from "../../platform/disk/text_file.ts";
 
 const byteOrderMark = "\ufeff";
+/** Some programs add a mark to a text that already has one. */
+const leadingMarks = /^\ufeff+/;
 /** Stands for bytes that are not text in the encoding. */
 const flaw = "\ufffd";
 
@@ -74,8 +76,8 @@ export async function encodeStored(
 ): Promise<Uint8Array> {
   const [from, to] = [await codecOf(encoding), await codecOf(isUtf8 ? "UTF-8" : encoding)];
   const before = from.decode(bytes);
-  const isMarked = before.startsWith(byteOrderMark);
-  const old = linesOf(bytes.subarray(isMarked ? from.encode(byteOrderMark).length : 0), from);
+  const marks = leadingMarks.exec(before)?.[0] ?? "";
+  const old = linesOf(bytes.subarray(from.encode(marks).length), from);
   const lines = typedOf(text).split("\n");
   const places = findUneditedLines({ before: typedOf(before).split("\n"), after: lines });
   const usualEnd = /\r?\n/.exec(before)?.[0] ?? (old[0]?.end || "\n");
@@ -96,21 +98,26 @@ export async function encodeStored(
     );
   };
   const ends = new Map(["", "\n", "\r", "\r\n"].map((end) => [end, to.encode(end)]));
+  let end = "";
   const parts = lines.flatMap((line, index) => {
     const kept = old[places[index] ?? -1];
-    const end = index === lines.length - 1 ? "" : kept?.end || usualEnd;
+    const wanted = index === lines.length - 1 ? "" : kept?.end || usualEnd;
+    // Directly after a CR, an LF would be read as part of that line's end.
+    end = end === "\r" && line === "" && wanted === "\n" ? "\r\n" : wanted;
     return [
       kept && !isUtf8 ? kept.bytes : encodeLine(line, index),
       ends.get(end) ?? to.encode(end),
     ];
   });
   // Without the mark, Excel and Notepad would keep reading a converted file in its old encoding.
-  return joined([to.encode(isMarked || isUtf8 ? byteOrderMark : ""), ...parts]);
+  const saved = joined([to.encode(isUtf8 ? byteOrderMark : marks), ...parts]);
+  if (typedOf(to.decode(saved)) === typedOf(text)) return saved;
+  throw refusal(`invalid bytes, shown as ${flaw}, would garble your text. Replace them`);
 }
 
 /** A text as an editor shows it. */
 export function typedOf(text: string): string {
-  return text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
+  return text.replace(leadingMarks, "").replace(/\r\n?/g, "\n");
 }
 
 /** The encoding that a visitor has chosen. @throws {SkyringError} bad_request */
