@@ -66,6 +66,20 @@ Deno.test("a restore from an outdated page asks before it replaces a newer save"
     assert.equal(await read(), "first");
   }));
 
+Deno.test("a password of spaces does not create a link without a password", () =>
+  withOffice(async (office) => {
+    await store(office, "a.txt");
+    const { text: page } = await office.admin("GET /ui/links");
+    const create = (password: string) =>
+      sendForm(office.admin, {
+        page,
+        action: "/ui/forms/links/create",
+        edits: { name: "a.txt", password },
+      });
+    assert.match((await create("  ")).text, /not only spaces/);
+    assert.match((await create("open sesame now ")).text, /with its password/);
+  }));
+
 Deno.test("the editor follows a renamed file, and offers a deleted one again", () =>
   withOffice(async (office) => {
     const { admin } = office;

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { linkKinds } from "../../../shared/api/link_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { required, trimmed, wholeNumber } from "../base/field_shapes.ts";
+import { required, wholeNumber } from "../base/field_shapes.ts";
 import { FolderField, InputField, SelectField } from "../base/fields.tsx";
 import { bindForm, buttonForm, Form } from "../base/form.tsx";
 import type { FormSpec } from "../base/form_spec.ts";
@@ -14,6 +14,7 @@ import {
   LinkDays,
   linkDaysShape,
   LinkPassword,
+  linkPasswordShape,
   RevokeLink,
   revokeLinkForm,
 } from "../files/share_box.tsx";
@@ -27,7 +28,7 @@ export const newLinkForm = {
     kind: v.picklist(linkKinds),
     days: linkDaysShape,
     size: wholeNumber({ min: 1, max: 1e15, empty: undefined }),
-    password: trimmed,
+    password: linkPasswordShape,
     crowd: v.boolean(),
   },
 } as const satisfies FormSpec;

@@ -5,7 +5,7 @@ import type { Child } from "hono/jsx";
 import * as v from "valibot";
 import { crowdFileBytesMin } from "../../../shared/base/crowd_limits.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
-import { trimmed, wholeNumber } from "../base/field_shapes.ts";
+import { wholeNumber } from "../base/field_shapes.ts";
 import { Checkbox, TextField } from "../base/fields.tsx";
 import { ActionButton, bindForm, Form } from "../base/form.tsx";
 import { type FormSpec, resultOf, resultType } from "../base/form_spec.ts";
@@ -73,11 +73,23 @@ export function ShareBox({ frame, ...shared }: SharedFile & { readonly frame: Fr
 /** The field of LinkDays. */
 export const linkDaysShape = wholeNumber({ min: 1, max: 365 });
 
+/** Spaces around a password are dropped, which must not leave a link without one. */
+export const linkPasswordShape = v.pipe(
+  v.string(),
+  v.regex(/^$|\S/, "Enter a password that is not only spaces"),
+  v.trim(),
+);
+
 /** "Create link" on a file's page. */
 export const shareFileForm = {
   action: "/ui/forms/file/share",
   subject: ["name"],
-  fields: { days: linkDaysShape, password: trimmed, follow: v.boolean(), crowd: v.boolean() },
+  fields: {
+    days: linkDaysShape,
+    password: linkPasswordShape,
+    follow: v.boolean(),
+    crowd: v.boolean(),
+  },
   result: resultType<ShareLink>(),
 } as const satisfies FormSpec;
 
