@@ -8,7 +8,7 @@ import {
   fetchOffer,
   savePackageKey,
 } from "../../server/apps/cli/base/package_trust.ts";
-import { type Swap, swapProgram } from "../../server/apps/cli/base/program_swap.ts";
+import { globalRootOf, type Swap, swapProgram } from "../../server/apps/cli/base/program_swap.ts";
 import { packageKeyPath, readLogin, writeLogin } from "../../server/command/login_file.ts";
 import { followLogin } from "../../server/command/login_proofs.ts";
 import { packageClaim } from "../../shared/api/package_answers.ts";
@@ -138,6 +138,12 @@ Deno.test("update never installs an older release, even if the pool has signed i
     const headers = { "skyring-version": version };
     return Response.json({ version: shown, publicKey, archive }, { headers });
   });
+});
+
+Deno.test("update replaces a global installation, but not a project's dependency", () => {
+  const root = "/home/anna/.local/opt/skyring/lib/node_modules/skyring";
+  for (const folder of [root, `${root}/built/skyring`]) assert.equal(globalRootOf(folder), root);
+  assert.equal(globalRootOf("/home/anna/app/node_modules/skyring"), undefined);
 });
 
 Deno.test("a failed update leaves the old release installed and running", () =>

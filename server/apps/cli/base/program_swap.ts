@@ -23,12 +23,22 @@ export interface Swap {
   restart(): Promise<void>;
 }
 
+/** The package of a global installation. A project's must keep matching the project's lock file. */
+export function globalRootOf(programFolder: string): string | undefined {
+  return /^.*\/lib\/node_modules\/skyring(?=$|\/built\/skyring$)/.exec(programFolder)?.[0];
+}
+
 /** Installs the new release, or leaves the old one in place. @throws {CliFailure} */
 export async function swapProgram(swap: Swap): Promise<void> {
   const { root } = swap;
   // npm ignores folders whose names start with a dot.
   const work = join(dirname(root), ".skyring-update");
-  using lock = await Deno.open(`${work}.lock`, { write: true, create: true });
+  using lock = await Deno.open(`${work}.lock`, { write: true, create: true }).catch((error) => {
+    if (!(error instanceof Deno.errors.PermissionDenied)) throw error;
+    throw failure(
+      `you may not write in ${dirname(root)}; ask its owner to install the new release`,
+    );
+  });
   if (!await lock.tryLock(true)) throw failure("another update is running");
   await removeIfThere(work, { recursive: true });
   await Deno.mkdir(work, { mode: 0o700 });

@@ -20,7 +20,7 @@ import { parseJsonAs } from "../../../platform/work/json.ts";
 import { readSyncs } from "../../../sync/status_files.ts";
 import { gatewayFolder } from "../../gateway/gateway_folder.ts";
 import { downloadOffer, fetchOffer } from "../base/package_trust.ts";
-import { swapProgram } from "../base/program_swap.ts";
+import { globalRootOf, swapProgram } from "../base/program_swap.ts";
 
 const errorLinesMax = 4;
 
@@ -81,10 +81,10 @@ function installedRoot(): string {
     const advice = 'stop sync, and run the command from "Connect a device" again';
     throw misuse(`Cannot update on Windows, which does not replace a running program: ${advice}`);
   }
-  const [root] = /^.*\/node_modules\/skyring(?=$|\/built\/skyring$)/.exec(programFolder) ?? [];
+  const root = globalRootOf(programFolder);
   if (isPackage && root !== undefined) return root;
   throw misuse(
-    "Cannot update: npm did not install this program; install the new release as before",
+    "Cannot update: npm did not install this program globally; install the new release as before",
   );
 }
 
