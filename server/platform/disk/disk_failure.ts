@@ -1,7 +1,13 @@
 // Turns an error from the operating system into one that names the path and says what to do.
 
+import process from "node:process";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { isDiskFull } from "./disk_errors.ts";
+
+/** A start as root leaves several such files, and each later start fails on only the first. */
+const afterRoot = process.platform === "win32"
+  ? ""
+  : ". If Skyring was ever run as root, restore the owner of its whole folder with chown -R";
 
 /** Advice for known disk errors. Patterns match the message, since SQLite errors have no errno. */
 const explanations: readonly (readonly [pattern: RegExp, text: string])[] = [
@@ -17,12 +23,12 @@ const explanations: readonly (readonly [pattern: RegExp, text: string])[] = [
   ],
   [
     /\bEACCES\b|Permission denied \(|Operation not permitted \(|Access is denied/,
-    "the current user has no permission to use it. Check its owner and permissions",
+    "the current user has no permission to use it. Check its owner and permissions" + afterRoot,
   ],
   [
     /readonly database|unable to open database file/,
     "it cannot be opened for writing. Check its owner and permissions, and that its disk is " +
-    "mounted read-write",
+    "mounted read-write" + afterRoot,
   ],
 ];
 
