@@ -121,3 +121,9 @@ export function incompleteListing(folder: string, hint = ""): SkyringError {
   const text = `Cannot list all files in ${folder}: ${fewNodes}${rename}; try again${hint}`;
   return new SkyringError("no_quorum", text, { retriable: true });
 }
+
+/** Refuses a folder that has neither a file nor a marker. @throws {CliFailure} not found */
+export async function requireFolder({ files }: SkyringClient, folder: string): Promise<void> {
+  if ((await files.list(`${folder}/`, { copies: false }).next()).done !== true) return;
+  throw new CliFailure(exitCodes.notFound, `Cannot find folder ${folder}/: it has no files`);
+}

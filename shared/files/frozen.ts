@@ -61,6 +61,11 @@ export function markerLabelOf(file: Labelled): FrozenLabel | undefined {
   return label?.depth === 0 ? label : undefined;
 }
 
+/** A data set's marker stores its directory blocks, which no total counts among its files. */
+export function shownSizeOf(file: NonNullable<Labelled> & { readonly size: number }): number {
+  return markerLabelOf(file) === undefined ? file.size : 0;
+}
+
 /** The header that stores a label. */
 export function headersOfLabel({ id, depth, content }: FrozenLabel): Record<string, string> {
   const totals = content === undefined ? [] : [content.cid, content.files, content.bytes];

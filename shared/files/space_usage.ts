@@ -1,5 +1,7 @@
 // Divides the bytes of file records into the categories of the "Space" page.
 
+import type { FileRecord } from "./file_record.ts";
+import { shownSizeOf } from "./frozen.ts";
 import { folderOf } from "../base/paths.ts";
 import { isOwnName, ownFolder } from "../names/own_names.ts";
 import type { FileEntry } from "./file_entry.ts";
@@ -55,8 +57,9 @@ export function storedBytesOf(
   const stored: StoredBytes[] = [];
   const add = (
     category: SpaceCategory,
-    { size, need = 1, replicas }: { size: number; need?: number | undefined; replicas: number },
+    file: Pick<FileRecord, "size" | "need" | "replicas" | "headers">,
   ): void => {
+    const [{ need = 1, replicas }, size] = [file, shownSizeOf(file)];
     if (size > 0) stored.push({ category, need, replicas, bytes: size });
   };
   if (entry.current) add(isOwnName(name) ? "uploads" : "files", entry.current);

@@ -176,7 +176,7 @@ function fewCopies(pool: Survey): Problem[] {
   const { members, replicas } = pool;
   if (members.length >= replicas && replicas > 1) return [];
   const more = counted(Math.max(1, replicas - members.length), "more node");
-  const action = replicas === 1
+  const action = replicas === 1 && members.length > 1
     ? pool.hasShards
       ? ["Choose more copies with ", tools.policy, ".", orAccept]
       : ["Run `skyring settings set replicas 3`.", orAccept]

@@ -1,5 +1,7 @@
 // The `sync` command, which syncs a local folder with the pool, in one direction or in both.
 
+import { bare } from "../../../../shared/base/paths.ts";
+import { checkedNewName, requireFolder } from "../../../command/remote_file.ts";
 import { basename, resolve } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { flowText } from "../../../../shared/sync/direction.ts";
@@ -7,7 +9,6 @@ import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/c
 import type { Command } from "../../../command/command.ts";
 import { defineVerb, type Verb } from "../../../command/verb.ts";
 import type { GivenFlags } from "../../../command/verb_flags.ts";
-import { checkedNewName } from "../../../command/remote_file.ts";
 import { syncFolder } from "../../../sync/sync_loop.ts";
 import { CurrentLogin, retryAtStartup } from "../../../sync/computer/current_login.ts";
 import { DashboardLink } from "../../../sync/computer/dashboard_link.ts";
@@ -152,6 +153,10 @@ async function sync(
   );
   const isWholeView = given.isWholeView || args.operands.length === 1 &&
       hasView(root) && saved?.folder === readView(root).user.name;
+  // A mirror never creates its folder, so a mistyped name would succeed with nothing to do.
+  if (saved === undefined && name !== undefined && flags.has("download-only") && given.isOnce) {
+    await requireFolder(command.client, checkedNewName(bare(name)));
+  }
   const savedExcludes = remainingExcludes(command, { given, saved });
   const kept = given.flow === undefined ? flowText(saved ?? {}) : undefined;
   if (kept !== undefined) terminal.remark(`${kept}, as before; --two-way changes that`);

@@ -6,7 +6,7 @@ import { splitCommand } from "../../../../shared/base/shell.ts";
 import { parseDuration } from "../../../../shared/base/units.ts";
 import { type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
 import { type Command, reportFailures } from "../../../command/command.ts";
-import { checkedNewName } from "../../../command/remote_file.ts";
+import { checkedNewName, requireFolder } from "../../../command/remote_file.ts";
 import { defineVerb, type Verb } from "../../../command/verb.ts";
 import type { FlagsOf } from "../../../command/verb_flags.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
@@ -83,6 +83,7 @@ async function watch(
     warn: terminal.warn,
   });
   if (flags.has("once")) {
+    if (position.isNew) await requireFolder(command.client, folder);
     return reportFailures(terminal.warn, { verb: "handle", ...await watch.runOnce() });
   }
   terminal.remark(`watching ${folder}/; press Ctrl-C to stop`);

@@ -8,6 +8,7 @@ import { arrivalOf, wasMovedAway } from "../../../../shared/files/file_moves.ts"
 import { contentAuthorOf, type ExpiringVersion } from "../../../../shared/files/file_record.ts";
 import { deletedVersionOf } from "../../../../shared/files/file_versions.ts";
 import { retainedFrom } from "../../../../shared/files/linked_versions.ts";
+import { shownSizeOf } from "../../../../shared/files/frozen.ts";
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
 import type { Arrival } from "../../../../shared/names/recent_changes.ts";
 import { isFinderFile } from "../../../../shared/files/file_kind.ts";
@@ -140,7 +141,8 @@ function treeItemOf(
   const isMarker = name.endsWith("/");
   const kept = ownVersions(entry.expiring).filter((version) => retainedFrom(version) > cutoff);
   if (entry.current !== undefined) {
-    const { size, mtime: changed = stamp, writtenAt = stamp, storedAt, by } = entry.current;
+    const { mtime: changed = stamp, writtenAt = stamp, storedAt, by } = entry.current;
+    const size = shownSizeOf(entry.current);
     const arrival = storedAt === undefined && arrivalOf(name, entry);
     const user = (storedAt === undefined ? by : contentAuthorOf(entry.current)) ?? "";
     const author = arrival ? `${user}\n${arrival}` : user;
@@ -160,7 +162,7 @@ function trashItemOf(
   return found && {
     tree: trees.trash,
     kind: isMarker ? kinds.marker : kinds.file,
-    size: found.file.size,
+    size: shownSizeOf(found.file),
     changed: found.deletedAt,
     stored: isMarker || isTrace ? null : found.deletedAt,
     author: found.file.deletedBy ?? "",

@@ -17,6 +17,11 @@ Deno.test("watch reports each version once, even after its cursor has expired", 
   let expires = false;
   return withVerbs(async (bench) => {
     const watch = watcherOn(bench);
+    assert.match(await failureOf(bench, "watch", "in", "--once"), /Cannot find folder in\//);
+    assert.match(
+      await failureOf(bench, "sync", "--once", "--download-only", "mirror", "in/"),
+      /Cannot find folder in\//,
+    );
     for (const name of ["in/a", "in/b/c", "inner", "in/kept"]) await bench.store(name, name);
     assert.equal(await watch(), "in/a\nin/b/c\nin/kept");
     assert.equal(await watch(), "");
