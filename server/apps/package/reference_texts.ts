@@ -4,9 +4,10 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
-const referenceText = /\b(?:summary:|description\(|onOff\()\s*("[^"\\]* [^"\\]*")/g;
-/** A string that is a summary or a call's only argument, in minified code. */
-const candidate = /(?<=summary:)"[^"\\]*"(?=[,}])|(?<=\()"[^"\\]*"(?=\))/g;
+const referenceText =
+  /(?<![.\w])(?:summary:|v\.description\(|onOff\(|optional\([^"\n]*,)\s*("[A-Z][^"\\]* [^"\\]*")/g;
+/** A string that is a summary or a call's last argument, in minified code. */
+const candidate = /(?<=summary:)"[^"\\]*"(?=[,}])|(?<=[(,])"[^"\\]*"(?=\))/g;
 
 /** The string literals of those texts, in the declarations below a folder. */
 export function referenceTexts(folder: string): ReadonlySet<string> {
