@@ -61,10 +61,10 @@ export const linkCases: readonly ClientTest[] = [
     name: "openLink() stops on request, and downloads a crowd link that it cannot seed",
     run: async ({ lib, url, token }) => {
       const { files, links } = new lib.SkyringClient(url, { token });
-      await files.put("stopped/a", madeBytes(700_000));
+      await files.put("stopped/a", madeBytes(2_700_000));
       const { address } = await links.toFiles("stopped/a", { expires, crowd: true });
       const whole = await lib.openLink(address, { seed: true });
-      same([(await whole.blob()).size, whole.progress.isSeeding], [700_000, false]);
+      same([(await whole.blob()).size, whole.progress.isSeeding], [2_700_000, false]);
       const file = await lib.openLink(address);
       const reader = file.body.getReader();
       await reader.read();
