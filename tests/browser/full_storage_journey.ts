@@ -42,7 +42,7 @@ export function withFullStorage(
     );
     await shootBoth(page, "tab-storage-full");
     await page.evaluate(`(${dropFiles})([{ name: "too large.bin", bytes: ${2 * quotaBytes} }])`);
-    await seen(page, "the refusal", "#tab-files", /too large.bin.*this tab has only/s);
+    await seen(page, "the refusal", "#tab-added", /too large.bin.*this tab has only/s);
 
     const before = await peer();
     await setQuota(1);

@@ -68,7 +68,7 @@ async function answerNames(visit: LinkVisit, frozenId: string | undefined): Prom
   if (!isFile && queryOf(visit.request).view === "info") {
     throw new SkyringError("bad_request", "Cannot describe this item: it is not a single file");
   }
-  if (isFile && queryOf(visit.request).view === "list") {
+  if (isFile && !isCrowdRequest(visit.request) && queryOf(visit.request).view === "list") {
     throw new SkyringError(
       "bad_request",
       "Cannot list this item: a folder's URL ends with a slash",
