@@ -67,6 +67,7 @@ Deno.test("only a node that is on duty and may delete drops old tickets", async 
         options: { now: Date.now, isInStep: () => true },
         directory: () => ({ users: new Map(), isUsed: false }),
         tabLogins: { publish() {}, dropOld: () => done.add("drop") },
+        storeUses() {},
       },
     });
     await guardedStep(worker, conditions)(new AbortController().signal, false, { completedAt: 0 });
