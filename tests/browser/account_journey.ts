@@ -17,7 +17,7 @@ export async function manageAccount(
   await page.goto(`${url}/ui/account`);
 
   await page.getByLabel("Label, such as Laptop").fill("nas");
-  await page.getByLabel("Limit to folder").fill("nobody");
+  await page.getByLabel("Limit to folder").fill("nobody/");
   await page.getByLabel("Permission").selectOption("read");
   await button("Create key").click();
   await page.getByRole("alert").getByText("cannot read nobody/").waitFor();

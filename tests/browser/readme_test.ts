@@ -14,7 +14,7 @@ import { recordAnimation } from "./recording.ts";
 const screen = { width: 1_366, height: 800 };
 /** Each has four leaves and one inner block. */
 const photos = Array.from({ length: 16 }, (_, index) => (
-  { name: `IMG_${1_001 + index}.raw`, bytes: 900_000 }
+  { name: `IMG_${1_001 + index}.raw`, bytes: 3_200_000 }
 ));
 const picture = Deno.env.get("SKYRING_PICTURE");
 
@@ -23,7 +23,7 @@ Deno.test({
   async fn() {
     // An unlimited repair of so few blocks would be over between two frames, and the
     // header would show the test's random group name.
-    const flags = picture === undefined ? [] : ["--repair-rate=400kB/s", "--group=demo"];
+    const flags = picture === undefined ? [] : ["--repair-rate=1400kB/s", "--group=demo"];
     const place = (index: number) => ({ name: `node-${index + 1}` });
     await NodePool.with(
       { nodes: 1, flags, place },
@@ -51,11 +51,14 @@ async function uploadAndSeed(page: Page, pool: NodePool): Promise<void> {
     return (await node.json("/api/files")).items.length === photos.length;
   });
   await seen(page, "the result", "#uploads", /all stored\s+Close/);
-  await page.evaluate("scrollTo(0, 1e6)");
-  const [foot, panel] = await Promise.all(
-    [".foot", "#uploads"].map((part) => page.locator(part).boundingBox()),
-  );
-  assert.ok(foot.y + foot.height <= panel.y, "the whole page can be scrolled above the panel");
+  // The list of files may still be growing.
+  await until("the whole page above the panel", async () => {
+    await page.evaluate("scrollTo(0, 1e6)");
+    const [foot, panel] = await Promise.all(
+      [".foot", "#uploads"].map((part) => page.locator(part).boundingBox()),
+    );
+    return foot !== null && foot.y + foot.height <= panel.y;
+  });
   await follow(page.getByRole("link", { name: "Overview" }));
   assert.ok(await page.locator("#uploads").isHidden(), "the result stays behind");
   await page.getByRole("button", { name: "Seed from this tab" }).click();

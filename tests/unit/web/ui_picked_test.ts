@@ -36,7 +36,10 @@ Deno.test("a selection moves, and a folder keeps what is in it", async () => {
 
 Deno.test("a folder gets another name, and no file is overwritten", async () => {
   const fixture = await fixtureWith(["a/1", "a/2", "b/1"]);
-  const told = await (await order(fixture, "move", ["a/"], { into: "", as: "b" })).text();
+  const merge = { folder: "", pick: "a/", into: "", as: "b" };
+  const { text: told } = await postForm(askBy(fixture.ask), "/ui/forms/files/move", merge, {
+    accepts: true,
+  });
   assert.match(told, /1 file was moved\. a\/1 was not moved\. .* the name is taken/);
   assert.deepEqual(namesOf(fixture), ["a/1", "b/1", "b/2"]);
   assert.equal(await (await fixture.ask("/api/files/b/1")).text(), "b/1");
