@@ -129,7 +129,7 @@ simulatedTest("leave --force replaces a rotten shard before the last spare one g
   const set = await run(pool, "policy coded 2+1 --force");
   assert.equal(set.code, 0, set.text);
   const body = textOf("coded", 300_000);
-  await put(node, "coded/file", body);
+  await put(node, "coded/file?chunk-size=256KiB", body);
   await node.json("/api/workers/scrubber/pause", { method: "POST" });
   await waitFor(5_000);
   const path = `${node.folder}/blocks/segments/1`;
