@@ -2,8 +2,11 @@
 
 import * as v from "valibot";
 
-/** Features of one program. With the longest names, two such lists fit an admission message. */
-export const featuresMax = 24;
+/**
+ * The most features that a peer may name. With the longest names, two such lists fit an admission
+ * message. This program's own list must fit the limit of the previous release.
+ */
+export const featuresMax = 64;
 
 /** One name. */
 export const featureName = v.pipe(v.string(), v.regex(/^[a-z0-9-]{1,20}$/));

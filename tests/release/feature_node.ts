@@ -5,9 +5,10 @@ import { join } from "node:path";
 import { startNode } from "../../server/apps/node/node.ts";
 import { runNodeProcess } from "../../server/apps/node/node_process.ts";
 import { messageOf } from "../../shared/base/errors.ts";
-import { knownFeatures } from "../../shared/base/version.ts";
+import { knownFeatures, zonesFirstFeature } from "../../shared/base/version.ts";
 
-(knownFeatures as string[]).push("trial");
+// The last release refuses a longer list, so it takes the place of one that these pools do not use.
+(knownFeatures as string[]).splice(knownFeatures.indexOf(zonesFirstFeature), 1, "trial");
 
 Deno.exit(
   await runNodeProcess(async (options) => {

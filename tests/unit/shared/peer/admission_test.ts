@@ -75,7 +75,7 @@ Deno.test("decodeAdmission() gives back every message, and nothing of other byte
     const decoded = decodeAdmission(garbage);
     assert.ok(decoded === undefined || decoded.t === "done");
   }));
-  assert.equal(decodeAdmission(new Uint8Array(3_000)), undefined);
+  assert.equal(decodeAdmission(new Uint8Array(5_000)), undefined);
 });
 
 Deno.test("decodeAdmission() reads first messages of a later version, so that it can be told", () => {

@@ -46,6 +46,10 @@ Deno.test("otherVersion() explains the refusal of an outdated release", () => {
   assert.match(otherVersion(ownSpeech, { ...ownSpeech, protocol: 7, newest: 7 }), /upgrade it$/);
 });
 
+Deno.test("a node names no more features than 0.11.0 accepts in a handshake", () => {
+  assert.ok(ownSpeech.knows.length <= 24, `${ownSpeech.knows.length} features`);
+});
+
 Deno.test("the longest lists of features fit an admission message", () => {
   const names = Array.from({ length: featuresMax }, (_, index) => `${index}`.padEnd(20, "x"));
   const speaks = needing({ ...ownSpeech, knows: names }, names);
