@@ -27,7 +27,8 @@ Deno.test("every route keeps its responses out of shared caches", () =>
       for (const [status, headers] of [[304, { "if-none-match": etag }], [200, {}]] as const) {
         const response = await admin(request, { headers });
         assert.equal(response.status, status, path);
-        assert.equal(response.headers.get("cache-control"), "private, no-cache", path);
+        const caching = path === "/dav" ? "no-store, no-transform" : "private, no-cache";
+        assert.equal(response.headers.get("cache-control"), caching, path);
         // A gateway applies the rule a second time.
         const forwarded = new Headers(response.headers);
         restrictCaching(forwarded, path);

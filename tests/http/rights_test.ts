@@ -48,7 +48,8 @@ function withOffice(use: (office: Office) => Promise<void>): Promise<void> {
     ];
     const snapshot = async () => {
       const answers = await Promise.all(paths.map((path) => team.admin(`GET /api/${path}`)));
-      return answers.map(({ text }) => text).join("\n");
+      // A key's use is noted in the background.
+      return answers.map(({ text }) => text.replace(/,"usedAt":\w+/g, "")).join("\n");
     };
     await use({ ...team, anna, bob, rita, cid, snapshot });
   });

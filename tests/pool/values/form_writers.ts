@@ -35,7 +35,7 @@ const exemptions: Exemptions = {
   "it checks its name as /ui/forms/files/folder does": /\/trash\/restore-as$/,
   "it is a button of a selection, or follows one":
     /\/files\/(pick-target|move|copy|archive|delete)$|\/trash\/delete$/,
-  "it only refers to something that exists": /\/links\/revoke-address$/,
+  "it only refers to something that exists": /\/links\/(revoke-address|publish)$/,
 };
 
 /** What to type in, by path and field, or by field or setting. The default is "a". */

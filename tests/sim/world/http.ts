@@ -35,6 +35,10 @@ export class SimulatedServer {
     });
   }
 
+  isAnswering(): boolean {
+    return false;
+  }
+
   start(): Promise<number> {
     this.#freePort = this.process.world.network.listen(this.options.port, this);
     return Promise.resolve(this.options.port);

@@ -50,7 +50,7 @@ export function FreezePage(
         title={title}
         says={`This makes a data set: a copy of the folder as it ${
           at === undefined ? "is now" : `was on ${exactTime(at)}`
-        }, which nobody can change. It gets a CID that you can cite, and that anyone can verify.`}
+        }, which nobody can change. You can cite it, and anyone can verify it.`}
       />
       <Form {...form.props} look="stack">
         {at !== undefined && <input type="hidden" name="at" value={String(at)} />}
