@@ -85,6 +85,10 @@ for (const [title, [renamesOf, hidden]] of Object.entries(returns)) {
 }
 
 async function prepareReads({ bob, link, order }: Office, folder: string, at: number) {
+  // The sharing page finds the state of each link, so every round must have as many.
+  for (const { id } of (await order("GET /api/links")).items) {
+    await order(`DELETE /api/links/${id}`);
+  }
   // A link searches for its content only if the linked name no longer has it.
   await put(bob, { [`${folder}linked`]: "linked" });
   const { url } = await link(bob, { names: [`${folder}linked`] });

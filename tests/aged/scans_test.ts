@@ -56,7 +56,11 @@ const allowed: readonly Allowance[] = [
   ],
   [/ for a search /, /json_group_array/, "the small pool does not fill the search's first batch"],
   [/ for a search /, /segment >= max/, "the same for folders, with some read ahead", 500],
-  [/^GET \/api\/folders for a large/, /RecordIndex.below/, "it returns every link in the folder"],
+  [
+    /^GET \/api\/folders for a large/,
+    /RecordIndex.below|getAny/,
+    "it returns every link in the folder, with its state",
+  ],
   [
     /^GET \/ui\/(past|part\/times) for a long/,
     /revised IN .1./,
