@@ -133,11 +133,15 @@ Deno.test("one user's long polls and event streams leave connections to the othe
   withBudget({ waitingMax: 9 }, async ({ add, keyOf, endpoint, memory }) => {
     const [anna, ben] = [await add("anna"), await add("ben")];
     const leaving = new AbortController();
-    const listen = ({ key }: Person) =>
-      fetch(`${endpoint}/api/events`, {
+    const listen = async ({ key }: Person) => {
+      const response = await fetch(`${endpoint}/api/events`, {
         headers: { authorization: `Bearer ${key.secret}` },
         signal: leaving.signal,
       });
+      // The garbage collector would close a response that nobody reads.
+      response.bytes().catch(() => undefined);
+      return response;
+    };
     for (let count = 0; count < 2; count++) assert.equal((await listen(anna)).status, 200);
     const { status, headers, json } = await (await keyOf("anna"))("GET /api/events");
     assert.deepEqual([status, headers.get("retry-after")], [429, "2"]);
@@ -148,6 +152,7 @@ Deno.test("one user's long polls and event streams leave connections to the othe
     const poll = `GET /api/changes?${new URLSearchParams({ prefix: "anna/", wait: "50", cursor })}`;
     const waiting = anna(poll);
     await until("the poll waits", () => memory.lanes.clients.openCountOf("poll") === 1);
+    assert.equal(memory.lanes.clients.openCountOf("stream"), 3);
     assert.equal((await anna(poll)).status, 429);
     assert.equal((await anna("PUT /api/files/anna/a", { body: "text" })).status, 201);
     assert.equal((await waiting).status, 200);
