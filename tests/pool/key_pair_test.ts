@@ -130,9 +130,9 @@ simulatedTest("--hide-names encrypts content, and still downloads plain files", 
     assert.deepEqual(await plainTexts(), []);
 
     // Releases up to 0.11.0 stored plain content.
-    const { cid } = await open.put("former", "plain");
-    await new SkyringClient(url, login).files.link("in/former", cid);
-    await open.delete("former");
+    const { cid } = await new SkyringClient(url, login).files.put("in/former", "encrypted");
+    const { name } = (await Array.fromAsync(open.list())).find((file) => file.cid === cid);
+    await open.put(name, "plain");
     for (const _ of ["first", "repeated"]) await run("download -r in out");
     await run("download in/former single");
     assert.deepEqual(textsOf(join(folder, "out")), { ...texts, former: "plain" });
