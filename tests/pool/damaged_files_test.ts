@@ -9,7 +9,7 @@ import { runVerb } from "./local_verbs.ts";
 import { corrupt, storedOn } from "./years/data_folder.ts";
 
 const end = "the end of the second file";
-const texts = { one: "first", two: "second ".repeat(100_000) + end, three: "third" };
+const texts = { one: "first", two: "second ".repeat(170_000) + end, three: "third" };
 
 function run(pool: LocalPool, line: string) {
   return runVerb(line.split(" "), { url: pool.node(0).url, token: testToken, folder: pool.folder });
