@@ -1,4 +1,4 @@
-// What the page of a data set's link shows besides its files.
+// Renders the details that a data set's link page shows besides its files.
 
 import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { encodeName } from "../../../shared/base/name.ts";

@@ -66,7 +66,7 @@ async function run(args: readonly string[]): Promise<Pick<HttpServer, "stop">> {
   logUncaught(log);
   const parts = { config, port, nodes, log, store: new FrequentBlocks(config.capacity) };
   const service = await startService(parts);
-  // What the budget leaves to a node's own use also covers a cache of the default size.
+  // The memory budget already covers a cache of the default size, so only the excess counts.
   const extraCacheBytes = Math.max(0, config.capacity - defaultCapacityMiB * MiB);
   const memory = new RequestMemory(budgetLimitsOf(nodeMemory() - extraCacheBytes));
   const server = createEdgeServer(service, { host, port, log, memory });

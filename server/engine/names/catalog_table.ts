@@ -35,7 +35,7 @@ import { assertIntact } from "./catalog_damage.ts";
 /** The columns that entryOf() needs. */
 export const columns =
   "kind, name, version, n, stamp_ms, stamp_counter, deleted, recent, body, sum";
-/** Every column, in the order in which a rescue expects them on a page. */
+/** The catalog's columns in stored order, which a rescue needs to read raw database pages. */
 export const allColumns = "kind, name, point, id, version, n, stamp_ms, stamp_counter, deleted, " +
   "recent, body, content, sum, content_sum";
 

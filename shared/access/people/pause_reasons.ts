@@ -23,7 +23,7 @@ export const pauseWords: Readonly<Record<PauseReason, readonly [string, string]>
   "folder-deleted": ["the folder was deleted", "Restoring the folder resumes it"],
   "name-reused": [
     "the folder was deleted, and its name reused",
-    "“Share as before” on the folder's page resumes it, also for the new files",
+    "“Share as before” on the folder's page resumes it, including for the new files",
   ],
   "file-deleted": ["the file was deleted", "Restoring the file resumes it"],
   "no-access": ["its creator has no access", "It works again if they regain access"],

@@ -1,4 +1,4 @@
-// The holds that concern Space and the trash, and their release by the forms of those pages.
+// Finds the holds that the Space and trash pages show, and releases them for those pages' forms.
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { type Hold, isAlarm } from "../../../../shared/jobs/undo/hold.ts";

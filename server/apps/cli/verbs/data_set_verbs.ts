@@ -1,4 +1,4 @@
-// What anyone can do with a data set, without a login: `download URL DIR` and `verify`.
+// The subcommands `download URL DIR` and `verify`, which anyone can run without a login.
 
 import { resolve } from "node:path";
 import type { Cid } from "../../../../shared/base/ids.ts";

@@ -104,7 +104,7 @@ export interface KeyPorts {
   readonly formerKeys: () => FormerKeys | undefined;
   readonly now: () => number;
   readonly rootKey?: AccessKey | undefined;
-  /** The IDs of the keys that a revocation has paused. Without it, lists omit those keys. */
+  /** Gives the IDs of the keys that a revocation has paused, so that key lists can show them. */
   readonly pausedByRevocation?: () => ReadonlySet<string>;
   /** Runs the write that creates or revokes a key, and records it in the audit log. */
   readonly audited?: (

@@ -180,8 +180,7 @@ export async function viewFolder(ports: AccessPorts, folder: string): Promise<Fo
   const { files, bytes, isPartial } = await pool.totals(folder);
   const unfinishedRename = await findUnfinishedRename(ports, folder);
   const frozen = await describeFrozen(pool, folder);
-  // The totals count a data set's directory blocks, as its quota does.
-  const size = { files, bytes: frozen?.isComplete ? frozen.bytes : bytes, isWhole: !isPartial };
+  const size = { files, bytes, isWhole: !isPartial };
   return {
     name: folder,
     ...size,
