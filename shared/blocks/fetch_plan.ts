@@ -367,7 +367,8 @@ export class FetchPlan {
   #peer(holder: Holder): Peer {
     let peer = this.#peers.get(holder.id);
     if (peer === undefined) {
-      peer = createPeer(holder.id, holder.expectedMs);
+      // Each fault lowers a holder's rating, so its estimate can reach weeks.
+      peer = createPeer(holder.id, Math.min(holder.expectedMs, this.#limits.requestTimeoutMs));
       this.#peers.set(holder.id, peer);
     }
     return peer;

@@ -242,3 +242,10 @@ Deno.test("new FetchPlan() spreads blocks over holders that are slower than expe
   const asked = [1, 2, 3, 4, 5, 6].flatMap((index) => want(index, 900));
   assert.deepEqual(holders.map(({ id }) => asked.filter((peer) => peer === id).length), [2, 2, 2]);
 });
+
+Deno.test("new FetchPlan() sets no timer of weeks for a holder that has often failed", () => {
+  const plan = new FetchPlan(limits);
+  const holders = [{ id: asNodeId("a"), expectedMs: 2 ** 30 }];
+  plan.step({ kind: "want", index: 0, holders }, 0);
+  assert.equal(plan.wakeAt(), 4 * limits.requestTimeoutMs);
+});
