@@ -79,7 +79,7 @@ export function followWrite(
 export function keepsTargetId({ files }: Model, { from, to }: Pair): boolean {
   const [original, target] = [files.get(from)?.present?.copyOf, files.get(to)];
   // A file with a document's extension is no draft, even if it is called `a copy.txt`.
-  const isOtherDocument = from.endsWith(".txt");
+  const isOtherDocument = /\.(txt|pdf)$/.test(from);
   return target?.present !== undefined &&
     (parentOf(from) === parentOf(to) && !isOtherDocument ||
       original !== undefined && original.fileId === target.fileId);
