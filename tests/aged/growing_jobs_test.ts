@@ -1,5 +1,6 @@
 // A job reads and returns at most about ten times as much for names of ten times the depth, and
-// the start of an upload does not depend on the unfinished ones.
+// the start of an upload does not depend on the unfinished ones. Neither does a question about a
+// data set depend on its size.
 
 import assert from "node:assert/strict";
 import { renameRecords } from "../../server/engine/jobs/folders/rename_records.ts";
@@ -100,5 +101,35 @@ Deno.test("the start of an upload in parts reads no unfinished uploads", async (
     }
     const [early, late] = [rows.slice(1, 6), rows.slice(-5)].map((some) => Math.min(...some));
     assert.ok(late <= early + 2, `${rows}`);
+  });
+});
+
+Deno.test("the state of a data set, and the search for one, take no rows of files", async () => {
+  using counter = new RowCounter();
+  await withTeam(async ({ admin, ports: { pool } }) => {
+    const order = async (request: string, body?: string | object) => {
+      const { status, text, json } = await admin(request, { body });
+      assert.ok(status < 300, `${request}: ${text}`);
+      return json;
+    };
+    const rowsAt = async (files: number): Promise<number[]> => {
+      const [from, to] = [`data-${files}/`, `paper-${files}/`];
+      for (let at = 0; at < files; at++) await order(`PUT /api/files/${from}sub/${at}`, "text");
+      await order("POST /api/freeze", { from, to });
+      await order("POST /api/links", { names: [`${to}sub/`], expires: Date.now() + dayMs });
+      const questions = [
+        async () => assert.ok((await order(`GET /api/folders?name=${to}`)).frozen.isComplete),
+        async () => assert.ok(await pool.hasFrozenFiles(`${to}sub/`)),
+        async () => assert.ok(!await pool.hasFrozenFiles(from)),
+      ];
+      const rows: number[] = [];
+      for (const ask of [...questions, ...questions]) {
+        await ask();
+        rows.push(sumOf(counter.take()));
+      }
+      return rows.slice(questions.length);
+    };
+    const [small, large] = [await rowsAt(3), await rowsAt(60)];
+    assert.ok(large.every((rows, at) => rows <= small[at] + 5), `${small} -> ${large}`);
   });
 });

@@ -84,12 +84,13 @@ Deno.test("a link serves files, blocks and CARs below its CID, and nothing else"
   }));
 
 Deno.test("a data set's page shows its README as text, and hides a stray file", () =>
-  withDataSet(async ({ stranger, url, cid, ports: { pool } }) => {
+  withDataSet(async ({ anna, stranger, url, cid, ports: { pool } }) => {
     // A node that was cut off during the freeze can add a file without a label.
     const { value } = pool.ports.catalog.get(fileKey("team/offers/a.txt"));
     const body = encodeEntry(decodeEntry(value)).body;
-    for (const name of ["stray.txt", "strays/a"]) {
+    for (const name of ["stray/", "stray.txt", "strays/a"]) {
       await pool.write(folder + name, { ...value, body });
+      assert.equal((await anna(`GET /api/folders?name=${folder}`)).json.frozen.isComplete, false);
     }
     const { text } = await stranger(`GET ${url}`, asPerson);
     for (

@@ -1,14 +1,11 @@
 // Finds the data set around a name, and describes a data set as it is now.
 
-import { foldersAbove, foldersOf, isFolder } from "../../../shared/base/paths.ts";
+import { foldersAbove, foldersOf } from "../../../shared/base/paths.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
-import { isImplied } from "../../../shared/files/file_labels.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import {
   type FrozenFolder,
   type FrozenPlace,
-  isPartOf,
-  labelOf,
   markerLabelOf,
 } from "../../../shared/files/frozen.ts";
 import { frozenError } from "../../../shared/files/frozen_rules.ts";
@@ -16,7 +13,6 @@ import type { FrozenView } from "../../../shared/api/folder_answers.ts";
 import { entryOf } from "./file_records.ts";
 import type { Pool } from "./pool.ts";
 import type { PoolPorts } from "./pool_ports.ts";
-import { filePages } from "./pool_reads.ts";
 
 type Known = { readonly catalog: Pick<PoolPorts["catalog"], "getAny" | "preload"> };
 type Deciding = { readonly records: Pick<PoolPorts["records"], "read"> };
@@ -47,37 +43,18 @@ export async function assertNotInFrozen(ports: Known & Deciding, name: string): 
   if (above !== undefined && await isStillFrozen(ports, above)) throw frozenError(name, above.root);
 }
 
-/**
- * Describes the data set with this name; undefined for any other folder. It reads the records of
- * all its files, because totals would accept a file that was restored alone and then edited.
- */
+/** Describes the data set with this name; undefined for any other folder. */
 export async function describeFrozen(
-  pool: Pick<Pool, "peek" | "entries">,
+  pool: Pick<Pool, "peek" | "frozenTally">,
   folder: string,
 ): Promise<FrozenView | undefined> {
   const label = markerLabelOf(await pool.peek(folder));
   if (label === undefined) return undefined;
-  let [files, bytes, hasOthers] = [0, 0, false];
-  for await (const page of filePages(pool, { prefix: folder })) {
-    for (const file of page) {
-      if (!isPartOf({ id: label.id, root: folder }, file)) hasOthers ||= !isImplied(file);
-      else if (!isFolder(file.name)) [files, bytes] = [files + 1, bytes + file.size];
-    }
-  }
-  const { content } = label;
+  const { id, content } = label;
+  // The folder's totals would accept a file that was restored alone and then edited.
+  const { files, bytes, hasOthers } = await pool.frozenTally({ id, root: folder });
   if (content === undefined) return { cid: null, files, bytes, isComplete: false };
   return { ...content, isComplete: !hasOthers && files === content.files };
-}
-
-/** Whether a folder is a data set, contains one, or is a part of one. */
-export async function hasFrozenFiles(
-  pool: Pick<Pool, "entries">,
-  folder: string,
-): Promise<boolean> {
-  for await (const page of filePages(pool, { prefix: folder })) {
-    if (page.some(labelOf)) return true;
-  }
-  return false;
 }
 
 /** The data set that a folder is, or is a part of, if the caller may read its marker. */

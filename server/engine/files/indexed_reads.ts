@@ -4,6 +4,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { folderOf } from "../../../shared/base/paths.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
+import type { FrozenFolder } from "../../../shared/files/frozen.ts";
 import type { FolderRow, LevelPage, LevelQuery } from "../../../shared/names/folder_level.ts";
 import type {
   RecentChange,
@@ -12,6 +13,7 @@ import type {
 } from "../../../shared/names/recent_changes.ts";
 import { compareAsListed } from "../../../shared/access/people/rights.ts";
 import type { FileIndex } from "../names/index/file_index.ts";
+import type { FrozenTally } from "../names/index/frozen_totals.ts";
 import { trees } from "../names/index/index_tables.ts";
 import { deepFilesKey, type IndexedRecord } from "../names/index/record_facts.ts";
 import { searchWords } from "../names/index/word_search.ts";
@@ -30,6 +32,10 @@ export interface IndexedReads {
   level(prefix: string, query: LevelQuery): Promise<LevelPage>;
   /** The totals of everything below a prefix. */
   totals(prefix: string): Promise<FolderRow>;
+  /** Counts what a data set's folder has now. */
+  frozenTally(dataSet: FrozenFolder): Promise<FrozenTally>;
+  /** Whether a folder is a data set, contains one, or is a part of one. */
+  hasFrozenFiles(folder: string): Promise<boolean>;
   /** Lists a page of the newest uploads. */
   recent(
     prefixes: readonly string[],
@@ -64,6 +70,10 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
     await assertReadable();
     return await index.read(prefixes, query);
   };
+  const readComplete: FileIndex["readComplete"] = async (prefixes, query) => {
+    await assertReadable();
+    return await index.readComplete(prefixes, query);
+  };
   return {
     level: (prefix, query) =>
       read([prefix], async (call, isWhole) => {
@@ -76,6 +86,10 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
         [prefix],
         async (call, isWhole) => marked(await call("readTotals", pastUnlisted(prefix)), isWhole),
       ),
+    frozenTally: (dataSet) =>
+      readComplete([dataSet.root], (call) => call("readFrozenTally", dataSet)),
+    hasFrozenFiles: (folder) =>
+      readComplete([folder], async (call) => (await call("readFrozenRoots", folder)).length > 0),
     recent: (prefixes, query) =>
       read(prefixes, async (call, isWhole) => {
         const [isBackfilled, page] = await Promise.all([

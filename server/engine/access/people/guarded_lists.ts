@@ -91,6 +91,12 @@ function guardedIndex(pool: Pool, { below, lists }: {
       return await level(pool, { ...query, above: prefix }, await below(prefix));
     },
     totals: async (prefix) => await sumOf(pool, prefix, await below(prefix)),
+    async frozenTally(dataSet) {
+      await below(dataSet.root);
+      return await pool.frozenTally(dataSet);
+    },
+    hasFrozenFiles: async (folder) =>
+      (await Promise.all((await below(folder)).map(pool.hasFrozenFiles))).includes(true),
     recent: async (prefixes, query) => await pool.recent(await allowed(prefixes), query),
     findFolders: async (prefixes, query) => await pool.findFolders(await allowed(prefixes), query),
     async adjacentPictures(name) {

@@ -208,6 +208,8 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
     },
     level: pool.level,
     totals: pool.totals,
+    frozenTally: pool.frozenTally,
+    hasFrozenFiles: pool.hasFrozenFiles,
     recent: pool.recent,
     findFolders: pool.findFolders,
     adjacentPictures: pool.adjacentPictures,

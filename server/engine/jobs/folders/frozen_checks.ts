@@ -4,8 +4,10 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { isFolder, movedName } from "../../../../shared/base/paths.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
+import { fileKey } from "../../../../shared/files/file_record.ts";
 import { labelOf, markerLabelOf } from "../../../../shared/files/frozen.ts";
 import { assertMayLeave, frozenError } from "../../../../shared/files/frozen_rules.ts";
+import { entryOf } from "../../files/file_records.ts";
 import { frozenAbove } from "../../files/frozen_folders.ts";
 import type { OnTaken } from "../bulk/transfer_check.ts";
 import { entriesAt, hasFolder, type NamePorts, type Pair } from "../bulk/work.ts";
@@ -66,7 +68,13 @@ export async function assertNoFrozenMerge(
 
 /** The data sets at or below a folder. */
 async function* frozenWithin(names: NamePorts, folder: string): AsyncGenerator<string> {
-  for await (const [name, { current }] of entriesAt(names, folder)) {
-    if (markerLabelOf(current) !== undefined) yield name;
+  const { catalog } = names;
+  const near = await catalog.index.readComplete(
+    [folder],
+    (call) => call("readFrozenRoots", folder),
+  );
+  for (const root of near.filter((one) => one.startsWith(folder))) {
+    await catalog.preload([fileKey(root)]);
+    if (markerLabelOf(entryOf(names, root).current) !== undefined) yield root;
   }
 }

@@ -35,7 +35,6 @@ import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachment
 import { editPauses } from "./pause_edits.ts";
 import { findSplit } from "./split_folders.ts";
 import { recordUsedKeys } from "./unrecorded_keys.ts";
-import { hasFrozenFiles } from "../../files/frozen_folders.ts";
 import { hasItsDataSet } from "../../access/links/data_set_links.ts";
 
 /** The deletion of one folder. */
@@ -124,7 +123,7 @@ export async function pauseForClient(
   requireWhole(await ports.pool.find([]));
   if (!await isAbsent(ports, folder)) {
     // A data set refuses such a deletion, so its links must stay open.
-    const willGo = isEarly && !await hasFrozenFiles(ports.pool, folder);
+    const willGo = isEarly && !await ports.pool.hasFrozenFiles(folder);
     return willGo ? await pauseAccess(ports, { folder, isEarly }) : [];
   }
   const wasMissing = await ports.own.facts.lastDeletedAt(folder) === undefined;

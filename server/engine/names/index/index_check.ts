@@ -3,6 +3,7 @@
 
 import { afterPrefix } from "../../../../shared/names/prefix_bounds.ts";
 import { createPathReader } from "./folder_paths.ts";
+import { hasFrozenTotals } from "./frozen_totals.ts";
 import { type IndexTables, kinds, trees } from "./index_tables.ts";
 import { factsOf, type IndexedRecord } from "./record_facts.ts";
 
@@ -95,8 +96,9 @@ type NameRow =
   & Readonly<Record<"id" | "size" | "tree" | "last_expired", number | null>>;
 
 function matchesRecord(tables: IndexTables, row: NameRow): boolean {
-  const { item, contentHashes } = factsOf(row, row.last_expired ?? -1);
+  const { entry, item, contentHashes } = factsOf(row, row.last_expired ?? -1);
   const sql = "SELECT 1 FROM contents WHERE hash = ? AND file = ?";
   return row.size === (item?.size ?? null) && row.tree === (item?.tree ?? null) &&
+    hasFrozenTotals(tables, row.name, entry.current) &&
     [...contentHashes].every((hash) => tables.get(sql, hash, row.id));
 }

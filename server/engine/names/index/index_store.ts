@@ -12,6 +12,7 @@ import { freeBytes } from "../../../platform/disk/disk_space.ts";
 import { inMemoryBytesMax } from "../../../platform/disk/memory_tables.ts";
 import { failureOf, isFailedWrite } from "../../../platform/disk/sqlite_failure.ts";
 import { folderQueries } from "./folder_queries.ts";
+import { frozenQueries } from "./frozen_totals.ts";
 import { checkRollups, checkSlice } from "./index_check.ts";
 import { IndexTables } from "./index_tables.ts";
 import { type Cutoffs, type IndexChange, IndexWriter } from "./index_writer.ts";
@@ -40,6 +41,7 @@ const rollupQueries = { readRecent, readSpace, checkRollups };
 const queries = {
   ...rollupQueries,
   ...folderQueries,
+  ...frozenQueries,
   ...trashQueries,
   ...nameQueries,
   ...timeQueries,

@@ -12,7 +12,7 @@
 //   renamed    how many names reference the content of a renamed file, which a quota counts once
 //   *_text     trigrams of names and of the segments of folders, for search
 //
-// rollups.ts adds further tables.
+// rollups.ts and frozen_totals.ts add further tables.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { folderOf, lastSegment } from "../../../../shared/base/paths.ts";

@@ -9,6 +9,7 @@ import { isOwnName } from "../../../../shared/names/own_names.ts";
 import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 import { changesOf } from "../../../../shared/jobs/undo/mass_change.ts";
 import { FolderTotals, type OpenFolder } from "./folder_totals.ts";
+import { FrozenTotals } from "./frozen_totals.ts";
 import { type IndexTables, searchTextOf, trees } from "./index_tables.ts";
 import { displacedRow, factsOf, type IndexedRecord, type RecordFacts } from "./record_facts.ts";
 import { Rollups } from "./rollups.ts";
@@ -41,12 +42,14 @@ export class IndexWriter {
   readonly rollups: Rollups;
   readonly #tables: IndexTables;
   readonly #folders: FolderTotals;
+  readonly #frozen: FrozenTotals;
   readonly #usage = new Map<string, { bytes: number; spare: number }>();
   #cutoffs: Cutoffs = { live: -1, trash: -1 };
 
   constructor(tables: IndexTables) {
     this.#tables = tables;
     this.#folders = new FolderTotals(tables);
+    this.#frozen = new FrozenTotals(tables);
     this.rollups = new Rollups(tables);
   }
 
@@ -173,6 +176,7 @@ export class IndexWriter {
   ): void {
     const { entry, item } = facts;
     this.rollups.count({ id, name }, facts, sign);
+    this.#frozen.count(name, entry.current, sign);
     const prefix = quotaPrefixOf(name);
     if (prefix !== undefined && deleted !== displacedRow) this.#countUsage(prefix, entry, sign);
     if (item === undefined) return;
@@ -205,6 +209,7 @@ export class IndexWriter {
 
   #writeTotals(): void {
     this.#folders.write();
+    this.#frozen.write();
     if (this.rollups.isWriteDue) this.rollups.write();
     const add = `INSERT INTO usage VALUES (?, ?, ?)
       ON CONFLICT DO UPDATE SET bytes = bytes + excluded.bytes, spare = spare + excluded.spare`;
