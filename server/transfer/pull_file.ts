@@ -59,10 +59,14 @@ export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
   readonly onPlace?: () => Promise<void> | void;
 }
 
+type Files = TransferContext["client"]["files"];
+
 /** Smaller files are just tried. A larger one would fill the disk for all other programs. */
 const unmeasuredBytesMax = 1 * MiB;
 const diagnosisMsMax = 3_000;
 const permissionsOfOwner = 0o600;
+const lostBlockText =
+  "no online node has an intact copy of one of its blocks; see `skyring health`";
 
 /** Gets one file, link or empty folder. @throws {CliFailure} and the errors of the client */
 export async function pullFile(context: TransferContext, options: PullOptions): Promise<Pulled> {
@@ -117,10 +121,7 @@ function refusalOf(error: unknown): string {
 async function pullLink(context: TransferContext, options: PullOptions): Promise<void> {
   const { file, path, root, expectsFolder, onAnswer, onPlace = () => undefined } = options;
   if (file.size > linkBytesMax) throw new Error("it is a symbolic link whose target is too long");
-  const content = await context.client.files.get(file.name, {
-    decrypt: options.decrypt,
-    at: file.at,
-  });
+  const content = await contentOf(context, file, { decrypt: options.decrypt, at: file.at });
   const target = await content.text();
   onAnswer?.(content);
   await makeLink(path, { target, root, onPlace, expectsFolder });
@@ -157,7 +158,7 @@ async function fillPart(
   if (isSmall) await pace.admit(file.size - from);
   let [kept, counted] = [0, 0];
   const whole = fetched && decrypt ? await context.client.files.decrypt(fetched, decrypt) : fetched;
-  const content = whole ? wholeOf(file, whole) : await context.client.files.get(file.name, {
+  const content = whole ? wholeOf(file, whole) : await contentOf(context, file, {
     pace: isSmall ? undefined : pace,
     old: copy ? copyOf(copy) : undefined,
     onProgress: (state) => kept = state.kept ?? 0,
@@ -206,6 +207,22 @@ function requireRoom(path: string, bytes: number): void {
   throw new Error(`no space left on this disk; the file needs ${formatSize(bytes)}`);
 }
 
+/** Requests a file. @throws the errors of the client, with the name if its first block is lost */
+export async function contentOf(
+  { client }: Pick<TransferContext, "client">,
+  { name }: KnownFile,
+  options: Parameters<Files["get"]>[1],
+): ReturnType<Files["get"]> {
+  try {
+    return await client.files.get(name, options);
+  } catch (cause) {
+    if (!hasCode(cause, "unavailable") || !("faults" in cause.data)) throw cause;
+    const { code, data, retriable } = cause;
+    const text = `Cannot download ${name}: ${lostBlockText}`;
+    throw new SkyringError(code, text, { data, retriable, cause });
+  }
+}
+
 /** The bytes of a file. @throws {CliFailure} when the connection breaks, or a block is missing */
 export async function* bodyOf(
   context: Pick<TransferContext, "client" | "signal">,
@@ -217,7 +234,7 @@ export async function* bodyOf(
   } catch (cause) {
     if (hasCode(cause, "cannot_decrypt")) throw cause;
     const reason = await lacksBlock(context, { name, cid })
-      ? "no online node has an intact copy of one of its blocks; see `skyring health`"
+      ? lostBlockText
       : "the connection was lost; run the same command again to continue. If it stops at the " +
         "same place, a block may be lost: see `skyring health`";
     throw new CliFailure(exitCodes.failed, `Cannot download ${name}: ${reason}`, { cause });

@@ -25,3 +25,8 @@ export const pullFlags = {
 export type PullFlags = Omit<FlagsOf<typeof pullFlags>, "password" | "password-file"> & {
   "hide-names": true;
 };
+
+/** Whether an operand is a link, and not a name in the pool or a CID. */
+export function isUrl(operand: string): boolean {
+  return /^https?:\/\//i.test(operand);
+}

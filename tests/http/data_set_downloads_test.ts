@@ -142,6 +142,17 @@ visitTest("download continues after a short response and an outage", async (visi
   assert.ok(faults.length === 0 && proxy.sentBytes < 4 * MiB, `${proxy.sentBytes} bytes`);
 });
 
+visitTest("download never gives up while each response brings one more file", async (visit) => {
+  const { run, url, proxy, scene: { order } } = visit;
+  for (let at = 10; at < 30; at++) await order(`PUT /api/files/many/${at}`, `file ${at}.`);
+  await order("POST /api/freeze", { from: "many/", to: "cited/" });
+  const link = await order("POST /api/links", { names: ["cited/"], expires: "never" });
+  let responses = 0;
+  proxy.tamper = (body) => body.subarray(0, body.indexOf(`file ${10 + responses++}.`) + 8);
+  assert.match((await run("download", url + link.url, "copy")).said, /20 files/);
+  assert.equal(responses, 20);
+});
+
 visitTest("verify finds every difference, and the link names them", async (visit) => {
   const { run, link, folder, proxy, scene: { cid }, warnings } = visit;
   await run("download", link, "copy");

@@ -30,8 +30,8 @@ function untilUnavailable(pool: LocalPool) {
 }
 
 /** Uploads a folder, and damages every copy of the last block of `d/two`. */
-async function loseBlock(pool: LocalPool): Promise<void> {
-  await writeFolder(pool, texts);
+async function loseBlock(pool: LocalPool, two = texts.two): Promise<void> {
+  await writeFolder(pool, { ...texts, two });
   assert.equal((await run(pool, "upload -r d")).code, 0);
   await until("the copies", () => pool.nodes.every((node) => storedOn(node, [end]).length > 0));
   for (const node of pool.nodes) corrupt(node, [end]);
@@ -59,10 +59,14 @@ simulatedTest("upload -r sends nothing for an offline holder, but warns", async 
   assert.match(text, /nodes are offline; keep your local files.*already has the other 20/s);
 });
 
-simulatedTest("download names a lost block as the cause of its failure", async () => {
-  await using pool = await LocalPool.start({ nodes: 2 });
-  await loseBlock(pool);
-  const { code, text } = await run(pool, "download d/two copy");
-  assert.notEqual(code, 0);
-  assert.match(text, /Cannot download d\/two: no online node has an intact copy/);
-});
+for (const [block, two] of Object.entries({ last: texts.two, only: end })) {
+  simulatedTest(`download names a file whose ${block} block is lost, and the cause`, async () => {
+    await using pool = await LocalPool.start({ nodes: 2 });
+    await loseBlock(pool, two);
+    for (const line of ["download d/two copy", "download d/two -", "download -r d copies"]) {
+      const { code, text } = await run(pool, line);
+      assert.notEqual(code, 0);
+      assert.match(text, /Cannot download d\/two: no online node has an intact copy/, line);
+    }
+  });
+}

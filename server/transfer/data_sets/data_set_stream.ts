@@ -8,6 +8,7 @@ import { joined } from "../../../shared/base/bytes.ts";
 import { hasCode, isSkyringError, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { KiB } from "../../../shared/base/limits.ts";
+import { printable } from "../../../shared/base/visible.ts";
 import { CheckedCar } from "../../../shared/blocks/checked_car.ts";
 import { type TreeStep, walkTree } from "../../../shared/blocks/tree_walk.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
@@ -64,11 +65,13 @@ export async function* readDataSet(
 ): AsyncGenerator<ReadStep> {
   const { signal, contentFrom } = options;
   let done = contentFrom ?? { steps: 0, leaves: 0 };
+  let lastPath = "";
   for (let failures = 0;;) {
+    const before = done;
     try {
       for await (const step of readOnce(link, { ...options, done })) {
         yield step;
-        [done, failures] = [after(done, step), 0];
+        [done, failures, lastPath] = [after(done, step), 0, step.path];
       }
       return;
     } catch (error) {
@@ -78,9 +81,11 @@ export async function* readDataSet(
       if (isSkyringError(error) && !hasCode(error, "short_body")) throw error;
       // An address that has never responded is more likely wrong than busy.
       const isUnheard = done.steps === 0 && error instanceof TypeError;
-      if (isUnheard || ++failures >= attemptsMax) throw unreachable(link, error);
+      if (isUnheard || ++failures >= attemptsMax) throw unreachable(link, { error, lastPath });
     }
     options.onRetry?.();
+    // A proxy may end every response after some time, which is no reason to wait.
+    if (done !== before) continue;
     await waitFor(Math.min(pauseMs.max, pauseMs.first * 2 ** (failures - 1)), signal);
   }
 }
@@ -153,10 +158,14 @@ async function errorTextOf({ body }: Response): Promise<string> {
   return text;
 }
 
-function unreachable({ path }: DataSetLink, error: unknown): CliFailure {
+function unreachable(
+  { path }: DataSetLink,
+  { error, lastPath }: { readonly error: unknown; readonly lastPath: string },
+): CliFailure {
   const cause = error instanceof Error && error.cause || error;
   // The URL is a credential, so it stays out of the message.
   const reason = messageOf(cause).replace(/^error sending request.*?\): /, "").replaceAll(path, "");
-  const text = `Cannot read the data set from ${new URL(path).host}: ${reason}`;
+  const place = lastPath && ` beyond ${printable(lastPath)}`;
+  const text = `Cannot read the data set from ${new URL(path).host}${place}: ${reason}`;
   return new CliFailure(exitCodes.failed, text, { cause: error });
 }

@@ -15,7 +15,7 @@ import { type DataSetLink, dataSetLinkOf } from "../../../transfer/data_sets/dat
 import { compareWithLink, type Entries } from "../../../transfer/data_sets/differences.ts";
 import { type FolderSum, hashFolder } from "../../../transfer/data_sets/local_cid.ts";
 import { infoAt, realPathOf } from "../../../transfer/local/local_entry.ts";
-import { linkPasswordFlags } from "../../../transfer/pull_flags.ts";
+import { isUrl, linkPasswordFlags } from "../../../transfer/pull_flags.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
 import { newPassword } from "../base/new_password.ts";
 
@@ -35,7 +35,7 @@ export const verifyVerb: Verb = defineVerb({
     mode({ operands: "DIR CID", isLocal: true, run: verifyByCid }),
     mode({
       operands: "DIR URL",
-      when: ([, source = ""]) => /^https?:\/\//i.test(source),
+      when: ([, source = ""]) => isUrl(source),
       flags: ["--password | --password-file"],
       isLocal: true,
       run: verifyByLink,

@@ -21,7 +21,13 @@ import { localPath } from "../../../transfer/local/local_name.ts";
 import type { Claims } from "../../../transfer/local/part_file.ts";
 import { guardPatterns } from "../../../transfer/local/pattern_changes.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
-import { bodyOf, type Pulled, pullFile, type PullOptions } from "../../../transfer/pull_file.ts";
+import {
+  bodyOf,
+  contentOf,
+  type Pulled,
+  pullFile,
+  type PullOptions,
+} from "../../../transfer/pull_file.ts";
 import { planPull, type PullPlan, type Wanted } from "../../../transfer/pull_plan.ts";
 import { targetsOf } from "../../../transfer/pull_targets.ts";
 import { SmallFiles } from "../../../transfer/small_files.ts";
@@ -39,7 +45,7 @@ import { flushNames } from "../../../platform/disk/flush.ts";
 import { joinListings } from "../../../../shared/names/repeated_listing.ts";
 import { pageSize } from "../../../../web/client/pages.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
-import { type PullFlags, pullFlags } from "../../../transfer/pull_flags.ts";
+import { isUrl, type PullFlags, pullFlags } from "../../../transfer/pull_flags.ts";
 
 const readingFlags = ["--decrypt", "--identity", "--stale", "--hide-names"] as const;
 
@@ -76,10 +82,6 @@ export const pullVerb: Verb = defineVerb({
     }),
   ],
 });
-
-function isUrl(operand: string): boolean {
-  return /^https?:\/\//i.test(operand);
-}
 
 function pull(command: Command<PullFlags>): Promise<void> {
   return command.args.flags.has("recursive") ? pullFolder(command) : pullSingle(command);
@@ -268,13 +270,13 @@ async function pullToStdout(
   command: Command<Pick<PullFlags, "decrypt" | "identity" | "stale" | "hide-names">>,
   [name]: [string, "-"],
 ): Promise<void> {
-  const { client, terminal } = command;
+  const { terminal } = command;
   // A progress line would mix with the file's content.
   const shown = terminal.outputIsTerminal ? { ...terminal, quiet: true } : terminal;
   const { file, progress } = await beginDownload({ ...command, terminal: shown }, name);
   try {
     // No condition on the version: a node that reaches no majority could not judge it.
-    const content = await client.files.get(file.name, { decrypt: decryptionOf(command) });
+    const content = await contentOf(command, file, { decrypt: decryptionOf(command) });
     for await (const chunk of bodyOf(command, content, file)) {
       await terminal.writeBytes(chunk);
       progress.add(chunk.length);
