@@ -1,7 +1,9 @@
-// A data set on real nodes: through a crash of its job, and through backups.
+// A data set on real nodes: through a crash of its job, backups, and the loss of a node.
 
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { MiB } from "../../shared/base/limits.ts";
 import { until } from "../e2e/until.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { operate, type Operator } from "./backup_fixture.ts";
@@ -63,6 +65,8 @@ simulatedTest("every node guards a data set, and a backup restores it with its C
   );
   const saved = join(pool.node(0).folder, "saved");
   await admin.run(`backup --files-only ${saved}`);
+  assert.match(await admin.run(`rescue ${saved} --folder lab/paper --to out`), /rescued 12 files/);
+  await admin.run(`verify out/lab/paper ${dataSet.cid}`);
 
   await admin.run("rm -r --force lab/paper");
   await admin.run(`backup --restore --replace ${saved} lab/paper/0/0.txt`);
@@ -76,6 +80,29 @@ simulatedTest("every node guards a data set, and a backup restores it with its C
   assert.deepEqual(await frozenOf(heir, "lab/paper/"), whole);
   assert.match(await heir.run("rm lab/paper/0/0.txt", [1, 4, 5]), /is a frozen data set/);
   await assert.rejects(heir.send("PUT /api/files/lab/paper/new", "new"), /is a frozen data set/);
+});
+
+simulatedTest("a data set of erasure-coded files outlasts its source and a node", async () => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  const { run, send, url } = operate(pool);
+  await Deno.mkdir(join(pool.folder, "data/empty"), { recursive: true });
+  for (const size of [10, 300_000, MiB + 300_000]) {
+    await Deno.writeFile(join(pool.folder, `data/${size}.bin`), randomBytes(size));
+  }
+  await run("upload -r --code 2+1 data");
+  const { cid } = (await send("POST /api/freeze", { from: "data", to: "paper" })).dataSet;
+  await run(`verify data ${cid}`);
+  const name = `paper/${MiB + 300_000}.bin`;
+  assert.match(await run(`stat ${name}`), /2\+1/, "a freeze makes no full copies");
+  const link = await send("POST /api/links", { names: ["paper/"], expires: "never" });
+  await run("rm -r --force data");
+
+  await pool.node(2).stop();
+  assert.match(await run(`download ${url}${link.url} copy`), /downloaded and verified/);
+  for (const node of pool.nodes.slice(0, 2)) await node.stop();
+  const folders = pool.nodes.slice(1).map(({ folder }) => folder);
+  assert.match(await run(`rescue ${folders.join(" ")} --to out`), /rescued 3 files/);
+  await run(`verify out/paper ${cid}`);
 });
 
 simulatedTest("a later backup does not take the marker from a data set", async () => {

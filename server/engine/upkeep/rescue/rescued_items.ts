@@ -17,6 +17,7 @@ import { decodeCurrent, decodeEntry } from "../../../../shared/files/file_entry.
 import type { FileAttributes } from "../../../../shared/files/file_attributes.ts";
 import { idOf } from "../../../../shared/files/file_history.ts";
 import type { ExpiringVersion } from "../../../../shared/files/file_record.ts";
+import { shownSizeOf } from "../../../../shared/files/frozen.ts";
 import {
   decodeList,
   type KeptFile,
@@ -109,8 +110,10 @@ async function* itemsOf(
 ): AsyncGenerator<RescuedItem> {
   const file = kind === "file" ? decodeCurrent(value.body) : undefined;
   if (file !== undefined) {
-    const { size, mode, mtime = value.stamp[0] } = file;
-    yield { kind: "file", path: name, size, mode, mtime, read: () => blocks.read(file) };
+    const [{ mode, mtime = value.stamp[0] }, size] = [file, shownSizeOf(file)];
+    // A data set's directory blocks follow from its files, so its marker is a folder like any other.
+    const read = () => size < file.size ? [] : blocks.read(file);
+    yield { kind: "file", path: name, size, mode, mtime, read };
   }
   const key = kind === "key" ? decodeKeyRecord(value.body) : undefined;
   if (key !== undefined) {
