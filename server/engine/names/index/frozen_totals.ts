@@ -56,8 +56,8 @@ export class FrozenTotals {
   }
 
   write(): void {
-    const add = `INSERT INTO frozen VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
-      names = names + excluded.names, files = files + excluded.files, bytes = bytes + excluded.bytes`;
+    const add = `INSERT INTO frozen VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE
+      SET names = names + ?3, files = files + ?4, bytes = bytes + ?5`;
     for (const { root, id, names, files, bytes } of this.#pending.values()) {
       this.#tables.run(add, root, id, names, files, bytes);
       this.#tables.run("DELETE FROM frozen WHERE root = ? AND id = ? AND names <= 0", root, id);

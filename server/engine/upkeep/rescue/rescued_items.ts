@@ -111,7 +111,7 @@ async function* itemsOf(
   const file = kind === "file" ? decodeCurrent(value.body) : undefined;
   if (file !== undefined) {
     const [{ mode, mtime = value.stamp[0] }, size] = [file, shownSizeOf(file)];
-    // A data set's directory blocks follow from its files, so its marker is a folder like any other.
+    // A data set's directory blocks follow from its files, so its marker is just a folder.
     const read = () => size < file.size ? [] : blocks.read(file);
     yield { kind: "file", path: name, size, mode, mtime, read };
   }
