@@ -48,6 +48,8 @@ export interface PastFile {
   readonly file: FileRecord;
   /** When it got its name. */
   readonly from: number;
+  /** When it was replaced or deleted, if that happened under this name. */
+  readonly until?: number | undefined;
   /** The name that keeps its content now, if that is another one. */
   readonly keptBy?: Named | undefined;
   /** True for an empty file that no record keeps. */
@@ -92,7 +94,9 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
       const content = { cid, size, blocks, chunkBytes, replicas, need, ...labelsOfContent(kept) };
       const by = state.other === undefined || state.isCopy ? state.by : contentAuthorOf(kept);
       const file = { ...content, mtime, mode, by, writer: "", fileId: state.fileId };
-      return { kind: "file", file, from, keptBy: one.name === name ? undefined : one };
+      if (one.name !== name) return { kind: "file", file, from, keptBy: one };
+      const until = timelineOf(entry).findLast((later) => later.from > from)?.from;
+      return { kind: "file", file, from, until };
     }
   }
   if (isHidden || state.content !== shortCid(emptyCid)) return gap;

@@ -300,7 +300,8 @@ async function reportLinks({ client, terminal }: Command, names: readonly string
   }
   for (const { id, names, files, isFileDeleted, lacksAccess } of links.values()) {
     const link = `link ${id} to ${names.join(", ")}`;
-    if (isFileDeleted) terminal.warn(`paused until the file is restored: ${link}`);
+    const awaited = files === 1 ? "the file is" : "the files are";
+    if (isFileDeleted) terminal.warn(`paused until ${awaited} restored: ${link}`);
     else if (files === 1 && !lacksAccess) {
       terminal.warn(
         `${link} still works; to revoke it, run links end ${id}`,

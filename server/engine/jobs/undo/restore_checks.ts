@@ -181,7 +181,8 @@ export class RestoreChecks {
     const place = file.keptBy?.name ?? departure ?? past.currentName(name);
     (await this.#gained({ from: place, to: name })).forEach(note);
     const attached = await this.#attachedTo(name, this.#renames);
-    (await this.#access.newTo(attached, { name, leftAt: past.at })).forEach(note);
+    // Access that began while the file was still current has shown it already.
+    (await this.#access.newTo(attached, { name, leftAt: file.until ?? past.at })).forEach(note);
   }
 
   /** What would newly open or expire a file that goes from one name to another. */
