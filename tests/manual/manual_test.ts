@@ -123,6 +123,9 @@ Deno.test("every command in a code block or an example fits a mode", () => {
   const lines = pages.flatMap(({ path, text }) =>
     ["sh", "text"].flatMap((language) => commandsOf(text, language)).map((line) => ({ path, line }))
   );
+  for (const [name, { examples }] of withoutAliases(verbs)) {
+    lines.push(...examples.map((words) => ({ path: `${name} --help`, line: `skyring ${words}` })));
+  }
   const commands = lines.filter(({ line }) => !/^Usage:|\[(--|[A-Z])/.test(line)).flatMap((
     { path, line },
   ) =>

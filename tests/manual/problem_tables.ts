@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { problemCodes, problemKinds } from "../../shared/upkeep/health/problem_kinds.ts";
-import { declaredWorkers } from "./worker_tables.ts";
+import { asCode, declaredWorkers } from "./worker_tables.ts";
 
 const workerTasks: Readonly<Record<string, string>> = {
   "old records":
@@ -24,8 +24,8 @@ const workerTasks: Readonly<Record<string, string>> = {
   "expiry": "applies the expiry rules of buckets",
   "health": "collects the data for the health report",
   "history": "collects the data for the dashboard's charts",
-  "holds": "detects mass changes and places [holds](undo.md#the-hold)",
-  "jobs": "resumes interrupted [jobs](folders.md#background-jobs)",
+  "holds": "detects mass changes and places [holds](../undo.md#the-hold)",
+  "jobs": "resumes interrupted [jobs](../folders.md#background-jobs)",
   "mesh": "maintains connections to the other nodes",
   "notify": "sends notifications",
   "offers": "imports file names after a merge or recovery",
@@ -53,9 +53,11 @@ export function problemRows(): string[][] {
   ) => [`\`${code}\``, problemKinds[code].severity, problemKinds[code].meaning]);
 }
 
-/** The name and task of each worker. */
+/** The name, task, conditions and file of each worker. */
 export function workerRows(): string[][] {
-  const names = declaredWorkers().map(({ name }) => name);
-  assert.deepEqual(Object.keys(workerTasks).toSorted(), names);
-  return names.map((name) => [`\`${name}\``, workerTasks[name] ?? ""]);
+  const workers = declaredWorkers();
+  assert.deepEqual(Object.keys(workerTasks).toSorted(), workers.map(({ name }) => name));
+  return workers.map((
+    { name, needs, path },
+  ) => [asCode([name]), workerTasks[name] ?? "", asCode(needs), asCode([path])]);
 }

@@ -14,7 +14,7 @@ import { type Setting, settingTable } from "../../server/apps/launch/setting_tab
 import { capital } from "../../shared/base/words.ts";
 import { type Page, root } from "./pages.ts";
 import { problemRows, workerRows } from "./problem_tables.ts";
-import { conditionRows, needRows } from "./worker_tables.ts";
+import { conditionRows } from "./worker_tables.ts";
 
 const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   done: "success",
@@ -55,7 +55,7 @@ async function commandsPage(): Promise<string> {
   const programs = await Promise.all(programsWithFlags.map(programSection));
   return `# Commands
 
-This page lists every command with its flags. \`skyring COMMAND --help\` prints the same text.
+This page lists every command with its flags. \`skyring COMMAND --help\` adds examples.
 Each usage line is one mode of the command, which refuses the flags and operands of the others.
 
 ${index.join("\n")}
@@ -101,17 +101,20 @@ ${programs.join("\n\n")}
 }
 
 function verbSection(name: string, verb: VerbUsage): string {
-  const { help, details = "", aliases = [], examples, modes } = verb;
-  const forms = modes.map((mode) => `${name} ${usageOf(verb, mode)}`.trim());
-  const exampleLines = examples.filter((example) => !forms.includes(example))
-    .map((example) => `skyring ${example}`);
+  const { help, details = "", aliases = [], modes } = verb;
+  const forms = modes.map((mode, index) => {
+    const { flags = [] } = mode;
+    const isRepeated = flags.length > 2 && flags.join() === modes[index - 1]?.flags?.join();
+    const shown = isRepeated ? { ...mode, flags: ["SAME FLAGS"] } : mode;
+    return `${name} ${usageOf(verb, shown)}`.trim();
+  });
+
   const aliasNotes = aliases.map((alias) => `Alias: \`${alias}\`.`);
   return [
     `### ${name}`,
     forms.map((form) => `\`skyring ${form}\``).join("\\\n"),
     [marked(`${capital(help)}. ${details}`), ...aliasNotes].join(" "),
     helpList(ownFlagHelp(verb)),
-    exampleLines.length === 0 ? "" : textBlock(exampleLines.join("\n")),
   ].join("\n\n");
 }
 
@@ -188,12 +191,10 @@ ${table(["code", "severity", "meaning"], problemRows())}
 
 ## Workers
 
-\`skyring workers\` shows the state of a node's background tasks. A worker that cannot run shows
-what it is waiting for, such as \`waiting: the node cannot reach a quorum\`, and continues by itself
-once that [condition](internals/workers.md) holds. A worker that was not waiting shows the
-result of its last step until the next one is due.
-
-${table(["worker", "task"], workerRows())}
+\`skyring workers\` shows the state of a node's
+[background tasks](internals/workers.md#the-workers).
+ Each shows the result of its last step, or what it is waiting for, such as
+\`waiting: the node cannot reach a quorum\`. It then continues by itself.
 `;
 }
 
@@ -211,12 +212,11 @@ They are defined in \`shared/upkeep/worker_conditions.ts\`.
 
 ${table(["condition", "requires first", "reason while it is missing"], conditionRows())}
 
-## What each worker needs
+## The workers
 
-[Problems and workers](../problems.md#workers) says what each one does. Paths are relative to
-\`server/engine/\`.
+Paths are relative to \`server/engine/\`.
 
-${table(["worker", "needs", "defined in"], needRows())}
+${table(["worker", "task", "needs", "defined in"], workerRows())}
 
 Some steps check conditions themselves as well:
 

@@ -34,13 +34,6 @@ export function declaredWorkers(): DeclaredWorker[] {
     .toSorted((one, other) => one.name < other.name ? -1 : 1);
 }
 
-/** The name, conditions and file of each worker. */
-export function needRows(): string[][] {
-  return declaredWorkers().map((
-    { name, needs, path },
-  ) => [asCode([name]), asCode(needs), asCode([path])]);
-}
-
 /** The name, requirements and reason of each condition. */
 export function conditionRows(): string[][] {
   const reasons = new Map<string, string | undefined>(
@@ -57,6 +50,7 @@ export function conditionRows(): string[][] {
   ) => [asCode([name]), asCode(requirements[name] ?? []), reasons.get(name) ?? "-"]);
 }
 
-function asCode(names: readonly string[]): string {
+/** The content of a table's cell. */
+export function asCode(names: readonly string[]): string {
   return names.map((name) => `\`${name}\``).join(", ") || "-";
 }

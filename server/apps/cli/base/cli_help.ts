@@ -15,7 +15,7 @@ import { flagHelp } from "../../../command/verb_flags.ts";
 export const programHelp = {
   node: "runs a node, which stores files and serves the dashboard",
   cluster: "runs a test pool of several nodes on this machine",
-  service: "runs a node, sync or backup as a service",
+  service: "runs a node, sync, backup or watch as a service",
   gateway: "serves the pool at a single address",
   edge: "runs an in-memory cache of the pool",
 } as const;

@@ -33,7 +33,7 @@ export const updateVerb: Verb = defineVerb({
   name: "update",
   group: "This computer",
   help: "installs the pool's release on this computer",
-  details: "Restarts your sync and backup services. If that fails, the old release is restored.",
+  details: "Restarts your services, except nodes. If that fails, the old release is restored.",
   examples: ["update"],
   // Time to restore the old release.
   endMsMax: 60_000,
