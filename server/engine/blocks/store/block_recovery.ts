@@ -1,6 +1,6 @@
 // Adds missing rows before the block store opens. After a crash the last few groups of blocks have
-// no rows; after the loss of the database no block has one. These blocks count as held but never
-// verified, so a rebuilt index starts a scrub at once.
+// no rows; after the loss of the database, or damage to the index, no block has one. These blocks
+// count as held but never verified, so a rebuilt index starts a scrub at once.
 
 import { syncGroupBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
@@ -24,6 +24,7 @@ import {
 } from "./block_index.ts";
 import { openFolders, type StoreDisk } from "./block_paths.ts";
 import type { Statement } from "../../../platform/disk/database.ts";
+import { emptyIndex, isIndexIntact } from "./index_damage.ts";
 import { adoptLooseFiles, looseFolders } from "./loose_blocks.ts";
 import {
   type FoundRecord,
@@ -66,6 +67,10 @@ export async function recoverBlocks(
   const segments = await openFolders(paths);
   // Fsync the directory, in case the previous process was killed just after creating a segment.
   if (segments.length > 0) await syncFolder(paths.segments);
+  if (database.wasChecked && !isIndexIntact(database)) {
+    onProgress("the index is damaged; reading all segments");
+    await emptyIndex(database);
+  }
   const marked = readIndexed(database);
   const isLost = marked === adoptingLoose ||
     (marked === 0n && readTotals(database).blocks === 0);
