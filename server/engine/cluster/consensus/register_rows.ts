@@ -174,14 +174,17 @@ function* keyPages(database: Database): KeyPages {
   let keys: string[] = [];
   let isFirstPage = true;
   for (const table of ["register_stage", "register_row"]) {
-    const sql = `SELECT slot, key FROM ${table} WHERE (slot, key) > (?, ?)
-                 ORDER BY slot, key LIMIT ?`;
+    const sql = `SELECT slot, key FROM ${table} WHERE ${beyond(">")} ORDER BY slot, key LIMIT ?3`;
     let last: IndexEntry = { slot: -1, key: new Uint8Array(0) };
     while (true) {
       const params: SqlValue[] = [last.slot, last.key, keysPerRead];
       const rows: IndexEntry[] = isFirstPage
         ? database.read(sql, ...params)
         : yield* readInBackground(database, { sql, params });
+      // A misled search for the page's start skips entries, and the damaged one too.
+      if (last.slot >= 0 && table === "register_row" && isNextToDamage(database, last)) {
+        return "damaged";
+      }
       for (last of rows) {
         const key = keyText(last.key);
         if (ringPlacement.slotOf(key) !== last.slot) return "damaged";
@@ -200,12 +203,19 @@ function* keyPages(database: Database): KeyPages {
  * always ends next to that entry, whose key then no longer hashes to its slot.
  */
 function isNextToDamage(database: Database, { slot, key }: IndexEntry): boolean {
-  const select = "SELECT * FROM (SELECT slot, key FROM register_row WHERE (slot, key)";
-  const sql = `${select} > (?1, ?2) ORDER BY slot, key LIMIT 1)
-    UNION ALL ${select} < (?1, ?2) ORDER BY slot DESC, key DESC LIMIT 1)`;
-  return database.read<IndexEntry>(sql, slot, key).some((entry) =>
-    !(entry.key instanceof Uint8Array) || ringPlacement.slotOf(keyText(entry.key)) !== entry.slot
-  );
+  const select = "SELECT * FROM (SELECT slot, key FROM register_row WHERE";
+  const sql = `${select} ${beyond(">")} ORDER BY slot, key LIMIT 1)
+    UNION ALL ${select} ${beyond("<")} ORDER BY slot DESC, key DESC LIMIT 1)`;
+  return database.read<IndexEntry>(sql, slot, key)
+    .some((entry) => ringPlacement.slotOf(keyText(entry.key)) !== entry.slot);
+}
+
+/**
+ * The condition for the index entries on one side of (?1, ?2). An entry with a damaged header reads
+ * as NULL, so a plain comparison would hide it.
+ */
+function beyond(side: "<" | ">"): string {
+  return `slot ${side}= ?1 AND ((slot, key) ${side} (?1, ?2)) IS NOT FALSE`;
 }
 
 /** Keeps a committed row in memory. */
@@ -342,8 +352,9 @@ export function keyBytes(key: string): Uint8Array {
   return utf8Of(key);
 }
 
-/** The key of such bytes. @throws never */
+/** The key of such bytes; empty if damage has changed the column's type. @throws never */
 export function keyText(bytes: Uint8Array): string {
+  if (!(bytes instanceof Uint8Array)) return "";
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
 }
 

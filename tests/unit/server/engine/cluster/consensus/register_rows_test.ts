@@ -1,6 +1,7 @@
 // Register rows and the roster table in a real database.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { asNodeId, asSlot } from "../../../../../../shared/base/ids.ts";
 import type {
@@ -129,6 +130,33 @@ Deno.test("isInMemory() is true only if a vote needs no query", async () => {
     table.show([{ kind: "install", slot }], 1);
     assert.deepEqual(inMemory(), [false, false]);
   });
+});
+
+Deno.test("no register counts as absent after a flip in the header of an index entry", async () => {
+  await using folder = await tempFolder();
+  const options = { path: join(folder.path, "test.sqlite"), migrations: consensusMigrations };
+  const rows = Array.from({ length: 9 }, (_, at) => row(`key\0name ${at}`, 1))
+    .map((row) => ({ kind: "row", slot: ringPlacement.slotOf(row.key), row } as const))
+    .sort((one, other) => one.slot - other.slot);
+  const filled = await openDatabase(options);
+  await write(filled, ...rows);
+  const sql = "SELECT rootpage FROM sqlite_schema WHERE name = 'sqlite_autoindex_register_row_1'";
+  const { rootpage } = filled.readOne(sql);
+  await filled.stop();
+  const intact = Buffer.from(Deno.readFileSync(options.path));
+  // A search tries the middle entry first. Its header has a size and three types.
+  const header = intact.indexOf(rows[4].row.key, (rootpage - 1) * 4_096) - 6;
+  for (const [at, bit] of [[0, 4], [2, 32]]) {
+    Deno.writeFileSync(
+      options.path,
+      Uint8Array.from(intact).with(header + at, intact[header + at] ^ bit),
+    );
+    const database = await openDatabase(options);
+    const table = createRegisterTable(database);
+    const absent = rows.filter(({ slot, row }) => table.rows.get(slot, row.key) === undefined);
+    await database.stop();
+    assert.deepEqual(absent, []);
+  }
 });
 
 Deno.test("createRegisterTable() forgets the rows of a slot when the slot is dropped", async () => {
