@@ -161,7 +161,7 @@ function isOfLinks(path: string): boolean {
 }
 
 /** The token that a program sends. File managers can only send it as a password. */
-export function sentToken(question: AccessQuestion): string | undefined {
+export function sentToken(question: Pick<AccessQuestion, "url" | "headers">): string | undefined {
   const { headers } = question;
   const [, scheme, value = ""] = /^(bearer|basic) +(\S+)$/i
     .exec(headers.get("authorization") ?? "") ?? [];
@@ -174,7 +174,7 @@ export function sentToken(question: AccessQuestion): string | undefined {
 }
 
 /** Whether a request is for the network drive (WebDAV). */
-function isDrive({ url: { pathname } }: AccessQuestion): boolean {
+function isDrive({ url: { pathname } }: Pick<AccessQuestion, "url">): boolean {
   return pathname === "/dav" || pathname.startsWith("/dav/");
 }
 

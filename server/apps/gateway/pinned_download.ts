@@ -8,6 +8,7 @@ import { blockBytesMax, gatewayPollMs, gatewayPollTimeoutMs } from "../../../sha
 import { digestOf } from "../../../shared/blocks/cid.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { pathFor } from "../../../web/client/api_call.ts";
+import { sentToken } from "../../api/http/auth.ts";
 import { readSmall } from "../../api/http/requests.ts";
 import { hashBlock } from "../../engine/blocks/block_hash.ts";
 import { equalInConstantTime } from "../../platform/net/admission/group_keys.ts";
@@ -86,16 +87,11 @@ async function askRest(
   { request, nodes, log }: Download,
   { node, pin, at }: { readonly node: KnownNode; readonly pin: Pin; readonly at: number },
 ): Promise<UpstreamAnswer | undefined> {
-  const given = requestHeaders(request.headers);
-  const credentials = ["authorization", "cookie", "sec-fetch-site"].flatMap((name) => {
-    const value = given[name];
-    return value === undefined ? [] : [[name, value] as const];
-  });
   try {
     const answer = await ask(node, {
       method: "GET",
       path: pin.path,
-      headers: { ...Object.fromEntries(credentials), ...restHeaders(pin, at) },
+      headers: { ...credentialsOf(request), ...restHeaders(pin, at) },
       body: { kind: "none" },
       reuses: false,
       until: { headers: "quiet", bytes: () => "quiet" },
@@ -109,6 +105,15 @@ async function askRest(
     nodes.failed(node);
   }
   return undefined;
+}
+
+function credentialsOf(request: Request): Record<string, string> {
+  const given = requestHeaders(request.headers);
+  // WebDAV sends its key as a password, which no other path accepts.
+  const token = sentToken({ url: new URL(request.url), headers: request.headers });
+  if (token !== undefined) given["authorization"] = `Bearer ${token}`;
+  const names = ["authorization", "cookie", "sec-fetch-site"];
+  return Object.fromEntries(Object.entries(given).filter(([name]) => names.includes(name)));
 }
 
 /** A block that only the check needs, from any node. @throws {SkyringError} unavailable */

@@ -7,7 +7,7 @@ import { SkyringError } from "../../../../../shared/base/errors.ts";
 import type { Pool } from "../../../../../server/engine/files/pool.ts";
 import type { FixturePool } from "../../../../http/fixture_pool.ts";
 import { rawSocket } from "../../../../http/socket.ts";
-import { fetchWithToken as fetch, tokenLine } from "../../../../http/token_fetch.ts";
+import { fetchWithToken as fetch, testToken, tokenLine } from "../../../../http/token_fetch.ts";
 import { type FakeNode, type FakeOptions, startFake } from "./fake_node.ts";
 import { randomBytes, store, withGateway } from "./gateway_bench.ts";
 
@@ -50,6 +50,9 @@ Deno.test("a download goes on from another node at the same byte when its node d
     const part = await fetch(`${base}/api/files/f`, { headers: { range: "bytes=500000-2499999" } });
     assert.equal(part.status, 206);
     assertSameBytes(new Uint8Array(await part.arrayBuffer()), bytes.subarray(500_000, 2_500_000));
+    const headers = { authorization: `Basic ${btoa(`any:${testToken}`)}` };
+    const drive = await globalThis.fetch(`${base}/dav/f`, { headers });
+    assertSameBytes(new Uint8Array(await drive.arrayBuffer()), bytes);
   });
 });
 
