@@ -186,6 +186,21 @@ Deno.test("an upload link takes files up to its size, replaces none and shows no
     assert.ok(!(await read(url, browser)).includes("a.txt"));
   }));
 
+Deno.test("a repeated upload through a link is stored and counted once", () =>
+  withRealFixture(async (fixture) => {
+    const { put, create, send, ask, listed } = helpersOf(fixture);
+    await put("in/a", "mine");
+    const { url } = await create({ kind: "upload", names: ["in/"], bytesMax: 10 });
+    const upload = async (key: string, body = "12345") =>
+      (await ask(`${url}a`, { method: "PUT", body, headers: { "idempotency-key": key } })).status;
+    for (const key of ["one", "one", "two", "two", "one"]) assert.equal(await upload(key), 201);
+    assert.deepEqual([await upload("three"), await upload("one", "other")], [413, 429]);
+    const { items } = JSON.parse((await send("GET /api/files?prefix=in/a")).text);
+    assert.deepEqual(items.map(({ name }) => name), ["in/a", "in/a (2)", "in/a (3)"]);
+    assert.equal((await send("GET /api/files/in/a%20(2)")).text, "12345");
+    assert.equal((await listed())[0].bytes, 10);
+  }));
+
 Deno.test("an upload is not stored if its link ends meanwhile", () =>
   withRealFixture(async (fixture) => {
     const { create, send, ask } = helpersOf(fixture);

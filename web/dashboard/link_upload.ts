@@ -2,6 +2,7 @@
 
 import { formatSize } from "../../shared/base/units.ts";
 import { counted } from "../../shared/base/words.ts";
+import { newRequestKey } from "../client/connection.ts";
 import { make } from "./page/elements.ts";
 import { randomId, stored } from "./page/storage.ts";
 import { type Answer, sendFile } from "./uploads/send.ts";
@@ -68,7 +69,8 @@ function put({ file, state, bar }: Upload): Promise<Answer> {
     wholePath: action + encodeURIComponent(file.name),
     partsPath: action.replace(/([^/]+)\/$/, "parts/$1"),
     query: { mtime: String(file.lastModified) },
-    headers: {},
+    // Every attempt has the same key, or a lost response would store the file twice.
+    headers: newRequestKey(),
     key: `${visitor} ${file.lastModified}`,
     signal: new AbortController().signal,
     onSent(bytes) {

@@ -10,7 +10,7 @@ import { formParts } from "../http/form_parts.ts";
 import { parseParameters } from "../http/parameter_values.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { statusOf } from "../http/problems.ts";
-import { contentLength } from "../http/requests.ts";
+import { callerOf, contentLength } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
@@ -32,6 +32,7 @@ export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Prom
       type,
       bytes: chunksOf(request),
       contentLength: contentLength(headers),
+      request: callerOf(request).request,
     };
     return jsonResponse({ size: await uploads.store({ link, signal, ...file }) }, { status: 201 });
   }

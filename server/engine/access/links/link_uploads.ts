@@ -8,13 +8,20 @@
 import type { Shaped } from "../../../../shared/api/fields.ts";
 import type { partAnswer, partUploadAnswer } from "../../../../shared/api/part_answers.ts";
 import { assert } from "../../../../shared/base/assert.ts";
-import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import {
+  type ErrorCode,
+  hasCode,
+  isRefusal,
+  SkyringError,
+  undefinedIf,
+} from "../../../../shared/base/errors.ts";
 import { numberedName } from "../../../../shared/base/paths.ts";
 import { allowed, assertNotBlank, checkName } from "../../../../shared/base/name.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { labelsOfType } from "../../../../shared/files/stored_types.ts";
 import {
+  assertMayPush,
   noUpload,
   type PartSlice,
   type PartsWish,
@@ -37,6 +44,15 @@ export interface LinkUpload {
   readonly mtime?: number | undefined;
   readonly type?: string | null | undefined;
   readonly signal: AbortSignal;
+  /** The same when a client repeats the upload, which then stores and counts one file. */
+  readonly request?: string | undefined;
+}
+
+/** The name that an upload gets. */
+interface Claim {
+  readonly name: string;
+  /** Whether an earlier attempt has stored the file, so that the link has counted it. */
+  readonly isRepeat: boolean;
 }
 
 /** The bytes of a file that have come, and whether the link's record has them. */
@@ -47,6 +63,8 @@ interface Arrival {
   readonly upload?: string;
 }
 
+const takenCodes: readonly ErrorCode[] = ["exists", "precondition_failed"];
+const asVisitor = { condition: { kind: "absent" }, isVisitor: true } as const;
 /** Empty files take none of the size, and still a name in every catalog. */
 const filesMax = 10_000;
 /** Then a number is drawn: phones call every photo the same. */
@@ -65,7 +83,8 @@ export class LinkUploads {
   readonly #arriving = new Map<string, number>();
   /** How often each part is on its way, for the same reason. */
   readonly #attempts = new Map<string, number>();
-  readonly #claimed = new Set<string>();
+  /** The names that uploads are about to get, with their requests. */
+  readonly #claimed = new Map<string, string | undefined>();
 
   constructor(ports: LinkPorts) {
     this.#ports = ports;
@@ -78,12 +97,17 @@ export class LinkUploads {
   async store(upload: LinkUpload): Promise<number> {
     const { link, contentLength, mtime, signal } = upload;
     const labels = () => labelsOfType(upload.type);
-    const record = await this.#withRoom(link, contentLength ?? 0);
+    const wanted = recordOf(link).folder + plainName(upload.name);
+    const request = upload.request && `${link.id} ${upload.request}`;
     const size = { arrived: 0, isCounted: false };
     try {
-      await this.#named(link, { wanted: record.folder + plainName(upload.name), size }, (file) => {
-        const bytes = this.#counted(upload, { record, size });
-        return link.maker.pool.push(bytes, { ...file, contentLength, mtime, labels, signal });
+      await this.#named(link, { wanted, size, request }, async (file, isRepeat) => {
+        // The first attempt may have taken all of the link's room.
+        const record = isRepeat
+          ? { ...recordOf(link), bytes: 0, files: 0, unfinished: [] }
+          : await this.#withRoom(link, contentLength ?? 0);
+        const bytes = this.#counted(upload, { record, size, isRepeat });
+        await link.maker.pool.push(bytes, { ...file, contentLength, mtime, labels, signal });
       });
       return size.arrived;
     } finally {
@@ -192,12 +216,15 @@ export class LinkUploads {
   /** Runs a write under a free name. If it fails, the link gets back what was counted for it. */
   async #named(
     link: OpenLink,
-    { wanted, size }: { readonly wanted: string; readonly size: Arrival },
-    write: (file: NameOptions) => Promise<unknown>,
+    { wanted, size, request }: Pick<LinkUpload, "request"> & {
+      readonly wanted: string;
+      readonly size: Arrival;
+    },
+    write: (file: NameOptions, isRepeat: boolean) => Promise<unknown>,
   ): Promise<void> {
-    const name = await this.#claim(wanted);
+    const { name, isRepeat } = await this.#claim(link, { wanted, request });
     try {
-      await write({ name, condition: { kind: "absent" }, isVisitor: true });
+      await write({ ...asVisitor, name, request }, isRepeat);
     } catch (error) {
       if (size.isCounted && !hasCode(error, "outcome_unknown")) await this.#uncount(link, size);
       throwForVisitor(error);
@@ -208,7 +235,7 @@ export class LinkUploads {
 
   async *#counted(
     { link, bytes }: LinkUpload,
-    { record, size }: { record: LinkRecord; size: Arrival },
+    { record, size, isRepeat }: { record: LinkRecord; size: Arrival; isRepeat: boolean },
   ): AsyncGenerator<Uint8Array> {
     for await (const piece of bytes) {
       size.arrived += piece.length;
@@ -217,6 +244,7 @@ export class LinkUploads {
     }
     // An upload may take hours, in which the link may have been ended.
     await openLink(this.#ports, link);
+    if (isRepeat) return;
     await this.#count(link, size);
     addTo(this.#arriving, link.id, -size.arrived);
   }
@@ -257,7 +285,10 @@ export class LinkUploads {
     if (!isThere) throw linkRefused("ended");
   }
 
-  async #claim(wanted: string): Promise<string> {
+  async #claim(
+    link: OpenLink,
+    { wanted, request }: Pick<LinkUpload, "request"> & { readonly wanted: string },
+  ): Promise<Claim> {
     // The key that made the link may be one that can neither list nor read.
     const { facts } = this.#ports.own;
     for (let number = 1;; number++) {
@@ -265,13 +296,28 @@ export class LinkUploads {
       const name = allowed(
         checkName(number === 1 ? wanted : numberedName(wanted, mark)),
       );
-      if (await facts.isTaken(name)) continue;
+      if (await facts.isTaken(name)) {
+        if (await this.#hasStored(link, { name, request })) return { name, isRepeat: true };
+        continue;
+      }
       // In a folder that is being renamed, the file of this name may have moved already.
       const split = await this.#ports.findSplit(name);
-      if (split && await facts.isTaken(split.other) || this.#claimed.has(name)) continue;
-      this.#claimed.add(name);
-      return name;
+      if (split && await facts.isTaken(split.other)) continue;
+      // Two attempts that overlap write one name, whose register applies their request once.
+      const isOwn = request !== undefined && this.#claimed.get(name) === request;
+      if (this.#claimed.has(name) && !isOwn) continue;
+      this.#claimed.set(name, request);
+      return { name, isRepeat: false };
     }
+  }
+
+  /** Whether this request has stored a file. Only then does its condition still count as met. */
+  async #hasStored(link: OpenLink, file: Pick<NameOptions, "name" | "request">): Promise<boolean> {
+    if (file.request === undefined || !await this.#ports.own.facts.isFile(file.name)) return false;
+    return await assertMayPush(link.maker.pool, { ...asVisitor, ...file }).then(
+      () => true,
+      (error) => hasCode(error, ...takenCodes) ? false : throwForVisitor(error),
+    );
   }
 }
 
@@ -367,7 +413,7 @@ function throwForVisitor(error: unknown): never {
   const ownFaults = ["too_large", "bad_request", "short_body", "digest_mismatch"];
   if (ownFaults.includes(error.code)) throw error;
   const isFull = ["full", "metadata_full"].includes(error.code);
-  const code = ["exists", "precondition_failed"].includes(error.code) ? "busy" : error.code;
+  const code = takenCodes.includes(error.code) ? "busy" : error.code;
   const why = isFull
     ? "the folder has too little free space"
     : "the pool cannot store it now; try again";

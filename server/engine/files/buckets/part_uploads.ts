@@ -420,7 +420,7 @@ function partRefusal(number: number, why: string): SkyringError {
  * Throws what a push would throw for rights, conditions, quotas and space. A push checks all that
  * before it reads its first byte, so this one gets a body that fails there.
  */
-async function assertMayPush(pool: Pool, options: PushOptions): Promise<void> {
+export async function assertMayPush(pool: Pool, options: PushOptions): Promise<void> {
   const passed = new Error("the push has passed its checks");
   const body = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(passed) }) };
   await pool.push(body, { ...options, isDryRun: true }).catch((error) => {

@@ -82,9 +82,13 @@ export class FolderFacts {
 
   /** Whether a file or a folder has this name, which is given without a trailing slash. */
   async isTaken(name: string): Promise<boolean> {
-    const { items } = await this.#pool.find([name]);
-    const below = await this.#pool.entries({ prefix: `${name}/`, limit: 1 });
-    return items.length + below.items.length > 0;
+    return await this.isFile(name) ||
+      (await this.#pool.entries({ prefix: `${name}/`, limit: 1 })).items.length > 0;
+  }
+
+  /** Whether a file has this name. */
+  async isFile(name: string): Promise<boolean> {
+    return (await this.#pool.find([name])).items.length > 0;
   }
 
   /**
