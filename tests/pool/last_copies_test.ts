@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { namesIn } from "../../server/platform/disk/durable_file.ts";
+import { codedBytesMin } from "../../shared/base/code_limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
@@ -128,8 +129,8 @@ simulatedTest("leave --force replaces a rotten shard before the last spare one g
   const [node, , leaver] = pool.nodes;
   const set = await run(pool, "policy coded 2+1 --force");
   assert.equal(set.code, 0, set.text);
-  const body = textOf("coded", 300_000);
-  await put(node, "coded/file?chunk-size=256KiB", body);
+  const body = textOf("coded", codedBytesMin);
+  assert.equal((await put(node, "coded/file", body)).need, 2);
   await node.json("/api/workers/scrubber/pause", { method: "POST" });
   await waitFor(5_000);
   const path = `${node.folder}/blocks/segments/1`;
