@@ -17,14 +17,16 @@ export interface FolderClaim {
 export interface ClaimingJob extends FolderClaim {
   readonly id: string;
   readonly startedAt: number;
+  /** Whether it has saved a checkpoint, so that it will not give up. */
+  readonly isAtWork?: boolean;
 }
 
 /** Why a job cannot make its first change. */
 export interface Rivalry {
   /** The job's own folder that another job needs. */
   readonly folder: string;
-  /** Whether all its rivals are younger. Each gives up, unless it started without seeing it. */
-  readonly isOldest: boolean;
+  /** Whether all its rivals are younger, and may yet give up. */
+  readonly mayWin: boolean;
 }
 
 /** @returns undefined if no other job is in the way */
@@ -32,10 +34,10 @@ export function rivalryOf(own: ClaimingJob, jobs: readonly ClaimingJob[]): Rival
   const rivals = jobs.filter(({ id, goal }) => id !== own.id && goal !== own.goal)
     .flatMap((job) => {
       const folder = sharedFolder(own.folders, job.folders);
-      return folder === undefined ? [] : [{ folder, isYounger: isOlder(own, job) }];
+      return folder === undefined ? [] : [{ folder, mayYield: isOlder(own, job) && !job.isAtWork }];
     });
   const [first] = rivals;
-  return first && { folder: first.folder, isOldest: rivals.every(({ isYounger }) => isYounger) };
+  return first && { folder: first.folder, mayWin: rivals.every(({ mayYield }) => mayYield) };
 }
 
 /** The first of `own` that is one of `others`, or is above or inside one. */

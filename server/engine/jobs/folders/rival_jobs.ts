@@ -19,22 +19,27 @@ interface RivalPorts {
   readonly claimOf: (kind: string, params: BulkParams) => FolderClaim | undefined;
 }
 
-/** A younger rival needs a few round trips to give up. One that takes longer is at work. */
-const [rivalWaitMsMax, pauseMs] = [3_000, 50];
+/**
+ * A younger rival ends or saves a checkpoint, however slow its node is. This limit is for one whose
+ * node has failed, and which no other node takes over.
+ */
+const rivalWaitMsMax = 45_000;
+const [pauseMsMin, pauseMsMax] = [50, 1_000];
 
 /** Call it before the job's first change. @throws {SkyringError} conflict, no_quorum */
 export async function outlastRivals(
   run: BulkRun,
   { claim, ...ports }: RivalPorts & { readonly claim: FolderClaim },
 ): Promise<void> {
-  for (const endsAt = performance.now() + rivalWaitMsMax;;) {
+  const endsAt = performance.now() + rivalWaitMsMax;
+  for (let pauseMs = pauseMsMin;; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
     const jobs = await claimingJobs(ports);
     // No rival can see a job that a full pool could not record, so that one must give way.
     const startedAt = jobs.find(({ id }) => id === run.id)?.startedAt ?? Infinity;
     const rivalry = rivalryOf({ ...claim, id: run.id, startedAt }, jobs);
     if (rivalry === undefined) return;
-    if (!rivalry.isOldest || performance.now() > endsAt) throw inUse(rivalry.folder);
-    await waitFor(pauseMs);
+    if (!rivalry.mayWin || performance.now() > endsAt) throw inUse(rivalry.folder);
+    await waitFor(pauseMs, run.signal);
     run.signal.throwIfAborted();
     ports.expire();
   }
@@ -47,7 +52,8 @@ async function claimingJobs({ own, claimOf }: RivalPorts): Promise<ClaimingJob[]
     // A job whose parameters are not stored yet has not looked for rivals either.
     const params = value.ended === undefined ? await records.paramsOf(id, value) : undefined;
     const claim = params && claimOf(value.kind, params);
-    if (claim !== undefined) jobs.push({ ...claim, id, startedAt: value.startedAt });
+    if (claim === undefined) continue;
+    jobs.push({ ...claim, id, startedAt: value.startedAt, isAtWork: Boolean(value.mark) });
   }
   return jobs;
 }
