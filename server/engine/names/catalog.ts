@@ -70,7 +70,7 @@ import {
 import type { Database, Statement } from "../../platform/disk/database.ts";
 import { CatalogJournal, type JournalPage } from "./catalog_journal.ts";
 import { type Merge, MergeQueue } from "./merge_queue.ts";
-import { isFork, saveOverwritten } from "./overwritten_table.ts";
+import { saveOverwritten } from "./overwritten_table.ts";
 import type { SummaryFile } from "./summary_file.ts";
 import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
 import { FileIndex, type IndexFile } from "./index/file_index.ts";
@@ -580,8 +580,9 @@ export class Catalog extends CatalogRows implements CatalogView {
     const { database, summaryFile } = this.#options;
     if (this.isSaved) {
       const statements = changes.map(({ entry, mark }) => putEntry(entry, mark, this.hasSums()));
-      for (const { before } of changes.filter(isFork)) {
-        if (before !== undefined) statements.push(saveOverwritten(database, before));
+      const now = this.clock.wall();
+      for (const { entry, before } of changes) {
+        statements.push(...saveOverwritten(database, { entry, before, now }));
       }
       try {
         return await this.#commit(rows, () => database.write(statements, { synced: false }));

@@ -70,7 +70,9 @@ export const catalogMigrations: Migrations = {
     one INTEGER PRIMARY KEY CHECK (one = 1), at INTEGER NOT NULL, stopped_at INTEGER
   );
   CREATE TABLE IF NOT EXISTS catalog_old (${allColumns}, replaced_by);
-  CREATE TABLE IF NOT EXISTS overwritten (key BLOB NOT NULL, value BLOB NOT NULL, sum INTEGER);
+  CREATE TABLE IF NOT EXISTS overwritten (
+    key BLOB NOT NULL, value BLOB NOT NULL, sum INTEGER, doubted_at INTEGER
+  );
   CREATE TABLE IF NOT EXISTS rollback_noticed (
     one INTEGER PRIMARY KEY CHECK (one = 1), at INTEGER NOT NULL
   );

@@ -18,6 +18,17 @@ export function noteForgotten(core: Core, { seen, known, deciders }: Operation):
 }
 
 /**
+ * B1: the voters have forgotten their promises too, and so accept a ballot below the catalog's
+ * version. Every catalog would ignore a change with such a version.
+ * @returns whether the attempt must begin again
+ */
+export function raiseRoundAbove(operation: Operation, { version: [epoch, round] }: Value): boolean {
+  if (operation.ballot?.[0] !== epoch || operation.ballot[1] > round) return false;
+  operation.round = round;
+  return true;
+}
+
+/**
  * B2: the catalog's value, with its content if a voter still has that.
  * @returns undefined while it waits for voters, which it then asks
  */

@@ -37,5 +37,5 @@ Deno.test("a node resumes a rebuild that a crash has interrupted", () =>
   }));
 
 Deno.test("the rollback of one node breaks no promise, and that of two is reported", async () => {
-  for (const seed of seedsOf(repetitions({ gate: 2, exhaustive: 20 }))) await rollBack(seed);
+  for (const seed of seedsOf(repetitions({ gate: 3, exhaustive: 20 }))) await rollBack(seed);
 });

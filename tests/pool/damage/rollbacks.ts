@@ -5,6 +5,8 @@
 // reports it, and the last file of each branch is current or a version.
 
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
+import { lateMs } from "../../../shared/names/forks.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { until } from "../../e2e/until.ts";
 import { readFolder, writeFolder } from "../../sim/world/saved_folder.ts";
@@ -29,6 +31,12 @@ const newKey = "/api/kv/new";
 const busyFile = filePaths[8];
 const touched = [...paths, newKey, busyFile, filePaths[9]];
 
+/**
+ * With "one file", only the busy file shows the rollback. With "purge", its history has a hole, and
+ * the intact node crashes as soon as its catalog has lost that file.
+ */
+const variants = ["one file", "plain", "purge", "plain", "plain", "plain"] as const;
+
 /** Runs a seed. An even one restores two of three nodes, and an odd one a single node. */
 export function rollBack(seed: number): Promise<void> {
   return withFilledPool({ nodes: 3, seed }, async (trial) => {
@@ -39,9 +47,12 @@ export function rollBack(seed: number): Promise<void> {
     const restored = prng.shuffle(pool.nodes).slice(0, 2 - seed % 2);
     const snapshots = restored.map(({ folder }) => readFolder(folder));
     const atSnapshot = new Map(model);
+    const variant = variants[seed % variants.length];
     await write(pool.node(0), model, [busyFile, "forgotten"]);
-    await change(trial, { through: pool.nodes, tag: "forgotten" });
-    await write(pool.node(0), model, [newKey, "only on the intact nodes"]);
+    if (variant !== "one file") {
+      await change(trial, { through: pool.nodes, tag: "forgotten" });
+      await write(pool.node(0), model, [newKey, "only on the intact nodes"]);
+    }
     await waitFor(prng.between(1_000, 5_000));
     for (const node of restored.length === 1 ? restored : pool.nodes) node.kill();
     for (const [at, node] of restored.entries()) {
@@ -49,7 +60,9 @@ export function rollBack(seed: number): Promise<void> {
       writeFolder(node.folder, snapshots[at]);
     }
     await Promise.all(restored.map((node) => node.start()));
-    if (restored.length > 1) return await afterMajority(trial, { restored, branch: atSnapshot });
+    if (restored.length > 1) {
+      return await afterMajority(trial, { restored, branch: atSnapshot, variant });
+    }
     await assertServes(restored[0], model, touched);
     await change(trial, { through: pool.nodes, tag: "after" });
     for (const node of pool.nodes) await assertServes(node, model, touched);
@@ -73,16 +86,27 @@ async function change(
 
 async function afterMajority(
   trial: Trial,
-  { restored, branch }: { readonly restored: readonly LocalNode[]; readonly branch: Model },
+  { restored, branch, variant }: {
+    readonly restored: readonly LocalNode[];
+    readonly branch: Model;
+    readonly variant: typeof variants[number];
+  },
 ): Promise<void> {
   const { pool, model: forgotten } = trial;
   const atSnapshot = new Map(branch);
   const changed = await change({ ...trial, model: branch }, { through: restored, tag: "after" });
+  if (variant === "purge") {
+    await write(restored[0], branch, [busyFile, undefined]);
+    await restored[0].json("/api/trash?prefix=team/8.", { method: "DELETE" });
+    await waitFor(lateMs);
+  }
   for (let count = 0; count < 10; count++) await write(restored[0], branch, [busyFile, `${count}`]);
   changed.set(busyFile, false);
   // The others may have declared the intact node dead by now.
   await waitFor(trial.prng.pick([0, 8_000]));
-  await pool.nodes.find((node) => !node.isRunning).start();
+  const intact = pool.nodes.find((node) => !node.isRunning);
+  if (variant === "purge") await crashAfterMerge(intact);
+  await intact.start();
   for (const node of pool.nodes) {
     await until("the report", async () => (await problemsOf(node)).includes("rollback"));
   }
@@ -102,6 +126,20 @@ async function afterMajority(
       assert.ok(!one || kept.includes(one), `${path} lacks ${one}: ${kept}`);
     }
   }
+}
+
+/** Starts a node, and kills it once its catalog has replaced the busy file. */
+async function crashAfterMerge(node: LocalNode): Promise<void> {
+  const countChanges = () => {
+    const database = new DatabaseSync(`${node.folder}/skyring.db`);
+    const { n } = database.prepare("SELECT n FROM catalog WHERE name = 'team/8.txt'").get();
+    database.close();
+    return n;
+  };
+  const before = countChanges();
+  await node.start();
+  await until("the merge", () => countChanges() !== before, { everyMs: 5, withinMs: 20_000 });
+  node.kill();
 }
 
 async function versionsOf(node: LocalNode, path: string): Promise<string[]> {

@@ -12,15 +12,13 @@ import { compareStamps } from "../../../../shared/cluster/consensus/clock.ts";
 import { recordKeyOf, registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
 import {
   type Ballot,
-  type RecordKey,
   type Value,
   type Written,
 } from "../../../../shared/cluster/consensus/value.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
-import { withOverwritten } from "../../../../shared/files/overwritten_file.ts";
+import { judgeReplacement, withOverwritten } from "../../../../shared/files/overwritten_file.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
-import { isFarBehind, judgeFork, predatesLoss } from "../../../../shared/names/forks.ts";
-import { isOwnName } from "../../../../shared/names/own_names.ts";
+import { isUserData, judgeFork, lateMs, predatesLoss } from "../../../../shared/names/forks.ts";
 import { orAborted } from "../../../../shared/peer/wait.ts";
 import { lacksContent } from "../../../../shared/names/key_record.ts";
 import type { Database } from "../../../platform/disk/database.ts";
@@ -32,10 +30,8 @@ import { ringPlacement } from "../../cluster/consensus/ring_placement.ts";
 import type { Catalog, CatalogChange } from "../../names/catalog.ts";
 import {
   hasOverwritten,
-  isFork,
   type Overwritten,
   readOverwritten,
-  saveOverwritten,
 } from "../../names/overwritten_table.ts";
 import type { Operate } from "../../names/records.ts";
 
@@ -53,13 +49,10 @@ export interface RollbackWatchPorts {
 
 /** How long health reports a rollback. */
 const reportedMs = 24 * 3_600_000;
-/** A change reaches every running voter sooner than this. */
-const lateMs = 10_000;
 /** Further changes return to their voters when a client next uses them. */
 const suspectsMax = 50_000;
 /** A file that may have lost a fork is kept if a rollback is noticed this close to that. */
 const doubtMs = 10 * 60_000;
-const doubtsMax = 1_000;
 const batchSize = 32;
 const everyMs = 100;
 const retryMs = 2_000;
@@ -70,8 +63,6 @@ export class RollbackWatch {
   readonly #startedAt: number;
   /** The versions of late changes, by register key. */
   readonly #suspects = new Map<string, Ballot>();
-  /** Files whose replacements are too far ahead to show a fork, with the times of that. */
-  readonly #doubts = new Map<CatalogEntry, number>();
   #noticedAt: number | undefined;
   #afterId = 0;
   #kept = 0;
@@ -108,16 +99,17 @@ export class RollbackWatch {
 
   #notice(forgotten: Ballot): void {
     const { consensus, database, now, log } = this.#ports;
-    if (this.report() !== undefined || predatesLoss(forgotten, consensus.history())) return;
+    // Doubts are judged by this time, so later evidence must renew it.
+    const isKnown = Math.abs(now() - (this.#noticedAt ?? Infinity)) < doubtMs / 2;
+    if (isKnown || predatesLoss(forgotten, consensus.history())) return;
     const at = this.#noticedAt = Math.floor(now());
     log.warn("rollback_noticed", { help: "nodes have forgotten changes; see skyring health" });
     database.write([{ sql: "INSERT OR REPLACE INTO rollback_noticed VALUES (1, ?)", params: [at] }])
       .catch((error) => log.warn("health_not_saved", { error }));
   }
 
-  #observe(change: CatalogChange): void {
-    const { key, value } = change.entry;
-    if (isFork(change) || this.#noteDoubt(change)) this.#wake();
+  #observe({ entry: { key, value }, before }: CatalogChange): void {
+    if (before && judgeReplacement(before, { winner: value, now: this.#ports.now() })) this.#wake();
     if (!this.#isLate(value) || this.#suspects.size >= suspectsMax) return;
     const register = registerKey(key);
     if (!this.#ports.consensus.answers(ringPlacement.slotOf(register))) return;
@@ -129,42 +121,18 @@ export class RollbackWatch {
     return stamp[0] < Math.max(this.#startedAt, this.#ports.now() - lateMs);
   }
 
-  /** @returns whether the change has replaced a file that it may never have seen */
-  #noteDoubt({ entry, before }: CatalogChange): boolean {
-    if (before === undefined || !isFarBehind(before.value, entry.value)) return false;
-    const isFile = entry.key.kind === "file" && isUserData(entry.key);
-    if (!isFile || !this.#isLate(before.value) || this.#doubts.size >= doubtsMax) return false;
-    this.#doubts.set(before, this.#ports.now());
-    return true;
-  }
-
-  /** Saves doubtful files as overwritten once any node has noticed a rollback. */
-  async #settleDoubts(): Promise<void> {
-    const { database, reports, now } = this.#ports;
-    const noticed = [this.report(), ...reports().map((report) => report?.rollback)];
-    const doubts = [...this.#doubts];
-    const lost = doubts.filter(([, at]) =>
-      noticed.some((one) => one !== undefined && Math.abs(one.at - at) < doubtMs)
-    );
-    const expired = doubts.filter(([, at]) => Math.abs(now() - at) >= doubtMs);
-    const statements = lost.map(([entry]) => saveOverwritten(database, entry));
-    if (statements.length > 0) await database.write(statements);
-    for (const [entry] of [...lost, ...expired]) this.#doubts.delete(entry);
-  }
-
   async #step(): Promise<StepReport> {
     const { database } = this.#ports;
-    if (this.#doubts.size > 0) await this.#settleDoubts();
-    const page = { after: this.#afterId, limit: batchSize };
-    const saved = this.isSaving ? readOverwritten(database, page) : [];
+    const saved = readOverwritten(database, { after: this.#afterId, limit: batchSize });
     this.#afterId = saved[batchSize - 1]?.id ?? 0;
     const written = await Promise.all(saved.map((one) => this.#writeBack(one)));
     const drops = saved.filter((_, at) => written[at]).map(({ drop }) => drop);
     if (drops.length > 0) await database.write(drops);
     const hasProbed = await this.#probe();
-    const isIdle = !this.isSaving && this.#suspects.size + this.#doubts.size === 0;
+    const isIdle =
+      this.#suspects.size + readOverwritten(database, { after: 0, limit: 1 }).length === 0;
     return {
-      more: !isIdle && (hasProbed || drops.length > 0),
+      more: !isIdle && (hasProbed || drops.length > 0 || this.#afterId > 0),
       restMs: isIdle ? reportedMs : retryMs,
       progress: this.report() === undefined
         ? "no rollback is known"
@@ -191,12 +159,16 @@ export class RollbackWatch {
   }
 
   /** @returns whether nothing more can be done with a saved record */
-  async #writeBack({ key: register, value }: Overwritten): Promise<boolean> {
+  async #writeBack({ key: register, value, doubtedAt }: Overwritten): Promise<boolean> {
     const { consensus, operate, now } = this.#ports;
     const key = recordKeyOf(register);
     if (key === undefined || value === undefined) return true;
     if (predatesLoss(value.version, consensus.history())) return true;
-    this.#notice(value.version);
+    if (doubtedAt === null) this.#notice(value.version);
+    else if (!this.#wasNoticedAround(doubtedAt)) {
+      // After a start, the reports of the other nodes have yet to arrive.
+      return Math.abs(now() - Math.max(doubtedAt, this.#startedAt)) >= doubtMs;
+    }
     if (!isUserData(key)) return true;
     const edit = (present: Value | undefined) =>
       present && joinFork({ key, value }, { present, now: now() });
@@ -204,11 +176,11 @@ export class RollbackWatch {
     if (kind === "ok") this.#kept++;
     return kind === "ok" || kind === "failed";
   }
-}
 
-/** Nobody can tell which of two internal records is safe: the later one may undo a revocation. */
-function isUserData({ kind, name }: RecordKey): boolean {
-  return kind === "key" || kind === "file" && !isOwnName(name) && !name.endsWith("/");
+  #wasNoticedAround(at: number): boolean {
+    const noticed = [this.report(), ...this.#ports.reports().map((report) => report?.rollback)];
+    return noticed.some((one) => one !== undefined && Math.abs(one.at - at) < doubtMs);
+  }
 }
 
 /** The later write of a fork becomes current. Of a file, the other one becomes a version. */
