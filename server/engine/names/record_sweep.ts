@@ -241,7 +241,9 @@ export class RecordSweep {
       );
       const keys = page.rows.flatMap(({ key }) => recordKeyOf(key) ?? []);
       await database.preload(keys, (key) => catalog.versionOf(key));
-      await database.preload(page.rows, (row) => namesBlocks(row, database));
+      // Only a tombstone that the catalog lacks is read again.
+      const tombstones = page.rows.filter((row) => row.deleted && isAhead(row, catalog));
+      await database.preload(tombstones, (row) => readRegister(database, row.key));
       const due = database.together(() => this.#judge(page.rows, pass));
       const { next } = page;
       await readAll(due, this.#options, signal);
@@ -300,6 +302,12 @@ function isLacked(row: RegisterHead, { catalog, database }: RecordSweepOptions):
   if (key === undefined || !isBehind(row.version, catalog.versionOf(key))) return false;
   const value = row.deleted ? readRegister(database, row.key) : undefined;
   return value === undefined || !catalog.ignores({ key, value });
+}
+
+/** Whether a row has a later version than the catalog. */
+function isAhead({ key, version }: RegisterHead, catalog: Catalog): boolean {
+  const record = recordKeyOf(key);
+  return record !== undefined && isBehind(version, catalog.versionOf(record));
 }
 
 /** A deleted name keeps blocks if it has kept versions. */

@@ -11,6 +11,7 @@ import { assert } from "../../base/assert.ts";
 import { sha256Text } from "../../base/hash.ts";
 import { asSlot, type Cid, type Slot } from "../../base/ids.ts";
 import { slotCount } from "../../base/limits.ts";
+import { RecentMap } from "../../base/recent_map.ts";
 
 /** Bits of a slot's index, and of the offset inside its arc. */
 const slotBits = 14;
@@ -22,6 +23,9 @@ export const ringLength = slotCount * arcLength;
 const base32Digits = "abcdefghijklmnopqrstuvwxyz234567";
 /** `b`, then the characters that spell version 1, raw or dag-pb, sha2-256 or a `need`, 32 bytes. */
 const cidPattern = /^(?:bafkrei|bafybei|bafkq[egikmoq]i)[a-z2-7]{52}$/;
+
+/** Each step of a change needs its name's digest. The limit covers both names of a page's files. */
+const recentDigests = new RecentMap<string, Uint8Array>(1_024);
 
 assert(slotCount === 2 ** slotBits, "a slot is the top bits of a digest");
 
@@ -44,7 +48,14 @@ export function slotOfCid(cid: Cid): Slot {
 
 /** Digest of a record's name: SHA-256(`kind` NUL `name`). Two kinds never share a key. */
 export function digestOfKey(key: { readonly kind: string; readonly name: string }): Uint8Array {
-  return sha256Text(`${key.kind}\0${key.name}`);
+  return digestOfRegister(`${key.kind}\0${key.name}`);
+}
+
+/** The same for the text of a register key. Callers share the result, and must not change it. */
+export function digestOfRegister(register: string): Uint8Array {
+  let digest = recentDigests.get(register);
+  if (digest === undefined) recentDigests.set(register, digest = sha256Text(register));
+  return digest;
 }
 
 /** Slot of a record. @throws never */

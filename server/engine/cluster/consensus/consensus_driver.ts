@@ -359,6 +359,11 @@ export class ConsensusDriver {
   /** Whether this node cannot vote because its disk is full. */
   readonly stuck = () => this.#outbox.stuck();
 
+  /** The version that this node has just accepted for a register key, if it remembers that. */
+  justAccepted(register: string): Ballot | null {
+    return this.#table.written.versionOf(register);
+  }
+
   /** As WrittenRows.take(). It resolves when all that was accepted so far is on disk. */
   takeWritten(): Promise<Map<string, RegisterHead> | undefined> {
     const rows = this.#table.written.take();

@@ -52,6 +52,11 @@ export class WrittenRows {
     return heads;
   }
 
+  /** The version that was noted for a key since the last take(), if that is known. */
+  versionOf(key: string): Ballot | null {
+    return this.#heads?.get(key)?.version ?? null;
+  }
+
   #set({ key, value }: Pick<RegisterRow, "key" | "value">): void {
     this.#heads?.set(key, headOf(key, value));
     if ((this.#heads?.size ?? 0) > writtenRowsMax) this.#heads = undefined;

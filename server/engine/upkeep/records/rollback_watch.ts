@@ -38,7 +38,7 @@ import type { Operate } from "../../names/records.ts";
 export interface RollbackWatchPorts {
   readonly database: Database;
   readonly catalog: Pick<Catalog, "onChange">;
-  readonly consensus: Pick<ConsensusDriver, "answers" | "history" | "onForgotten">;
+  readonly consensus: Pick<ConsensusDriver, "answers" | "history" | "justAccepted" | "onForgotten">;
   readonly operate: Operate;
   /** The reports of the other members. */
   readonly reports: () => readonly (NodeReport | undefined)[];
@@ -112,6 +112,8 @@ export class RollbackWatch {
     if (before && judgeReplacement(before, { winner: value, now: this.#ports.now() })) this.#wake();
     if (!this.#isLate(value) || this.#suspects.size >= suspectsMax) return;
     const register = registerKey(key);
+    // A rename's mark keeps the file's old stamp, so every renamed file would be looked up.
+    if (compareBallots(this.#ports.consensus.justAccepted(register), value.version) >= 0) return;
     if (!this.#ports.consensus.answers(ringPlacement.slotOf(register))) return;
     this.#suspects.set(register, value.version);
     if (this.#suspects.size === 1) this.#wake();
