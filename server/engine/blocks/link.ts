@@ -3,12 +3,18 @@
 // so that the collector leaves the blocks. Blocks with too few copies are sent again, as in a push
 // (send_copies.ts). So a link with another `need` converts: it reads each leaf in whatever form it
 // has, and returns once the new form is confirmed.
+//
+// The files of one block that a request links together form a page, which is confirmed like one
+// file. If that fails, each of them is tried alone, so that it gets its own result.
 
+import { assert } from "../../../shared/base/assert.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
-import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
+import { chunkBytesDefault, chunkBytesLarge, haveCidsMax } from "../../../shared/base/limits.ts";
+import { codecOf } from "../../../shared/blocks/cid.ts";
 import { needPossible } from "../../../shared/upkeep/replication/push_rule.ts";
 import { isShardId, needForSize, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
 import { orAborted } from "../../../shared/peer/wait.ts";
+import { Pages } from "../../platform/work/pages.ts";
 import { reportProgress } from "../../platform/work/work_progress.ts";
 import { BlockFetcher } from "./block_fetcher.ts";
 import { blocksOf } from "./dag_blocks.ts";
@@ -42,13 +48,35 @@ export interface LinkedContent extends CopyCount {
   readonly chunkBytes: number;
 }
 
+/** What links need. Without `links`, no two files share a page. */
+export interface LinkPorts extends PullPorts {
+  readonly links?: LinkPages;
+}
+
+interface Linking extends LinkOptions {
+  readonly ports: PullPorts;
+  readonly size: number;
+  readonly need: number;
+}
+
+type LinkPages = Pages<Linking, readonly LinkedContent[]>;
+
+/** Creates the pages of one node's links. */
+export function createLinkPages(): LinkPages {
+  return new Pages({
+    run: linkAll,
+    fits: (one, first) => one.signal === first.signal && one.replicas === first.replicas,
+    itemsMax: haveCidsMax,
+  });
+}
+
 /**
  * Checks that all blocks of a file are in the pool, and makes missing copies.
  * @throws {SkyringError} unavailable (no node gave a block), too_few_copies, full, corrupt,
  * too_large
  */
 export async function linkContent(
-  ports: PullPorts,
+  ports: LinkPorts,
   options: LinkOptions,
 ): Promise<LinkedContent> {
   const { cid, replicas, signal } = options;
@@ -60,18 +88,24 @@ export async function linkContent(
   if (need > needPossible(form, roomy) && !await isCoded(ports, { cid, size, need, signal })) {
     need = 1;
   }
-  return await linkAs(ports, { ...options, size, need });
-}
-
-interface Linking extends LinkOptions {
-  readonly size: number;
-  readonly need: number;
+  const file = { ...options, ports, size, need };
+  const isPlain = need === 1 && codecOf(cid) === "raw" && !file.waitsForAll && !file.onProgress;
+  const page = isPlain ? ports.links?.add(file) : undefined;
+  if (page !== undefined) {
+    const at = page.items.length - 1;
+    try {
+      return (await page.result)[at] as LinkedContent;
+    } catch (error) {
+      if (page.items.length === 1 || signal?.aborted) throw error;
+    }
+  }
+  return (await linkAll([file]))[0] as LinkedContent;
 }
 
 /** Whether each leaf has enough shards for an answer already. */
 async function isCoded(
   ports: PullPorts,
-  { cid, size, need, signal }: Omit<Linking, "replicas">,
+  { cid, size, need, signal }: Pick<Linking, "cid" | "size" | "need" | "signal">,
 ): Promise<boolean> {
   for await (const batch of idsInHashOrder(ports, { cid, size, need, signal })) {
     const ids = batch.filter(isShardId);
@@ -81,10 +115,9 @@ async function isCoded(
   return true;
 }
 
-async function linkAs(
-  ports: PullPorts,
-  { cid, size, need, replicas, signal, waitsForAll, onProgress }: Linking,
-): Promise<LinkedContent> {
+/** Confirms the blocks of one file of any size, or of several that have one block each. */
+async function linkAll(files: readonly [Linking, ...Linking[]]): Promise<LinkedContent[]> {
+  const [{ ports, need, replicas, signal, waitsForAll, onProgress }] = files;
   // One fetcher for all blocks: a node that has one block of a file mostly has the next.
   const fetcher = new BlockFetcher(ports);
   const fetch = (block: Cid, hints?: readonly NodeId[]) => {
@@ -108,18 +141,28 @@ async function linkAs(
     return bytes;
   };
   try {
-    let largest = 0;
-    for await (const block of blocksOf({ root: cid, size }, loadInner)) {
-      copies.add(block.cid);
-      if (block.kind === "leaf") largest = Math.max(largest, block.size);
+    const walked = new Map<Cid, { blocks: number; chunkBytes: number; lastRow: number }>();
+    for (const { cid, size } of files) {
+      if (walked.has(cid)) continue;
+      let [largest, lastRow] = [0, 0];
+      for await (const block of blocksOf({ root: cid, size }, loadInner)) {
+        lastRow = copies.add(block.cid);
+        if (block.kind === "leaf") largest = Math.max(largest, block.size);
+      }
+      const blocks = Math.max(1, pieces.leavesBelow(cid));
+      // Other programs cut files into blocks of any size.
+      const usual = largest > chunkBytesDefault ? chunkBytesLarge : chunkBytesDefault;
+      walked.set(cid, { blocks, chunkBytes: blocks > 1 ? largest : usual, lastRow });
     }
-    const blocks = pieces.leavesBelow(cid);
     await copies.findHolders();
-    const counted = await orAborted(copies.settle(), signal);
-    // Other programs cut files into blocks of any size.
-    const usual = largest > chunkBytesDefault ? chunkBytesLarge : chunkBytesDefault;
-    const chunkBytes = blocks > 1 ? largest : usual;
-    return { size, need, blocks: Math.max(1, blocks), chunkBytes, ...counted };
+    const weakest = await orAborted(copies.settle(), signal);
+    return files.map(({ cid, size }) => {
+      const file = walked.get(cid);
+      assert(file !== undefined, "each file was walked");
+      const { blocks, chunkBytes, lastRow } = file;
+      const counted = files.length === 1 ? weakest : copies.countOf([lastRow]);
+      return { size, need, blocks, chunkBytes, ...counted };
+    });
   } finally {
     const stopped = Promise.all([copies.stop(), fetcher.stop()]);
     share.leave();

@@ -222,7 +222,7 @@ export class SentCopies {
         this.#search !== undefined && this.#search.members === this.#membersKey();
       if (!isFresh) await this.#recount({ mayStopEarly });
       const [weak] = this.#weakRows();
-      if (weak === undefined) return this.#weakest();
+      if (weak === undefined) return this.countOf(this.#ledger.distinctRows());
       if (round === topUpRounds) {
         const need = this.#ledger.needAt(weak);
         throw this.#tooFew({ need, needed: this.#needed(need), have: this.#ledger.countOf(weak) });
@@ -407,9 +407,9 @@ export class SentCopies {
     return JSON.stringify([rule, members]);
   }
 
-  #weakest(): CopyCount {
+  /** The confirmed copies of the weakest of some blocks. */
+  countOf(rows: readonly number[]): CopyCount {
     const ledger = this.#ledger;
-    const rows = ledger.distinctRows();
     const holders = rows.map((row) => ledger.holdersOf(row));
     return weakest(this.#ports, holders, rows.map((row) => ledger.needAt(row)));
   }

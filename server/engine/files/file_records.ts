@@ -14,6 +14,13 @@ import type { PoolPorts } from "./pool_ports.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import type { Catalog } from "../names/catalog.ts";
 
+interface RecordChange extends ChangeOptions {
+  readonly name: string;
+  readonly edit: RecordEdit;
+  /** True at the end of an upload, which only the deciders of its name may still refuse. */
+  readonly wasChecked?: boolean | undefined;
+}
+
 /** Reads the record of a name through a quorum. @throws {SkyringError} as Records.read() */
 export async function readRecord(ports: PoolPorts, name: string): Promise<RecordRead> {
   if (!ports.isOwn && isSecretName(name)) throw notFound(name);
@@ -22,21 +29,15 @@ export async function readRecord(ports: PoolPorts, name: string): Promise<Record
 }
 
 /** Changes the record of a name. @throws {SkyringError} forbidden, and as Records.change() */
-export async function changeRecord(
-  ports: PoolPorts,
-  { name, edit, wasChecked = false, ...options }: ChangeOptions & {
-    readonly name: string;
-    readonly edit: RecordEdit;
-    /** True at the end of an upload, which only the deciders of its name may still refuse. */
-    readonly wasChecked?: boolean;
-  },
-): Promise<RecordWrite> {
+export async function changeRecord(ports: PoolPorts, change: RecordChange): Promise<RecordWrite> {
+  const { name } = change;
   if (!ports.isOwn && isOwnRecord(name)) throw ownNameRefused(name);
-  if (!wasChecked) {
+  if (!change.wasChecked) {
     await ports.assertReadable();
     ports.assertWritable();
   }
-  return await ports.records.change(fileKey(name), edit, options);
+  // Without an await, this call need not stay in memory until the voters have responded.
+  return ports.records.change(fileKey(name), change.edit, change);
 }
 
 /** Refuses new content under a name before any of it is stored. @throws {SkyringError} forbidden */

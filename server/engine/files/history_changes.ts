@@ -30,6 +30,7 @@ import {
   type VersionPage,
 } from "../../../shared/files/kept_list.ts";
 import { assertHistory } from "../../../shared/files/history_invariants.ts";
+import type { Lineage } from "../../../shared/files/lineage.ts";
 import { withLinkedVersions } from "../../../shared/files/linked_versions.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
 import { hasPrivatePast } from "../../../shared/files/record_features.ts";
@@ -58,6 +59,15 @@ export interface FilePorts extends PoolPorts {
 }
 
 type Opened = Map<Cid, readonly Version[]>;
+
+/** One run of a change's edit. `now` is the time of its stamp, and `newId` is for a new file. */
+interface HistoryStep {
+  readonly name: string;
+  readonly change: HistoryChange;
+  readonly lineage: Lineage;
+  readonly newId: string;
+  readonly now: number;
+}
 
 /** Lists of pages that stay in memory, by their stored bytes. */
 const cachedBytesMax = 4 * 2 ** 20;
@@ -111,20 +121,25 @@ export class Histories {
    * that a hold protects after a mass change are kept, unless `overridesHold` is set. A rename from
    * or to this name is settled first. A data set refuses the change (frozen_rules.ts).
    */
-  async change(
-    name: string,
-    { wholeFolder, ...change }: HistoryChange,
-  ): Promise<RecordWrite> {
+  change(name: string, change: HistoryChange): Promise<RecordWrite> {
     // A rename was checked when it marked its source. After its commit, nothing may refuse it.
-    if (change.endsMark !== undefined || isOwnName(name)) return await this.#change(name, change);
+    if (change.endsMark !== undefined || isOwnName(name)) return this.#change(name, change);
     const guarded = (above: FrozenFolder | undefined): Promise<RecordWrite> => {
       const edit: EntryEdit = (entry, open) => {
         const next = change.edit(entry, open);
-        return next && guardFrozen(entry, next, { name, wholeFolder, above });
+        return next && guardFrozen(entry, next, { name, wholeFolder: change.wholeFolder, above });
       };
-      return this.#change(name, { ...change, edit });
+      return this.#change(name, change, edit);
     };
-    const above = this.#ports.frozen?.isOn() ? await frozenAbove(this.#ports, name) : undefined;
+    return this.#ports.frozen?.isOn() ? this.#withDataSet(name, guarded) : guarded(undefined);
+  }
+
+  /** Runs a change with the data set around its name, and again if that no longer exists. */
+  async #withDataSet(
+    name: string,
+    guarded: (above: FrozenFolder | undefined) => Promise<RecordWrite>,
+  ): Promise<RecordWrite> {
+    const above = await frozenAbove(this.#ports, name);
     try {
       return await guarded(above);
     } catch (error) {
@@ -135,45 +150,28 @@ export class Histories {
 
   async #change(
     name: string,
-    {
-      edit,
-      lock,
-      cause,
-      provenance = { kind: "restored" },
-      overridesHold,
-      ifVersion,
-      endsMark,
-      isSilent,
-      ...options
-    }: HistoryChange,
+    change: HistoryChange,
+    edit: EntryEdit = change.edit,
   ): Promise<RecordWrite> {
+    const { ifVersion, endsMark, isSilent, keepsTime = isSilent } = change;
     const opened: Opened = new Map();
     const open = openerOf(opened);
     // An unreadable rename record must not block writes. lineage() only loads the records here.
     if (!isOwnName(name)) await undefinedIf("corrupt", this.#ports.renames.lineage());
     const lineage = isOwnName(name) ? undefined : this.#ports.renames.intactLineage();
-    const newId = randomBytes(fileIdBytes).toString("hex");
-    const finish = (before: FileEntry, after: FileEntry, now: number): FileEntry => {
-      if (lineage === undefined || isSilent) return after;
-      const { takesVersions, ...why } = cause?.() ?? {};
-      const time = { now, heldSince: this.#ports.holds.since(name) };
-      const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
-      const context = { ...time, name, cause: why };
-      const identified = withFileId(before, kept, { ...context, provenance, lineage, newId });
-      const marked = withDisplacedFiles(before, identified, { name, provenance });
-      const keepsTime = options.keepsTime === true;
-      const dated = withTimeline(before, marked, { ...context, keepsTime });
-      const result = withLinkedVersions(dated, { name, lookUp: this.#ports.linkedUntil });
-      assertHistory(before, result, provenance);
-      return result;
-    };
+    const newId = isSilent ? "" : randomBytes(fileIdBytes).toString("hex");
     const { privatePast } = this.#ports;
     let settled: string | undefined;
     for (let seen = noEntry;;) {
       try {
-        const change = { name, keepsTime: isSilent, ...options, lock: { ...lock, open } };
         return await changeRecord(this.#ports, {
-          ...change,
+          name,
+          keepsTime,
+          mark: change.mark,
+          signal: change.signal,
+          sleptMs: change.sleptMs,
+          wasChecked: change.wasChecked,
+          lock: { ...change.lock, open },
           edit: (_, last, stampMs) => {
             if (ifVersion !== undefined && !sameBallot(last?.version ?? null, ifVersion)) return;
             const { mark, receipt } = seen = decodeEntry(last);
@@ -185,7 +183,9 @@ export class Histories {
               seen = upgradeForChange(seen, { name, lineage });
             }
             const next = edit(seen, open);
-            const result = next && finish(seen, next, stampMs);
+            const result = next && lineage !== undefined && !isSilent
+              ? this.#withHistory(seen, next, { name, change, lineage, newId, now: stampMs })
+              : next;
             if (result && hasPrivatePast(result) && privatePast?.isOn() === false) {
               throw new FeatureOff();
             }
@@ -208,6 +208,21 @@ export class Histories {
         await this.withPages((open) => edit(seen, open), opened);
       }
     }
+  }
+
+  /** Adds what the history of a name must say about a change to its result. */
+  #withHistory(before: FileEntry, after: FileEntry, step: HistoryStep): FileEntry {
+    const { name, change, lineage, newId, now } = step;
+    const { provenance = { kind: "restored" }, overridesHold, keepsTime = false } = change;
+    const { takesVersions, ...cause } = change.cause?.() ?? {};
+    const heldSince = this.#ports.holds.since(name);
+    const context = { now, heldSince, name, cause, provenance, lineage, newId, keepsTime };
+    const kept = takesVersions || overridesHold ? after : keepHeld(before, after, context);
+    const marked = withDisplacedFiles(before, withFileId(before, kept, context), context);
+    const dated = withTimeline(before, marked, context);
+    const result = withLinkedVersions(dated, { name, lookUp: this.#ports.linkedUntil });
+    assertHistory(before, result, provenance);
+    return result;
   }
 
   /**

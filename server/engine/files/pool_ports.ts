@@ -5,7 +5,7 @@ import type { FolderMove, Lineage } from "../../../shared/files/lineage.ts";
 import type { LinkedUntil } from "../../../shared/files/linked_versions.ts";
 import type { PolicyForm } from "../../../shared/upkeep/policies/policy.ts";
 import type { Durations } from "../../platform/work/durations.ts";
-import type { PullPorts } from "../blocks/pull.ts";
+import type { LinkPorts } from "../blocks/link.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import type { Records } from "../names/records.ts";
@@ -19,7 +19,7 @@ import type { Content } from "../../../shared/upkeep/replication/contents.ts";
 import type { ReaderChange } from "../../../shared/access/people/past_rights.ts";
 
 /** The engines, rules and settings on which all parts of a pool run. */
-export interface PoolPorts extends PullPorts, ChangePorts {
+export interface PoolPorts extends LinkPorts, ChangePorts {
   readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
   readonly catalog: Catalog;
   readonly freshCatalog: FreshCatalog;

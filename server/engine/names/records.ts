@@ -2,6 +2,9 @@
 // the catalog and is named to the other nodes. Without a quorum, a read answers from the catalog
 // and says that it is stale.
 //
+// Values that are decided together enter the catalog as one page, with one merge and one
+// announcement. Each change still has its own ballot and outcome, so none waits for a slow one.
+//
 // Each change is stamped by the node's hybrid clock. Its time is saved periodically, for a machine
 // that starts without a date.
 
@@ -23,6 +26,7 @@ import type {
 } from "../../../shared/cluster/consensus/value.ts";
 import { assertLocksKept, type LockRights } from "../../../shared/files/object_lock.ts";
 import type { Database, Migrations } from "../../platform/disk/database.ts";
+import { Pages } from "../../platform/work/pages.ts";
 import type { Catalog } from "./catalog.ts";
 import type { CatalogSync } from "./catalog_sync.ts";
 
@@ -109,6 +113,11 @@ export type RecordWrite =
   /** The edit refused this value. */
   | { readonly ok: false; readonly value: Value | undefined };
 
+/** A decided value, and the catalog's era when it was asked for. */
+interface Decided extends CatalogEntry {
+  readonly era: number;
+}
+
 type Unwritten = "no_quorum" | "outcome_unknown" | "busy";
 
 /** How long a read that may be stale waits for a majority. */
@@ -120,6 +129,8 @@ export const staleReadMs = 1_000;
 const awaitedMs = 100;
 /** The interval for saving the clock. The stored value is the time of the next save. */
 const saveEveryMs = 10_000;
+/** A page must fit one commit of the catalog. */
+const pageEntriesMax = 256;
 
 /** Reads and changes records through this node. */
 export class Records {
@@ -130,6 +141,11 @@ export class Records {
     string,
     { readonly version: Ballot; readonly done: Promise<void> }
   >();
+  readonly #pages = new Pages<Decided, void>({
+    run: (page) => this.#merge(page),
+    fits: (one, first) => one.era === first.era,
+    itemsMax: pageEntriesMax,
+  });
 
   constructor(options: RecordsOptions) {
     this.#options = options;
@@ -199,8 +215,9 @@ export class Records {
     this.#options.assertClock?.();
     if (this.#awaitedFor(key).length > 0) await this.assertDecidable(key);
     const { clock, clockCatchUp } = this.#options;
-    if (key.kind === "file") await clockCatchUp?.();
-    await this.#saveClock();
+    const catchUp = key.kind === "file" ? clockCatchUp?.() : undefined;
+    if (catchUp !== undefined) await catchUp;
+    if (Math.abs(clock.now() - this.#savedAt) >= saveEveryMs) await this.#saveClock();
     let before: Value | undefined;
     let wasProposed = false;
     const apply: Edit = (current) => {
@@ -243,7 +260,8 @@ export class Records {
         // Only lists show keys, and they wait for the catalog (fresh_page.ts). If the sole
         // voter dies, no remaining member has voted and could add the key to a list.
         if (key.kind === "key" && sole !== undefined) void this.#options.catalog.settled();
-        if (key.kind !== "key" || sole !== undefined) await Promise.all([noted, kept]);
+        if (sole !== undefined) await Promise.all([noted, kept]);
+        else if (key.kind !== "key") await noted;
         return { ok: true, value, before, version: outcome.version };
       }
       case "failed":
@@ -276,39 +294,43 @@ export class Records {
     if (merging !== undefined && sameBallot(merging.version, value.version)) return merging.done;
     const held = this.#options.catalog.versionOf(key) ?? null;
     if (compareBallots(value.version, held) <= 0) return undefined;
-    const done = this.#merge({ key, value }, era).finally(() => {
-      if (this.#merging.get(register)?.done === done) this.#merging.take(register);
-    });
-    this.#merging.set(register, { version: value.version, done });
+    const { version, n, stamp, deleted, recent, body } = value;
+    const decided = { key, value: { version, n, stamp, deleted, recent, body }, era };
+    // A key is acknowledged before its commit, so lists must find it in the merge queue at once.
+    const done = key.kind === "key" ? this.#merge([decided]) : this.#pages.add(decided).result;
+    this.#merging.set(register, { version, done });
     return done;
   }
 
-  async #merge({ key, value }: CatalogEntry, era: number): Promise<void> {
-    const { version, n, stamp, deleted, recent, body } = value;
-    const head: Value = { version, n, stamp, deleted, recent, body };
-    const { catalog } = this.#options;
-    const entries = [{ key, value: head }];
-    const changes =
-      await (key.kind === "key" ? catalog.mergeSoon(entries, era) : catalog.merge(entries, era));
-    this.#options.sync.announce(changes.map(({ entry }) => entry));
+  async #merge(page: readonly [Decided, ...Decided[]]): Promise<void> {
+    const [{ catalog, sync }, [{ key: { kind }, era }]] = [this.#options, page];
+    const entries = page.map(({ key, value }) => ({ key, value }));
+    try {
+      const merged = kind === "key" ? catalog.mergeSoon(entries, era) : catalog.merge(entries, era);
+      sync.announce((await merged).map(({ entry }) => entry));
+    } finally {
+      for (const { key, value } of page) {
+        const register = registerKey(key);
+        if (this.#merging.get(register)?.version === value.version) this.#merging.take(register);
+      }
+    }
   }
 
   /**
    * The same, but a full disk is no error: the value is decided anyway. The record sweep adds it to
    * the catalog later.
    */
-  async #noted(key: RecordKey, value: Value | undefined, era: number): Promise<void> {
+  #noted(key: RecordKey, value: Value | undefined, era: number): Promise<void> | undefined {
     try {
-      await this.decided(key, value, era);
+      return this.decided(key, value, era)?.catch(ignoreRefusal);
     } catch (error) {
-      if (!(error instanceof SkyringError)) throw error;
+      ignoreRefusal(error);
     }
   }
 
   async #saveClock(): Promise<void> {
     const { clock, database } = this.#options;
     const now = clock.now();
-    if (Math.abs(now - this.#savedAt) < saveEveryMs) return;
     this.#savedAt = now;
     const sql = "INSERT OR REPLACE INTO clock_mark (one, ms) VALUES (1, ?)";
     // No fsync is needed: this node's next vote makes the value durable.
@@ -320,6 +342,10 @@ export class Records {
 /** About when this node last changed a record; negative if it never did. */
 export function readClockMark(database: Database): number {
   return (database.readOne<{ ms: number }>("SELECT ms FROM clock_mark")?.ms ?? 0) - saveEveryMs;
+}
+
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof SkyringError)) throw error;
 }
 
 function stampBeside([wallMs, counter]: Stamp): Stamp {

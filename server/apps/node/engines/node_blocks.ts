@@ -22,6 +22,7 @@ import {
 } from "../../../engine/upkeep/replication/repair_service.ts";
 import { createBlockHasher } from "../../../engine/blocks/block_hash.ts";
 import { HaveBatches } from "../../../engine/blocks/have_batches.ts";
+import { createLinkPages } from "../../../engine/blocks/link.ts";
 import { LeafParts } from "../../../engine/blocks/leaf_parts.ts";
 import type { PullPorts } from "../../../engine/blocks/pull.ts";
 import { LaggingPeers } from "../../../../shared/blocks/lagging_peers.ts";
@@ -87,6 +88,7 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     incoming: driver.incoming,
     shares: createTransferShares(options.disk.database.syncs),
     batches: new HaveBatches(),
+    links: createLinkPages(),
     buffers,
     onWrongShard: (holder: NodeId, id: Cid) => {
       log.warn("shard_wrong", { holder, cid: wholeCidOf(id) });

@@ -78,6 +78,8 @@ export const renameRecords = {
 const keepMs = 366 * dayMs;
 /** These limits keep a rename record within the maximum record size. */
 const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
+/** Every write needs the renames. Those within this time share one object and its caches. */
+const sharedMs = 1_000;
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
 const nowhere = `${renameRecords.folder}forgotten/`;
 
@@ -96,13 +98,15 @@ interface Known {
 export class KnownRenames implements RenameRules {
   readonly #ports: KnownRenamesPorts;
   #known: Known | undefined;
+  #intact: Omit<Known, "pending"> & { readonly since: number } | undefined;
   #changes = 0;
 
   constructor(ports: KnownRenamesPorts) {
     this.#ports = ports;
     ports.catalog.onChange((changes) => {
       if (!changes.some(({ entry }) => entry.key.name.startsWith(renameRecords.folder))) return;
-      [this.#known, this.#changes] = [undefined, this.#changes + 1];
+      this.#known = this.#intact = undefined;
+      this.#changes++;
     });
   }
 
@@ -111,9 +115,12 @@ export class KnownRenames implements RenameRules {
   }
 
   intactLineage(): Lineage {
-    return lineageOf(this.#ports.own().localIndex(renameRecords), this.#horizon(), {
-      omitsUnreadable: true,
-    });
+    const [{ catalog: { cleared }, own }, since] = [this.#ports, this.#horizon()];
+    const last = this.#intact;
+    if (last?.cleared === cleared && Math.abs(since - last.since) < sharedMs) return last.lineage;
+    const lineage = lineageOf(own().localIndex(renameRecords), since, { omitsUnreadable: true });
+    this.#intact = { cleared, lineage, since };
+    return lineage;
   }
 
   async pending(): Promise<readonly FolderMove[]> {

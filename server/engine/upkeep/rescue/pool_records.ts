@@ -40,8 +40,7 @@ import {
   ownerOfPage,
 } from "../../../../shared/files/sets/set_record.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import { linkContent } from "../../blocks/link.ts";
-import type { PullPorts } from "../../blocks/pull.ts";
+import { linkContent, type LinkPorts } from "../../blocks/link.ts";
 import type { Activity } from "../../files/activity.ts";
 import { infoOf } from "../../files/file_info.ts";
 import { readPage, withPagesOf } from "../../files/history_changes.ts";
@@ -68,7 +67,7 @@ import { guardFrozen } from "../../../../shared/files/frozen_rules.ts";
 import { frozenAbove } from "../../files/frozen_folders.ts";
 import type { FeatureSwitch } from "../../files/pool_ports.ts";
 
-export interface PoolRecordsPorts extends PullPorts {
+export interface PoolRecordsPorts extends LinkPorts {
   readonly catalog: Pick<Catalog, "page" | "rebuilding" | "getAny" | "preload" | "clock">;
   readonly freshCatalog: FreshCatalog;
   readonly records: Pick<Records, "read" | "decided">;

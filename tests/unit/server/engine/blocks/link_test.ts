@@ -7,7 +7,7 @@ import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
 import { encodeFileNode } from "../../../../../shared/blocks/unixfs.ts";
 import { slotOfCid } from "../../../../../shared/cluster/ring/slot.ts";
 import { HaveBatches } from "../../../../../server/engine/blocks/have_batches.ts";
-import { linkContent } from "../../../../../server/engine/blocks/link.ts";
+import { createLinkPages, linkContent } from "../../../../../server/engine/blocks/link.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { createTestPool, inVirtualTime, pieces, testBytes } from "./test_pool.ts";
 
@@ -141,4 +141,39 @@ Deno.test("linkContent() leases each block of a huge file once, in slot order", 
     queries = [];
     onQuery = (count) => count === 4 && (pool.node(2).manner = "dead");
     assert.equal((await link()).least, 2, "a holder that dies after its last batch does not count");
+  }));
+
+Deno.test("linkContent() confirms small files as a page, and each gets its own result", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 3, clock });
+    const files = [];
+    for (let size = 100; size < 120; size++) {
+      const { root } = await pushBytes(pool.ports(0), pieces(testBytes(size)), { replicas: 2 });
+      files.push({ cid: root, size, replicas: 2 });
+    }
+    const plain = pool.ports(0);
+    let asked = 0;
+    const have = (...args) => (asked++, plain.exchange.have(...args));
+    const ports = { ...plain, exchange: { ...plain.exchange, have }, links: createLinkPages() };
+    const link = (some) => Promise.allSettled(some.map((file) => linkContent(ports, file)));
+    await pushBytes(plain, pieces(testBytes(105)), { replicas: 3 });
+    const all = [...files, files[0]];
+    assert.deepEqual(
+      (await link(all)).map(({ value }) => [value.size, value.least]),
+      all.map(({ size }) => [size, size === 105 ? 3 : 2]),
+    );
+    assert.equal(asked, 2, "one question for each other node");
+
+    await pool.holdersOf(files[3].cid)[0].store.remove(files[3].cid);
+    for (const { store } of pool.nodes) await store.remove(files[7].cid);
+    assert.deepEqual(
+      (await link(files)).map(({ reason }) => reason?.code),
+      files.map((_, at) => at === 7 ? "unavailable" : undefined),
+    );
+    assert.equal(pool.holdersOf(files[3].cid).length, 2);
+
+    const stronger = await link([files[0], { ...files[1], replicas: 3 }]);
+    assert.deepEqual(stronger.map(({ value }) => value.least), [2, 3]);
+    const cancelled = await link([{ ...files[0], signal: AbortSignal.abort() }, files[2]]);
+    assert.deepEqual(cancelled.map(({ status }) => status), ["rejected", "fulfilled"]);
   }));

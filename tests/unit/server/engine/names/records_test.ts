@@ -302,3 +302,40 @@ Deno.test("an aborted change proposes nothing more, but reports what its first a
       await database.stop();
     }
   }));
+
+Deno.test("changes that are decided together share a merge, and wait for no slower one", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/skyring.db`;
+    const database = await openDatabase({ path, migrations: [clockMigrations, catalogMigrations] });
+    const catalog = await Catalog.open({ database, tombstoneAgeMs: Infinity, now: Date.now });
+    const [announced, slow] = [new Array<number>(), Promise.withResolvers<void>()];
+    const records = new Records({
+      catalog,
+      sync: { announce: (entries) => announced.push(entries.length) },
+      database,
+      clock: new HybridClock({ wall: Date.now }),
+      sleptMs: () => 0,
+      async operate({ name }) {
+        if (name === "slow") await slow.promise;
+        const { value } = entry(name, 1);
+        return { kind: name === "refused" ? "no_quorum" : "ok", value, version: value.version };
+      },
+    });
+    const change = (name: string) => records.change({ kind: "file", name }, () => undefined);
+    try {
+      await change("first");
+      const [late, refused] = [change("slow"), change("refused")];
+      await Promise.all([
+        assert.rejects(refused, { code: "no_quorum" }),
+        ...Array.from({ length: 300 }, async (_, at) => {
+          await change(`${at}`);
+          assert.ok(catalog.get({ kind: "file", name: `${at}` }), "it is listed when it ends");
+        }),
+      ]);
+      slow.resolve();
+      await late;
+      assert.deepEqual(announced, [1, 256, 44, 1]);
+    } finally {
+      await database.stop();
+    }
+  }));
