@@ -8,7 +8,7 @@ import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
 import type { KnownFile } from "../../engine/files/read_results.ts";
 import type { ChangeCaller } from "../../engine/files/write_options.ts";
-import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { forEachPaced } from "../../platform/work/paced_lanes.ts";
 import { childrenOf, type Element, element, text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
 import {
@@ -110,7 +110,7 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
   const byKey = Map.groupBy(objects.entries(), ([, object]) => keyOf(object));
   const folders = new Set<string>();
   const removeAll = async () => {
-    await forEachConcurrent([...byKey], deletedAtOnce, async ([key, ofKey]) => {
+    await forEachPaced([...byKey], deletedAtOnce, async ([key, ofKey]) => {
       for (const [index, object] of ofKey) {
         const [id, tags, size, time] = ["VersionId", "ETag", "Size", "LastModifiedTime"]
           .map((name) => textOf(object, name) || undefined);
@@ -137,7 +137,7 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
         }
       }
     });
-    await forEachConcurrent([...folders], deletedAtOnce, (one) => keepEmptiedFolders(ports, one));
+    await forEachPaced([...folders], deletedAtOnce, (one) => keepEmptiedFolders(ports, one));
   };
   const asked = objects.filter((object) => textOf(object, "VersionId")).map(keyOf);
   await withVersionAudit(request, { ports, asked }, () => removeAll().then(() => removed));

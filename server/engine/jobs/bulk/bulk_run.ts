@@ -58,6 +58,8 @@ export class BulkRun {
   mustFinish = false;
   /** Why the run has been waiting for the pool, and for how long. */
   stall: { readonly error: SkyringError; readonly ms: number } | undefined;
+  /** When the first attempt since the last successful one failed. */
+  #stalledAt = 0;
   /** Describes what a cancellation would leave behind now. By default it is the last note. */
   cancellationNote = (): string | undefined => this.#report.note;
 
@@ -182,7 +184,7 @@ export class BulkRun {
   }
 
   async #repeat<Result>(work: () => Promise<Result>): Promise<Result> {
-    for (const startedAt = performance.now();;) {
+    for (;;) {
       try {
         const result = await work();
         if (this.stall !== undefined) this.#job?.report({ ...this.#report, state: "running" });
@@ -191,7 +193,9 @@ export class BulkRun {
       } catch (error) {
         this.signal.throwIfAborted();
         if (!isTemporary(error)) throw error;
-        this.stall = { error, ms: performance.now() - startedAt };
+        // A slow attempt that a pause of this node has ended does not show that the pool is down.
+        if (this.stall === undefined) this.#stalledAt = performance.now();
+        this.stall = { error, ms: performance.now() - this.#stalledAt };
         this.#job?.report({ state: "waiting", note: error.message });
         await this.#ports.clock.sleep(retryPauseMs, this.signal);
         this.signal.throwIfAborted();

@@ -9,7 +9,7 @@ import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
 import { addFailure, type Failure, type Tally } from "../../../../shared/files/tally.ts";
-import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { forEachPaced } from "../../../platform/work/paced_lanes.ts";
 import type { ChangedScanPorts } from "../../names/changed_scan.ts";
 import { conditionHolds } from "../../files/file_info.ts";
 import type { FileInfo, KnownFile } from "../../files/read_results.ts";
@@ -69,7 +69,7 @@ export async function changeEach<Item extends { readonly name: string }>(
   items: readonly Item[],
   change: (item: Item) => Promise<unknown>,
 ): Promise<void> {
-  await forEachConcurrent(items, work.concurrency ?? changesAtOnce, async (item) => {
+  await forEachPaced(items, work.concurrency ?? changesAtOnce, async (item) => {
     work.signal.throwIfAborted();
     try {
       await work.retry(() => change(item));

@@ -11,6 +11,8 @@ import { fixtureNode } from "../../../../../http/fixture_node.ts";
 import { poolWith } from "./job_bench.ts";
 import { fileKey } from "../../../../../../shared/files/file_record.ts";
 import { Crash } from "../../../../../crash_points.ts";
+import { waitFor } from "../../../../../../shared/peer/wait.ts";
+import { simulatedTest } from "../../../../../sim/world/simulate.ts";
 
 type Bench = Awaited<ReturnType<typeof poolWith>>;
 
@@ -195,4 +197,18 @@ Deno.test("a resumed move clears the old names of renames that committed before 
     const isLive = ports.catalog.get(fileKey("top/a/1")) !== undefined;
     assert.notEqual(isLive, await has("b/1"), `after ${writes} writes`);
   }
+});
+
+simulatedTest("a request waits for a retry of a slow write that a pause has ended", async () => {
+  const bench = await poolWith(six);
+  const { pool, ports } = bench;
+  let failures = 0;
+  const rename: Pool["rename"] = async (source, options) => {
+    if (source.name !== "top/a/3" || failures++ > 0) return await pool.rename(source, options);
+    await waitFor(8_000);
+    throw new SkyringError("outcome_unknown", "This node was paused", { retriable: true });
+  };
+  const { operations } = fixtureNode(ports, { pool: { ...pool, rename } });
+  assert.deepEqual((await operations.run(tokenHolder, move)).stayed, []);
+  assert.deepEqual(await bench.all(), six.map((name) => `b/${name}=${name}`));
 });
