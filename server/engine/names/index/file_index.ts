@@ -10,6 +10,7 @@
 
 import { messageOf, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
+import { markIn } from "../../../../shared/files/file_entry.ts";
 import { IndexBuild, type IndexCall, type IndexSource, noSpaceWords } from "./index_build.ts";
 import { type IndexFault, IndexStore } from "./index_store.ts";
 import { IndexThread } from "./index_thread.ts";
@@ -68,7 +69,10 @@ export class FileIndex {
    * is opened, it needs only the changes queued since then, and no comparison with the catalog.
    */
   #baseline: string | undefined;
-  readonly #pending: IndexChange[] = [];
+  /** The last unsent change of each name. */
+  #pending = new Map<string, IndexChange>();
+  /** How many changes were recorded since the last batch. */
+  #recorded = 0;
   #backlogBytes = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #fault: IndexFault | undefined;
@@ -125,19 +129,35 @@ export class FileIndex {
     this.#scheduleCommit();
     if (this.#isClosed || this.#session === undefined && this.#baseline === undefined) return;
     if (this.#backlogBytes > backlogBytesMax) return this.invalidate();
-    this.#backlogBytes += bytesOf(changes);
     // Invalidate cached results, since catalog listeners are not notified of expired tombstones.
     if (changes.some((change) => typeof change === "string")) this.#generation++;
-    for (const change of changes) this.#pending.push(change);
-    const isDue = this.#pending.length >= batchChanges || this.#backlogBytes >= backlogBytesMax / 4;
-    if (isDue) this.#flush(this.#session ?? this.#open());
+    for (const change of changes) this.#queue(change);
+    this.#recorded += changes.length;
+    if (this.#recorded < batchChanges && this.#backlogBytes < backlogBytesMax / 4) return;
+    // A rename is about to clear the source that it has marked, so only a query needs the mark.
+    this.#flush(this.#session ?? this.#open(), { keeps: isMarked });
+  }
+
+  #queue(change: IndexChange): void {
+    const name = typeof change === "string" ? change : change.name;
+    const replaced = this.#pending.get(name);
+    this.#backlogBytes += bytesOf(change) - (replaced === undefined ? 0 : bytesOf(replaced));
+    this.#pending.set(name, change);
+  }
+
+  /** Empties the queue. @returns its changes, whose bytes no longer count toward the backlog */
+  #takePending(): IndexChange[] {
+    const changes = [...this.#pending.values()];
+    [this.#pending, this.#recorded] = [new Map(), 0];
+    for (const change of changes) this.#backlogBytes -= bytesOf(change);
+    return changes;
   }
 
   /** Compares the index with the catalog again, after changes were missed. Never throws. */
   invalidate(): void {
     this.#generation++;
     this.#baseline = undefined;
-    this.#backlogBytes -= bytesOf(this.#pending.splice(0));
+    this.#takePending();
     if (this.#session) this.#session.build = this.#newBuild(this.#session);
     this.#scheduleCommit();
   }
@@ -314,14 +334,14 @@ export class FileIndex {
     const session: Session = this.#session = { opened: Promise.resolve(), build: undefined };
     const [call, baseline] = [this.#callIn(session), this.#baseline];
     const build = session.build = this.#newBuild(session);
-    const pending = this.#pending.splice(0);
+    const pending = this.#takePending();
     session.opened = call("open", { path: this.#file?.path, fault: this.#fault }).then((saved) => {
       if (saved === baseline && session.build === build) session.build = undefined;
       else this.#scheduleCommit(0);
     });
     session.opened.catch(alreadyReported);
     if (this.#file) call("expire", this.#file.cutoffs()).catch(alreadyReported);
-    for (const change of pending) this.#pending.push(change);
+    for (const change of pending) this.#queue(change);
     [this.#baseline, this.#fault] = [undefined, undefined];
     return session;
   }
@@ -348,14 +368,18 @@ export class FileIndex {
     };
   }
 
-  #flush(session: Session): void {
-    if (this.#pending.length === 0) return;
-    const changes = this.#pending.splice(0);
-    const bytes = bytesOf(changes);
-    // Only the last change of a name counts. A rename changes its old name twice.
-    const latest = new Map(changes.map((one) => [typeof one === "string" ? one : one.name, one]));
-    this.#callIn(session)("apply", [...latest.values()]).catch(alreadyReported)
+  /** Sends the queued changes, except those that `keeps` accepts. */
+  #flush(session: Session, { keeps }: { readonly keeps?: typeof isMarked } = {}): void {
+    if (this.#pending.size === 0) return;
+    const { sent = [], kept = [] } = Object.groupBy(
+      this.#takePending(),
+      (change) => keeps?.(change) ? "kept" : "sent",
+    );
+    const bytes = sent.reduce((sum, change) => sum + bytesOf(change), 0);
+    this.#backlogBytes += bytes;
+    this.#callIn(session)("apply", sent).catch(alreadyReported)
       .finally(() => this.#backlogBytes -= bytes);
+    for (const change of kept) this.#queue(change);
   }
 
   /** Schedules an index commit. It repeats only while work remains, so an idle disk can sleep. */
@@ -398,10 +422,12 @@ export class FileIndex {
   }
 }
 
-function bytesOf(changes: readonly IndexChange[]): number {
-  const sizeOf = (change: IndexChange) =>
-    (typeof change === "string" ? change : change.body).length;
-  return changes.reduce((sum, change) => sum + sizeOf(change) + changeOverheadBytes, 0);
+function bytesOf(change: IndexChange): number {
+  return (typeof change === "string" ? change : change.body).length + changeOverheadBytes;
+}
+
+function isMarked(change: IndexChange): boolean {
+  return typeof change !== "string" && markIn(change.body) !== undefined;
 }
 
 function unavailable(reason: string): SkyringError {

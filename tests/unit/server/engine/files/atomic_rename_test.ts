@@ -48,10 +48,14 @@ async function put(pool: Pool, name: string, text: string) {
 
 for (const [writes, expected] of ["a", "a", "b"].entries()) {
   Deno.test(`a file has one name after a rename has made ${writes} of its writes`, async () => {
-    for (const settler of ["reader", "sweep"]) {
+    for (const settler of ["reader", "new sweep", "running sweep"]) {
       const { ports, pool, node, entryOf } = createBench();
       const old = await put(pool, "a", "old");
       const { id } = await put(pool, "a", "new");
+      const { index } = ports.catalog;
+      const running = createRenameSweep(ports);
+      await index.readComplete([""], () => Promise.resolve());
+      await running();
       await assert.rejects(node(crashAfter(writes)).rename({ name: "a" }, { name: "b" }), crash);
       const { items } = await pool.list({ prefix: "", limit: 9 });
       assert.deepEqual(items.map((file) => [file.name, file.id]), [[expected, id]]);
@@ -59,10 +63,12 @@ for (const [writes, expected] of ["a", "a", "b"].entries()) {
       assert.deepEqual(named.items.map(({ name }) => name), [expected]);
       const { items: [first], next } = await pool.entries({ prefix: "", limit: 1 });
       assert.deepEqual([first?.kind === "file" && first.info.name, next], [expected, null]);
-      if (settler === "sweep") {
-        const sweep = createRenameSweep(ports);
-        await ports.catalog.index.readComplete([""], () => Promise.resolve());
-        for (let count = 0; count < 7; count++) await sweep();
+      if (settler !== "reader") {
+        const sweep = settler === "new sweep" ? createRenameSweep(ports) : running;
+        await sweep();
+        index.readComplete = () => assert.fail("the index is asked only by the first sweep");
+        for (let count = 0; count < 6; count++) await sweep();
+        Reflect.deleteProperty(index, "readComplete");
         assert.equal(entryOf("a").mark, undefined);
       }
       assert.equal(await openIfThere(expected === "a" ? "b" : "a", pool), undefined);

@@ -21,6 +21,8 @@ import {
 import { IndexStore } from "../../../../../../server/engine/names/index/index_store.ts";
 import { compareAsListed } from "../../../../../../shared/access/people/rights.ts";
 import { countFiles, scanChanged } from "../../../../../../server/engine/names/changed_scan.ts";
+import { recordsByContent } from "../../../../../../server/engine/files/indexed_reads.ts";
+import { markedFilesKey } from "../../../../../../shared/files/rename_marks.ts";
 import { systemClock } from "../../../../../../server/platform/work/clock.ts";
 
 const start = 1_700_000_000_000;
@@ -390,4 +392,29 @@ Deno.test("short words and recent changes are found beyond the first scanned nam
       names.slice(since - 1, 3_000).filter((name) => name > query.after).sort(),
     );
   }
+});
+
+Deno.test("the index gets a name's last change, and a rename's mark only for a query", async () => {
+  using cleanup = new DisposableStack();
+  const { catalog } = await openNode(memoryDatabase(), { now: () => start });
+  await catalog.index.readComplete([""], () => Promise.resolve());
+  const applied: number[] = [];
+  const { prototype } = IndexStore;
+  const apply = cleanup.adopt(prototype.apply, (original) => prototype.apply = original);
+  prototype.apply = function (changes) {
+    applied.push(changes.length);
+    return apply.call(this, changes);
+  };
+  const [current, mark] = [fileOfSize(1), { id: "m", to: "new", at: start }];
+  const write = (names: string[], entry: Parameters<typeof entryOf>[1]) =>
+    catalog.merge(names.map((name) => entryOf(name, entry)));
+  const sources = numbered("old/", 400);
+  await write(sources, { current });
+  await write(sources, { current, mark });
+  await write(numbered("new/", 400), { current });
+  assert.deepEqual(applied, [400]);
+  await write(sources.slice(1), { current });
+  const query = { prefixes: [""], key: markedFilesKey };
+  const marked = await Array.fromAsync(recordsByContent(catalog.index, query));
+  assert.deepEqual([marked.map(({ name }) => name), applied], [sources.slice(0, 1), [400, 400]]);
 });
