@@ -37,8 +37,8 @@ Deno.test("compareCosts() reports rises with their modules, and falls", () => {
   assert.match(compareCosts({ recorded, measured: {} })[0], /PUT: calls is no longer measured/);
 });
 
-Deno.test("compareCosts() allows statements, rows, fsyncs and messages to rise by only 2%", () => {
-  for (const figure of ["statements", "rows", "fsyncs", "messages"]) {
+Deno.test("compareCosts() allows the use of disk and network to rise by only 2%", () => {
+  for (const figure of ["statements", "rows", "fsyncs", "kB written", "messages"]) {
     const table = (count: number) => ({ PUT: { figures: { [figure]: count }, modules: {} } });
     assert.equal(compareCosts({ recorded: table(100), measured: table(102) }).length, 0);
     assert.equal(compareCosts({ recorded: table(100), measured: table(103) }).length, 1);

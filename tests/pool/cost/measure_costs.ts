@@ -80,8 +80,9 @@ async function measurePool(world: World, counter: CallCounter): Promise<CostTabl
         await Promise.all([request(pool.node(number % 3), number), waitFor(intervalMs)]);
       }
     });
-    const { statements, rows, fsyncs, messages } = counts;
-    table[name] = { figures: { calls: sum(modules), statements, rows, fsyncs, messages }, modules };
+    const { statements, rows, fsyncs, messages, bytes } = counts;
+    const disk = { statements, rows, fsyncs, "kB written": Math.round(bytes / 100) / 10 };
+    table[name] = { figures: { calls: sum(modules), ...disk, messages }, modules };
   }
   return table;
 }

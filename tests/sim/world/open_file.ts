@@ -82,6 +82,7 @@ export class OpenFile {
       const { Current, End } = Deno.SeekMode;
       const start = this.#file.seekSync(0, this.opened.options.append ? End : Current);
       this.#record(start, start + bytes.length);
+      this.process.world.counts.bytes += bytes.length;
       if (!this.opened.path.endsWith(reserveSuffix)) return this.#file.writeSync(bytes);
       this.#writeSparse(start, bytes);
       return bytes.length;

@@ -84,6 +84,8 @@ class Connection {
       this.#isDirty = false;
       const { log } = this.#logState();
       if (log <= this.#frames) this.#flushedFrames = 0; // the log has restarted
+      // A commit that changes no page leaves the log as it was.
+      world.counts.bytes += walFrameBytes * (log < this.#frames ? log : log - this.#frames);
       this.#frames = log;
       this.#flushedFrames = this.flushesCommits ? log : this.#flushedFrames ?? log;
       if (this.flushesCommits) {

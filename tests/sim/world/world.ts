@@ -196,7 +196,8 @@ export class World {
   onTrace: ((line: string) => void) | undefined;
   /** Called at each reset, to remove what the world keeps outside its temporary folders. */
   onReset: (() => void) | undefined;
-  readonly counts = { messages: 0, statements: 0, rows: 0, fsyncs: 0, timers: 0 };
+  /** `bytes` are those written to files and to SQLite's logs, without its checkpoints. */
+  readonly counts = { messages: 0, statements: 0, rows: 0, fsyncs: 0, bytes: 0, timers: 0 };
   /** The process of the test itself. */
   readonly root = new Machine(this, "test").spawn();
   readonly #machines = new Set<Machine>();
