@@ -205,6 +205,9 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   // The node may be ready before the first tick, and its name and addresses must be known by then.
   refresh(parts);
   stopping.push(scheduler.every(refreshDelay, () => refresh(parts)), () => parts.events.stop());
+  // New members get their council seats, and become ready, only once all profiles report this.
+  consensus.onServing(() => refresh(parts));
+  stopping.push(() => consensus.onServing(() => {}));
   stopping.push(() => engines.changes.stop(), () => engines.presence.stop());
   parts.log.info("node_started", {
     id: disk.identity.id,

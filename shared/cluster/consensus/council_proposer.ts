@@ -102,6 +102,7 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
   let round = 0;
   let failures = 0;
   let waitUntil = 0;
+  /** When the own changes were last sent under the present roster. */
   let forwardedAt = -Infinity;
   let adoptedAt = -Infinity;
   /** Since when there is a better pool, or the council could be better. */
@@ -134,13 +135,14 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
   function forward(now: number): void {
     const roster = present();
     if (roster === undefined || now - forwardedAt < settings.helloMs) return;
+    const isRepeat = forwardedAt > -Infinity;
     forwardedAt = now;
     const first = firstLive(roster);
     for (const { change, own } of wanted.values()) {
       if (!own) continue;
       const others = roster.members.map((member) => member.id).filter((id) => id !== self);
-      // Sometimes another member is asked, since the first one may not really be alive.
-      const to = first === undefined || prng.chance(0.3) ? prng.pick(others) : first;
+      // A repeat sometimes goes to another member, since the first one may not really be alive.
+      const to = first === undefined || isRepeat && prng.chance(0.3) ? prng.pick(others) : first;
       if (to !== undefined && to !== self) host.send(to, { kind: "want", change });
     }
   }
@@ -254,6 +256,8 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
       failures = 0;
       waitUntil = now;
       adoptedAt = now;
+      // The council ignores a request that was sent under the previous roster and arrives late.
+      forwardedAt = -Infinity;
       prune(now);
     },
   };

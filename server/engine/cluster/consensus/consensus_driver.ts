@@ -154,6 +154,7 @@ export class ConsensusDriver {
   #catalog: CatalogWitness | undefined;
   #onDamage: (key: string) => void = () => {};
   #onForgotten: (version: Ballot) => void = () => {};
+  #onServing: () => void = () => {};
   readonly #timer: TickTimer;
   #opinionsAt = 0;
   #inTouchSince: number;
@@ -351,6 +352,11 @@ export class ConsensusDriver {
     this.#onForgotten = listener;
   }
 
+  /** Sets the listener for the moment from which this node serves all its slots of a roster. */
+  onServing(listener: () => void): void {
+    this.#onServing = listener;
+  }
+
   /** Sets the catalog. Slots that need it wait until then. */
   useCatalog(witness: CatalogWitness): void {
     this.#catalog = witness;
@@ -489,6 +495,7 @@ export class ConsensusDriver {
           next.kind === "message" ? this.#deferred.defer(next, outputs, now) : outputs,
         );
         if (next.kind === "installed" || next.kind === "tick") this.#resumeDeferred(now);
+        if (next.kind === "installed") this.#reportServing();
         if (next.kind !== "message" || next.from === this.#options.self) continue;
         const voted = acceptedChange(next, outputs);
         if (voted) {
@@ -500,6 +507,11 @@ export class ConsensusDriver {
     } finally {
       this.#stepping = false;
     }
+  }
+
+  #reportServing(): void {
+    // The listener must not run inside a step.
+    if (this.status().arriving === 0) queueMicrotask(() => this.#onServing());
   }
 
   #resumeDeferred(now: number): void {
@@ -531,7 +543,7 @@ export class ConsensusDriver {
       case "adopted":
         this.#timer.moved();
         for (const listener of this.#rosterListeners) listener(output.roster);
-        return;
+        return this.#reportServing();
       case "forgotten":
         return this.#onForgotten(output.version);
       case "decided": {

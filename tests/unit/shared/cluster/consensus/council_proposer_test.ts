@@ -1,22 +1,25 @@
-// When the first council member proposes a requested change.
+// When a requested change is sent to the first council member, and when that one proposes it.
 
 import assert from "node:assert/strict";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { createPrng } from "../../../../../shared/base/prng.ts";
 import { consensusSettings } from "../../../../../shared/cluster/consensus/consensus.ts";
-import { createCouncilProposer } from "../../../../../shared/cluster/consensus/council_proposer.ts";
+import {
+  type CouncilHost,
+  createCouncilProposer,
+} from "../../../../../shared/cluster/consensus/council_proposer.ts";
 import { foundingRoster } from "../../../../../shared/cluster/consensus/roster_change.ts";
 import type { RosterChange } from "../../../../../shared/cluster/consensus/roster_message.ts";
 
 const entry = { capacity: 1, zone: "" };
+const join = { ...entry, kind: "join", id: asNodeId("new"), at: 1 } as const;
 
-/** The delay of a change that is requested at `askedAt`, after a new roster at time 0. */
-function delayOf(change: RosterChange, { size = 12, askedAt = 0 } = {}): number {
+/** The first council member of a pool of `size` nodes, which drops what it sends. */
+function hostOf(size: number): CouncilHost {
   const self = asNodeId("n0");
   const ids = Array.from({ length: size }, (_, index) => asNodeId(`n${index}`));
   const first = foundingRoster({ ...entry, founder: self, foundedAt: 1, salt: "0".repeat(32) });
-  let hasProposed = false;
-  const proposer = createCouncilProposer({
+  return {
     self,
     boot: 1,
     prng: createPrng(1),
@@ -26,9 +29,18 @@ function delayOf(change: RosterChange, { size = 12, askedAt = 0 } = {}): number 
     alive: () => new Set(ids),
     followers: () => new Set(ids),
     isCalm: () => false,
-    send: (_, { kind }) => hasProposed ||= kind === "r-prepare",
+    send: () => undefined,
     better: () => undefined,
     decided: () => assert.fail("nobody has voted"),
+  };
+}
+
+/** The delay of a change that is requested at `askedAt`, after a new roster at time 0. */
+function delayOf(change: RosterChange, { size = 12, askedAt = 0 } = {}): number {
+  let hasProposed = false;
+  const proposer = createCouncilProposer({
+    ...hostOf(size),
+    send: (_, { kind }) => hasProposed ||= kind === "r-prepare",
   });
   proposer.adopted(0);
   proposer.want(change, { own: false, now: askedAt });
@@ -40,10 +52,29 @@ function delayOf(change: RosterChange, { size = 12, askedAt = 0 } = {}): number 
 }
 
 Deno.test("a large pool batches the joins that follow a roster change, and nothing else", () => {
-  const join = { ...entry, kind: "join", id: asNodeId("new"), at: 1 } as const;
   assert.equal(delayOf(join), 8_200);
   assert.equal(delayOf(join, { askedAt: 60_000 }), 200);
   assert.equal(delayOf(join, { size: 10 }), 200);
   assert.equal(delayOf({ ...join, offers: true }), 200);
   assert.equal(delayOf({ kind: "expel", id: asNodeId("n5"), since: 1 }), 200);
+});
+
+Deno.test("a joining node asks the first council member at once under each new roster", () => {
+  const asked: string[] = [];
+  const proposer = createCouncilProposer({
+    ...hostOf(5),
+    self: join.id,
+    send: (to) => asked.push(to),
+  });
+  proposer.want(join, { own: true, now: 0 });
+  for (let now = 0; now < 20; now++) {
+    proposer.adopted(now);
+    proposer.tick(now);
+    proposer.tick(now);
+  }
+  assert.deepEqual(asked, Array(20).fill("n0"));
+  for (let repeat = 1; repeat <= 20; repeat++) {
+    proposer.tick(2 * repeat * consensusSettings.helloMs);
+  }
+  assert.ok(new Set(asked).size > 1, "repeats also reach other members");
 });
