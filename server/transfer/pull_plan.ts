@@ -6,6 +6,7 @@ import type { Content } from "../../shared/sync/sides.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { type Command, type FailedFile, isFailureOfPool } from "../command/command.ts";
+import { ConfirmedFiles } from "./confirmed_files.ts";
 import { entryAt, type LocalEntry, reasonOf, requireAsFound } from "./local/local_entry.ts";
 import { linkBytesMax, setAttributes } from "./local/local_files.ts";
 import { agrees, someOf } from "../command/question.ts";
@@ -51,6 +52,7 @@ export async function planPull(
   const others = new Set<Target>();
   const checks = new Map<Target, Wanted["onPlace"]>();
   const failed: FailedFile[] = [];
+  const confirmed = await ConfirmedFiles.open(command, all.map(({ path }) => path));
   const plan = async (target: Target) => {
     const { path, file } = target;
     const local = entryAt(path);
@@ -58,7 +60,7 @@ export async function planPull(
     if (kindOf(local) === "folder" && kindOf(file) !== "folder") {
       throw new Error("a local folder has this name");
     }
-    const likeness = await likenessOf(command, { local, known: file });
+    const likeness = await likenessOf(command, { local, known: file, confirmed });
     if (likeness === "dated") setAttributes(path, file);
     if (likeness !== "other") return same.add(target);
     const content = await earlierContent(command, { local, known: file });
@@ -77,6 +79,7 @@ export async function planPull(
       const message = `Cannot download ${target.name} to ${target.path}: ${reasonOf(cause)}`;
       failed.push({ name: target.name, error: new Error(message, { cause }) });
     }));
+  await confirmed?.save();
   const stay = others.size > 0 && !await mayReplace(command, [...others]);
   return {
     targets: all.flatMap((target) => {
@@ -100,7 +103,10 @@ function isDecrypting({ args: { flags } }: Command<PullFlags>): boolean {
 }
 
 /** The pool may have got other content with the same size and date since this file was written. */
-async function likenessOf(command: Command<PullFlags>, { local, known }: Pair) {
+async function likenessOf(
+  command: Command<PullFlags>,
+  { local, known, confirmed }: Pair & { readonly confirmed: ConfirmedFiles | undefined },
+) {
   const { flags } = command.args;
   // A hidden name may have plain content, which has the size of the local file.
   const isEncrypted = isDecrypting(command) || flags.has("hide-names") && known.size !== local.size;
@@ -119,6 +125,7 @@ async function likenessOf(command: Command<PullFlags>, { local, known }: Pair) {
     known,
     isEncrypted,
     trustsDate: !isNewer && !isThorough,
+    confirmed,
   });
 }
 

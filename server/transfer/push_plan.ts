@@ -6,6 +6,7 @@ import type { KnownFile } from "../../web/client/file_info.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { Command } from "../command/command.ts";
+import { ConfirmedFiles } from "./confirmed_files.ts";
 import type { LocalEntry } from "./local/local_entry.ts";
 import { agrees, someOf } from "../command/question.ts";
 import { clockSlackMs, compare, type Likeness } from "./same_content.ts";
@@ -38,6 +39,8 @@ export interface PushPlan {
   readonly replaced: readonly KnownFile[];
   /** The files that the pool has under the names of the sources. */
   readonly found: readonly KnownFile[];
+  /** The caller saves it after the uploads: see noteUploaded(). */
+  readonly confirmed: ConfirmedFiles | undefined;
 }
 
 const hashedAtOnce = 4;
@@ -59,7 +62,7 @@ export async function planPush(
     stale: true,
     onDoubts: ({ stale }) => void (isStale ||= stale),
   });
-  const found = isStale ? await confirmed(command, listed) : listed;
+  const found = isStale ? await readEach(command, listed) : listed;
   // Counting copies costs a request per file, so it is done only in a pool that has lost blocks.
   const mayBeDamaged = async (file: KnownFile) =>
     unreadable.has("lost") && !await isReadable(command, file);
@@ -68,9 +71,11 @@ export async function planPush(
   const send = (source: Source) => tasks.set(source, { ...taskOf(source), deed: "send" });
   const others: Source[] = [];
   const same: Source[] = [];
+  const paths = sources.flatMap(({ local }) => local?.path ?? []);
+  const confirmed = isEncrypting(flags) ? undefined : await ConfirmedFiles.open(command, paths);
   await forEachConcurrent(sources, hashedAtOnce, async (source) => {
     const file = known.get(source.name);
-    const likeness = file && await likenessOf(command, source, file);
+    const likeness = file && await likenessOf(command, { source, known: file, confirmed });
     if (file === undefined) send(source);
     else if (likeness === "other") others.push(source);
     else if (
@@ -99,7 +104,26 @@ export async function planPush(
     replaced: flags.has("no-overwrite") ? [] : sources.filter((source) => tasks.has(source))
       .flatMap(({ name }) => known.get(name) ?? []),
     found,
+    confirmed,
   };
+}
+
+/** Spares the next upload from hashing a file that changed shortly before this one stored it. */
+export function noteUploaded(
+  { confirmed }: PushPlan,
+  { task: { source: { local } }, file }: { readonly task: Task; readonly file: KnownFile },
+): void {
+  if (local && isTouched(local, { known: file, slackMs: clockSlackMs })) {
+    confirmed?.add(local, file.cid);
+  }
+}
+
+/** A file that was touched after the pool got it may have been changed and dated back. */
+function isTouched(
+  { ctime }: LocalEntry,
+  { known, slackMs }: { readonly known: KnownFile; readonly slackMs: number },
+): boolean {
+  return ctime > known.modifiedAt - slackMs;
 }
 
 /** Whether every block has a copy. If the count fails, the upload finds out, or reports why. */
@@ -114,19 +138,19 @@ function taskOf(source: Source) {
 
 async function likenessOf(
   command: Command<PushFlags>,
-  { local }: Source,
-  known: KnownFile,
+  { source: { local }, known, confirmed }: Pick<PushPlan, "confirmed"> & {
+    readonly source: Source;
+    readonly known: KnownFile;
+  },
 ): Promise<Likeness> {
   const { flags } = command.args;
   const isEncrypted = isEncrypting(flags);
   if (local === undefined || flags.has("chunk-size")) return "other";
-  // A file that was touched after the pool got it may have been changed and dated back.
-  const isTouched = local.ctime > known.modifiedAt - (isEncrypted ? 0 : clockSlackMs);
-  const trustsDate = !isTouched && !flags.has("force");
+  const slackMs = isEncrypted ? 0 : clockSlackMs;
+  const trustsDate = !isTouched(local, { known, slackMs }) && !flags.has("force");
+  const pair = { local, known, isEncrypted, trustsDate, confirmed };
   // If it cannot be compared, sending it tells what is wrong, and fails this file alone.
-  return await compare(transferContextOf(command), { local, known, isEncrypted, trustsDate }).catch(
-    () => "other",
-  );
+  return await compare(transferContextOf(command), pair).catch(() => "other");
 }
 
 async function mayReplace(
@@ -157,7 +181,7 @@ async function mayReplace(
  * Reads each file through its own quorum, which most have even if the list is incomplete. The
  * others are left out, so their uploads fail instead of being skipped as unchanged.
  */
-async function confirmed({ client }: Command, files: readonly KnownFile[]): Promise<KnownFile[]> {
+async function readEach({ client }: Command, files: readonly KnownFile[]): Promise<KnownFile[]> {
   const current: KnownFile[] = [];
   const isUnknown = (error: unknown) => hasCode(error, "not_found", "no_quorum");
   await forEachConcurrent(files, hashedAtOnce, async ({ name }) => {

@@ -15,6 +15,7 @@ import { type Content, isSameStamp } from "../../shared/sync/sides.ts";
 import { requestFor } from "../../web/client/api_call.ts";
 import { type OldCopy, PoolVersion, readerOf } from "../../web/client/changed_leaves.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
+import type { ConfirmedFiles } from "./confirmed_files.ts";
 import {
   changedMeanwhile,
   cidOfLocal,
@@ -45,11 +46,12 @@ const progressBytesMin = 128 * MiB;
  */
 export async function compare(
   context: TransferContext,
-  { local, known, isEncrypted, trustsDate }: {
+  { local, known, isEncrypted, trustsDate, confirmed }: {
     readonly local: LocalEntry;
     readonly known: KnownFile;
     readonly isEncrypted: boolean;
     readonly trustsDate: boolean;
+    readonly confirmed: ConfirmedFiles | undefined;
   },
 ): Promise<Likeness> {
   if (kindOf(local) !== kindOf(known)) return "other";
@@ -59,8 +61,11 @@ export async function compare(
     return isDated && trustsDate && known.size > local.size ? "same" : "other";
   }
   const isSame = isFolder || (isDated && trustsDate && local.size === known.size) ||
-    await hasContent(context, { local, content: known, isLikely: isDated });
-  if (!isSame) return "other";
+    confirmed?.has(local, known.cid);
+  if (!isSame) {
+    if (!await hasContent(context, { local, content: known, isLikely: isDated })) return "other";
+    confirmed?.add(local, known.cid);
+  }
   return isDated && !hasOtherMode(local, known) ? "same" : "dated";
 }
 

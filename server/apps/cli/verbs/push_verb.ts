@@ -38,7 +38,13 @@ import { type Progress, startProgress, unchangedWords } from "../../../command/p
 import { preparePassphrase } from "../../../transfer/passphrase_upload.ts";
 import { confirmPlaintextVersions } from "../../../transfer/plaintext_versions.ts";
 import { pushLatest, type PushOptions, statLocal } from "../../../transfer/push_file.ts";
-import { planPush, type PushPlan, type Source, type Task } from "../../../transfer/push_plan.ts";
+import {
+  noteUploaded,
+  planPush,
+  type PushPlan,
+  type Source,
+  type Task,
+} from "../../../transfer/push_plan.ts";
 import { someOf } from "../../../command/question.ts";
 import { checkedNewName } from "../../../command/remote_file.ts";
 import { encryptionOf, isEncrypting } from "../../../command/secrets.ts";
@@ -126,6 +132,7 @@ async function push(command: Command<PushFlags>, as?: string): Promise<void> {
     };
     const file = await pushLatest(context, options);
     pushed.push(file);
+    noteUploaded(plan, { task, file });
     if (isFile(task)) progress.label(label(++done), { done, total: fileCount });
     if (!terminal.quiet && sources.length === 1) tell(command, progress, file);
   };
@@ -134,6 +141,7 @@ async function push(command: Command<PushFlags>, as?: string): Promise<void> {
     failed = await transferEach(tasks, { work, signal: command.signal, isAlone, isBatched });
   } finally {
     progress.end();
+    await plan.confirmed?.save();
     if (skipped.length > 0) {
       terminal.remark(`skipped special files and Skyring's internal files: ${someOf(skipped)}`);
     }

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { Overrides } from "../../../sim/world/overrides.ts";
 import { withVerbs } from "../apps/cli/verb_bench.ts";
 
 const summer = new Date("2019-07-14T12:30:15.250Z");
@@ -182,6 +183,52 @@ Deno.test("push -r and pull -r carry an edit that keeps size and date", async ()
     for (const name of pool.files().keys()) await pool.redate(name, Date.now());
     await run("pull", "-r", "dir", "back");
     assert.equal(await Deno.readTextFile(join(folder, "back/a")), "other");
+  });
+});
+
+Deno.test("push -r and pull -r read an unchanged file once, and notice each edit", async () => {
+  await withVerbs(async ({ folder, pool, extras, run }) => {
+    extras.cacheRoot = join(folder, "cache");
+    const [{ now }, { openSync, lstatSync }] = [Date, Deno];
+    const opened: string[] = [];
+    let [aheadMs, editMs] = [0, 0];
+    using overrides = new Overrides();
+    overrides.value(Date, "now", () => now() + aheadMs);
+    overrides.value(Deno, "openSync", (path: string, options?: Deno.OpenOptions) => {
+      opened.push(path);
+      return openSync(path, options);
+    });
+    // Deno cuts ctime to whole seconds, so a real edit would have to wait for the next one.
+    overrides.value(Deno, "lstatSync", (path: string) => {
+      const info = lstatSync(path);
+      if (path.endsWith("dir/a")) info.ctime = new Date(Number(info.ctime) + editMs);
+      return info;
+    });
+    const readBy = async (verb: string) => {
+      opened.length = 0;
+      await run(verb, "-r", ...verb === "pull" ? ["dir", "dir"] : ["dir"]);
+      return [...new Set(opened.flatMap((path) => /dir\/(\w)$/.exec(path)?.[1] ?? []))].sort();
+    };
+    await Deno.mkdir(join(folder, "dir"));
+    for (const name of ["a", "b"]) await write(join(folder, "dir", name), "first");
+    aheadMs = -10_000;
+    await run("push", "-r", "dir");
+    assert.deepEqual(await readBy("push"), ["a", "b"], "an edit might still keep the stamp");
+    for (const name of pool.files().keys()) await pool.redate(name, now());
+    aheadMs = 10_000;
+    assert.deepEqual(await readBy("pull"), ["a", "b"]);
+    for (const verb of ["pull", "push", "pull"]) assert.deepEqual(await readBy(verb), []);
+
+    await write(join(folder, "dir/a"), "other");
+    editMs = 1_000;
+    assert.match((await run("push", "-r", "dir")).said, /^pushed 1 file,/);
+    assert.deepEqual(await readBy("push"), []);
+
+    const body = ReadableStream.from([new TextEncoder().encode("third")]);
+    await pool.push(body, { name: "dir/b", mtime: summer.getTime() });
+    await pool.redate("dir/b", now());
+    await run("pull", "-r", "dir", "dir");
+    assert.equal(await Deno.readTextFile(join(folder, "dir/b")), "third");
   });
 });
 

@@ -28,7 +28,8 @@ export interface VerbBench {
   readonly output: { isTerminal: boolean; showsProgress: boolean };
   /** Further fields for the next commands, such as a home folder. */
   readonly extras: {
-    -readonly [Key in "statusRoot" | "addresses" | "userFolder" | "now"]?: Command[Key];
+    -readonly [Key in "cacheRoot" | "statusRoot" | "addresses" | "userFolder" | "now"]?:
+      Command[Key];
   };
   /** Stores a text under a name without the command line. */
   store(name: string, text: string): Promise<void>;
