@@ -18,6 +18,9 @@ export const exitCodes = {
 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
+const loginAdvice = "log in with `deno task cli login URL`, set --node to a node's data folder, " +
+  "or use --token TOKEN";
+
 /** What a node said about a failure: its code and values. */
 type Problem = Readonly<Record<string, unknown>>;
 
@@ -44,7 +47,7 @@ export function misuse(message: string): SkyringError {
 }
 
 /** Anything thrown as a failure with an exit code and a sentence. @throws never */
-export function failureOf(error: unknown): CliFailure {
+export function failureOf(error: unknown, { ifUnauthorized = loginAdvice } = {}): CliFailure {
   if (error instanceof CliFailure) return error;
   if (lacksTemporaryFolder(error)) return noTemporaryFolder(error);
   if (!(error instanceof SkyringError)) {
@@ -62,7 +65,9 @@ export function failureOf(error: unknown): CliFailure {
   const facts = factsOf(data);
   const whole = [
     facts.length > 0 ? `${message} (${facts.join(", ")})` : message,
-    ...("quota" in data ? [] : adviceOf(status)),
+    ...(status === 401 ? [ifUnauthorized] : []),
+    ...(status === 507 && !("quota" in data) ? ["free some space or add a node"] : []),
+    ...(data["trashBytes"] ? ["see `skyring trash --empty`"] : []),
     ...(data["held"] === true ? ["see `skyring holds`"] : []),
   ].join("; ");
   return new CliFailure(exitCodeOf(status), whole, { problem: { ...data, code }, cause: error });
@@ -97,14 +102,4 @@ function factsOf({ needed, have, limit, freeBytes }: ErrorData): string[] {
   if (typeof limit === "number") facts.push(`limit ${limit}`);
   if (typeof freeBytes === "number") facts.push(`${formatSize(freeBytes)} free`);
   return facts;
-}
-
-function adviceOf(status: number): string[] {
-  if (status === 401) {
-    return [
-      "log in with `deno task cli login URL`, set --node to a node's data folder, or use " +
-      "--token TOKEN",
-    ];
-  }
-  return status === 507 ? ["free some space or add a node"] : [];
 }

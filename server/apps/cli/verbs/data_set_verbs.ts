@@ -121,9 +121,5 @@ function mismatch(folder: string, problem: { cid: Cid } & Record<string, unknown
 
 /** A visitor needs the link's password, and not the login that a 401 usually calls for. */
 function asVisitor(error: unknown): CliFailure {
-  const failure = failureOf(error);
-  const { exitCode, message, problem } = failure;
-  if (problem?.["status"] !== 401) return failure;
-  const text = message.replace(/; log in .*/, "; use --password or --password-file");
-  return new CliFailure(exitCode, text, { problem, cause: error });
+  return failureOf(error, { ifUnauthorized: "use --password or --password-file" });
 }

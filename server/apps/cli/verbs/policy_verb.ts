@@ -127,7 +127,9 @@ async function change(
   const isDry = flags.has("dry-run");
   if (isDry || !terminal.quiet && !flags.has("detach")) {
     const rows = [[placeWords(plan.folder), "now", "afterwards"], ...planRows(plan)];
-    for (const line of [...tableLines(rows), "", storedWords(plan)]) terminal.say(line);
+    // If there is nothing to convert, the job says so itself.
+    const stored = isDry || plan.stored.files > 0 ? [storedWords(plan)] : [];
+    for (const line of [...tableLines(rows), "", ...stored]) terminal.say(line);
   }
   for (const note of plan.notes) terminal.remark(`${note}.`);
   for (const warning of plan.warnings) terminal.warn(`${warning}.`);
