@@ -24,6 +24,11 @@ export const settingLabels: Readonly<Record<string, string>> = {
   "log-level": "Log level",
 };
 
+/** A setting's name in a sentence of the dashboard. */
+export function quotedLabel(flag: string): string {
+  return `“${settingLabels[flag] ?? flag}”`;
+}
+
 /** The record of a deleted file expires after a fixed time, whatever the retention. */
 export const trashLimitWords = `Deleted files stay in the trash for at most ${
   spellDuration(tombstoneAgeMs)

@@ -8,13 +8,20 @@ import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
-import { stamped } from "../http/html_forms.ts";
+import { askBy, postForm, stamped } from "../http/html_forms.ts";
 
 async function run({ url, folder }: LocalNode, line: string, refusal?: RegExp): Promise<string> {
   const { code, text } = await runVerb(line.split(" "), { url, folder, token: testToken });
   assert.equal(code !== 0, refusal !== undefined, `${line}: ${text}`);
   if (refusal) assert.match(text, refusal);
   return text;
+}
+
+/** The page that answers a setting's form in the dashboard. */
+async function saveInPage(node: LocalNode, fields: Record<string, string>): Promise<string> {
+  const ask = askBy((path, init) => node.fetch(path, init));
+  const form = { _page: "/ui/settings", ...fields };
+  return (await postForm(ask, "/ui/forms/settings/save", form)).text;
 }
 
 /** The content of each listed earlier version. */
@@ -180,6 +187,8 @@ simulatedTest("settings are validated and audited, and defeat no hold or lock", 
   await run(node, "settings set replicas 0", /1 to 9/);
   await run(node, "settings set replicas 9", /confirmation: the pool has only 1 node/);
   await run(node, "settings set grace 1s", /confirmation: a node that only restarts/);
+  assert.match(await saveInPage(node, { flag: "replicas", value: "9" }), /to set “Copies” to 9/);
+  assert.match(await saveInPage(node, { flag: "replicas", value: "0" }), /Cannot use “Copies”/);
   const { lineage } = (await node.json("/api/status")).roster;
   const headers = { "skyring-value": '{"replicas":{"value":1},"away":{"value":864000000}}' };
   const record = {
@@ -202,6 +211,10 @@ simulatedTest("settings are validated and audited, and defeat no hold or lock", 
   await pool.settled();
   for (const name of names) await node.json(`/api/files/${name}`, { method: "DELETE" });
   await run(node, "settings set keep-versions 1s --force", /during a hold: versions in docs/);
+  assert.match(
+    await saveInPage(node, { flag: "keep-versions", value: "1", unit: "d" }),
+    /Cannot lower “Retention” during a hold.*<a href="\/ui\/space">Review the hold…/s,
+  );
   await run(node, "settings set keep-versions 10d");
   assert.match(await run(node, "bucket docs --trash 90d"), /trash +10 days .*bucket's 90 days/);
   await run(node, "bucket docs --lock on");

@@ -62,7 +62,10 @@ async function friend(scene: Scene): Promise<void> {
     method: "POST",
     body,
   });
-  assert.match(await refused.text(), /Cannot change keep: bucket backup has object lock/);
+  assert.match(
+    await refused.text(),
+    /Cannot change “Cleanup delay”: bucket backup has object lock/,
+  );
   const page = await create(scene, {
     kind: "friend",
     target: `${url}/backup/pool`,

@@ -73,11 +73,11 @@ simulatedTest("a full pool keeps its trash until someone empties it", async () =
   assert.deepEqual(await trashedNames(node), ["video"]);
   const refusal = await node.fetch("/api/files/more", { method: "PUT", body: bytesOf(3, MiB) });
   assert.equal(refusal.status, 507);
-  assert.match(await refusal.text(), /trash holds 5.24 MB, which `skyring trash --empty` frees/);
+  assert.match(await refusal.text(), /trash holds 5.24 MB, which emptying it frees/);
   await node.json("/api/trash", { method: "DELETE" });
   await waitFor(5_000);
   const next = await node.fetch("/api/files/more", { method: "PUT", body: bytesOf(3, MiB) });
-  assert.match(await next.text(), /; 5\.\d+ MB of unused blocks await deletion[^;]*collect`"/);
+  assert.match(await next.text(), /; 5\.\d+ MB of unused blocks await deletion[^;]*Space page"/);
   await waitFor(5 * minuteMs);
   await store(node, "more", bytesOf(3, MiB));
 });

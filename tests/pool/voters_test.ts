@@ -75,8 +75,7 @@ simulatedTest(
       assert.match(text, /node failures that requests tolerate +any 1 +any 1/);
       assert.match(text, /Run `skyring voters 5` to prevent that/);
       assert.equal((await first.json("/api/voters")).count, 3);
-      const empty = await verb(first, "policy", "empty/", "3");
-      assert.equal(empty.text.match(/need(ed)? conversion/g)?.length, 1, empty.text);
+      assert.equal((await verb(first, "policy", "e/", "3")).text.match(/need.* conv/g)?.length, 1);
     });
 
     await test.step("names keep their values, and two nodes may stop", async () => {

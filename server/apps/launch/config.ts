@@ -66,6 +66,8 @@ export interface ConfigSources extends PathPlaces {
 interface Given {
   readonly text: string;
   readonly origin: string;
+  /** What messages call the setting, instead of its flag. */
+  readonly label?: string | undefined;
 }
 
 type GivenSettings = Partial<Record<SettingKey, Given>>;
@@ -328,14 +330,14 @@ function checkTogether(config: Config): void {
 
 function badValue(
   { flag, allowed, isSecret }: Setting<unknown>,
-  { text, origin }: Given,
+  { text, origin, label = flag }: Given,
   doubt: string | undefined,
 ): SkyringError {
   // An error never contains a secret, because logs and terminals show it.
   const shown = isSecret ? "(not shown)" : `"${escaped(withoutSecrets(text))}"`;
   return new SkyringError(
     "bad_setting",
-    `Cannot use ${flag} ${shown}${origin && ` from ${origin}`}: ${doubt ?? `expected ${allowed}`}`,
+    `Cannot use ${label} ${shown}${origin && ` from ${origin}`}: ${doubt ?? `expected ${allowed}`}`,
     { data: { setting: flag, value: shown, origin, allowed } },
   );
 }

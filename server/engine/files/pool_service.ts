@@ -190,8 +190,8 @@ async function withSpaceAdvice(
     error.message,
     unused > 0 &&
     `${formatSize(unused)} of unused blocks await deletion on this node, which an admin can ` +
-      "start with `skyring collect`",
-    trash > 0 && `the trash holds ${formatSize(trash)}, which \`skyring trash --empty\` frees`,
+      "start on the Space page",
+    trash > 0 && `the trash holds ${formatSize(trash)}, which emptying it frees`,
     versions > 0 &&
     `earlier versions use ${formatSize(versions)}, which you can purge on the Space page`,
     isHeld && heldWords,

@@ -117,7 +117,13 @@ export const nodeCalls = {
     output: v.record(text, v.object({ value: number, isPinned: flag })),
   },
   "settings.save": {
-    input: v.object({ flag: text, value: v.pipe(text, v.maxLength(128)), isConfirmed: flag }),
+    input: v.object({
+      flag: text,
+      /** What refusals call the setting, instead of its flag. */
+      label: v.optional(text),
+      value: v.pipe(text, v.maxLength(128)),
+      isConfirmed: flag,
+    }),
     output: nothing,
   },
   /** The command that restarts the nodes of this machine with one more data folder. */

@@ -180,6 +180,13 @@ Deno.test("headlineOf() gives the last verdict with its age during a recount", (
   assert.match(textOf(headlineOf(viewOf(pool))), /readable at the last count, 12 s ago/);
   const ring = { copies: { ...short(0), at: now - 18_000 } } as PoolView["ring"];
   assert.match(textOf(headlineOf(view({ count: null }, { ring }))), /20 s ago, no block lacked/);
+  const joining = view(
+    { count: null },
+    { ring, incidents: [{ kind: "joined", name: "c", from: now }] },
+  );
+  const missing = problem("copies_missing", { nodes: [], message: "At least 15.", action: "" });
+  const health = { ...joining.health, problems: [missing, ...joining.health.problems] };
+  assert.match(textOf(headlineOf({ ...joining, health })), /^The nodes are updating.*15\. *$/);
 });
 
 Deno.test("headlineOf() shows Healed unless a problem puts copies at risk", () => {

@@ -83,9 +83,7 @@ function DiskRows({ disks, view }: { readonly disks: DiskUsage; readonly view: S
       {uncountedNodes.length > 0 && ` Not counted on ${listed(uncountedNodes)}.`}
     </>
   );
-  const other = view.isWhole
-    ? "Sets, key-value entries, metadata, surplus copies and recently expired versions."
-    : "Includes the files that are not indexed yet.";
+
   return (
     <>
       <Row name="Blocks awaiting deletion" sizes={[undefined, unusedBytes]} note={note}>
@@ -93,15 +91,24 @@ function DiskRows({ disks, view }: { readonly disks: DiskUsage; readonly view: S
           <ActionButton spec={collectForm} given={{}}>Delete now</ActionButton>
         )}
       </Row>
-      <Row
-        name={rest < 0 ? "Duplicates and pending copies" : "Other"}
-        sizes={[undefined, rest]}
-        note={rest < 0
-          ? "Identical content is stored only once, and some copies may not exist yet."
-          : other}
-      />
+      <Row {...describeRest(rest, view)} sizes={[undefined, rest]} />
     </>
   );
+}
+
+/** Names what the other rows leave of the used space. Nodes classify new blocks once a minute. */
+function describeRest(rest: number, { disks, isWhole }: SpaceView): { name: string; note: string } {
+  if (rest < 0) {
+    const note = "Identical content is stored only once, and some copies may not exist yet.";
+    return { name: "Duplicates and pending copies", note };
+  }
+  if (!isWhole) return { name: "Other", note: "Includes the files that are not indexed yet." };
+  const other = "key-value entries, metadata, surplus copies and recently expired versions.";
+  if (!disks?.isConverting) return { name: "Other", note: `Running uploads, sets, ${other}` };
+  return {
+    name: "Running conversion and other",
+    note: `A file has both its old and its new form while it is converted. Also sets, ${other}`,
+  };
 }
 
 function Row({ name, sizes, note, children }: {

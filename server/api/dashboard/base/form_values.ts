@@ -2,8 +2,6 @@
 
 import { Buffer } from "node:buffer";
 import * as v from "valibot";
-import { warningOf } from "../../../../shared/base/consent.ts";
-import { settingLabels } from "../../../../shared/words/setting_words.ts";
 import { type ErrorCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import {
   type FormSpec,
@@ -43,23 +41,6 @@ export async function atField<Result>(field: string, work: Promise<Result>): Pro
     return await work;
   } catch (error) {
     throw isRefusal(error) && !error.retriable ? withField(field, error) : error;
-  }
-}
-
-/** Makes the refusal of a setting's change name it as its page does, instead of by its flag. */
-export async function withLabel<Result>(flag: string, work: Promise<Result>): Promise<Result> {
-  try {
-    return await work;
-  } catch (error) {
-    if (!isRefusal(error) || !Object.hasOwn(settingLabels, flag)) throw error;
-    const labelled = (text: string) =>
-      text.replace(RegExp(`(?<=\\b(lower|set|unset) )${flag}\\b`, "g"), `“${settingLabels[flag]}”`);
-    const warning = warningOf(error);
-    const data = { ...error.data, ...warning && { warning: labelled(warning) } };
-    throw new SkyringError(error.code, labelled(error.message), {
-      data,
-      retriable: error.retriable,
-    });
   }
 }
 

@@ -21,7 +21,8 @@ import {
   typedSetting,
 } from "../../../../web/pages/pool/settings/setting_fields.tsx";
 import { type CallInput } from "../../../../shared/upkeep/admin/node_calls.ts";
-import { atField, withLabel } from "../base/form_values.ts";
+import { quotedLabel } from "../../../../shared/words/setting_words.ts";
+import { atField } from "../base/form_values.ts";
 import { serveForm } from "../base/serve_form.ts";
 
 /** Adds the routes for a node's log, settings and restart. */
@@ -64,8 +65,8 @@ function routeNodeSettings(app: App, ui: Ui): void {
   const save = async (node: string, change: CallInput<"settings.save">) => {
     const [{ id, name }, { flag, value }] = [nodeAt(services, node), change];
     const deed = { action: "node.setting", subject: name, detail: `${flag} ${value || "unset"}` };
-    const saved = withAudit(services, deed, () => callNode(id, "settings.save", change));
-    await atField("value", withLabel(flag, saved));
+    const call = () => callNode(id, "settings.save", { ...change, label: quotedLabel(flag) });
+    await atField("value", withAudit(services, deed, call));
     return { told: `The setting was ${value === "" ? "reset" : "saved"}.` };
   };
   serveForm(app, {

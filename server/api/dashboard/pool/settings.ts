@@ -44,9 +44,9 @@ import {
 } from "../../../../web/pages/pool/settings/setting_fields.tsx";
 import { type Services } from "../../app/services.ts";
 import { type SettingChange } from "../../../engine/upkeep/admin/setting_changes.ts";
-import { atField, withLabel } from "../base/form_values.ts";
+import { atField } from "../base/form_values.ts";
 import { serveForm } from "../base/serve_form.ts";
-import { settingLabels } from "../../../../shared/words/setting_words.ts";
+import { quotedLabel } from "../../../../shared/words/setting_words.ts";
 
 /** Adds the page. */
 export function routeSettingsPage(app: App, ui: Ui): void {
@@ -154,8 +154,9 @@ function routeNotifications(app: App, ui: Ui): void {
 function routeValues(app: App, ui: Ui): void {
   const { services } = ui;
   const change = async (wanted: SettingChange): Promise<{ told: string }> => {
-    await atField("value", withLabel(wanted.flag, changeSetting(services, wanted)));
-    const setting = `The setting "${settingLabels[wanted.flag] ?? wanted.flag}"`;
+    const label = quotedLabel(wanted.flag);
+    await atField("value", changeSetting(services, { ...wanted, label }));
+    const setting = `The setting ${label}`;
     return wanted.value === null
       ? { told: `${setting} was reset, so each node uses its own value or the default.` }
       : { told: `${setting} was saved for all nodes.` };

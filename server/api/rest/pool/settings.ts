@@ -20,7 +20,8 @@ export function routeSettings(app: App, services: Services): void {
 
 /** Changes a setting, and records that in the logs. @throws as PoolSettings.change() */
 export async function changeSetting(services: Services, change: SettingChange): Promise<void> {
-  const deed = { action: "pool.setting", subject: change.flag, detail: change.value ?? "unset" };
+  const { flag, value, force } = change;
+  const deed = { action: "pool.setting", subject: flag, detail: value ?? "unset" };
   await withAudit(services, deed, () => services.poolSettings.change(change));
-  services.log.info("pool_setting_saved", { ...change });
+  services.log.info("pool_setting_saved", { flag, value, force });
 }

@@ -57,14 +57,14 @@ export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolS
     callNode,
     nodes: view.nodes,
     lineage: () => network.consensus.roster()?.lineage,
-    parse: (flag, text) =>
-      flag === "maintenance-time"
-        ? readMaintenanceTime(text)
-        : { value: readValue(configKeys[flag], { text, origin: "" }, pathPlaces()) ?? automatic },
-    async assertAllowed(flag, value) {
+    parse: ({ flag, label }, text) =>
+      flag === "maintenance-time" ? readMaintenanceTime(text) : {
+        value: readValue(configKeys[flag], { text, origin: "", label }, pathPlaces()) ?? automatic,
+      },
+    async assertAllowed(setting, value) {
       const graceMs = parts.live.get("grace");
       const isShorter = graceMs !== automatic && (value ?? 0) < graceMs;
-      if (!isSleepGrace(flag, value) || isShorter) await assertLocksAllow(parts, flag);
+      if (!isSleepGrace(setting.flag, value) || isShorter) await assertLocksAllow(parts, setting);
     },
     lockingBucket: () => lockingBucket(parts),
     async heldFolders() {
@@ -82,16 +82,16 @@ export function lossPortsOf({ live, view, engines }: SettingParts): LossPorts {
 /** Refuses a change that could defeat object lock. @throws {SkyringError} forbidden */
 export async function assertLocksAllow(
   { config, engines }: SettingParts,
-  flag: string,
+  { flag, label = flag }: { readonly flag: string; readonly label?: string | undefined },
 ): Promise<void> {
   if (lockSensitiveFlags.includes(flag) && !config.allowDespiteLock) {
-    await assertNoLock(engines.own, `change ${flag}`);
+    await assertNoLock(engines.own, `change ${label}`);
   }
 }
 
 /** The bucket for which assertLocksAllow() refuses changes, if there is one. */
 export function lockingBucket(parts: SettingParts): Promise<string | undefined> {
-  return assertLocksAllow(parts, "replicas").then(() => undefined, (error) => {
+  return assertLocksAllow(parts, { flag: "replicas" }).then(() => undefined, (error) => {
     if (!hasCode(error, "forbidden")) throw error;
     return String(error.data["bucket"]);
   });

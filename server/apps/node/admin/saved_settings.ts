@@ -165,22 +165,22 @@ export class SavedSettings {
    * @throws {SkyringError} bad_setting, forbidden; conflict if it needs confirmation
    */
   async save(
-    { flag, value, isConfirmed }: CallInput<"settings.save">,
+    { flag, label = flag, value, isConfirmed }: CallInput<"settings.save">,
     ports: LossPorts,
   ): Promise<void> {
     const setting = this.list(ports.live).find((one) => one.flag === flag);
     if (setting === undefined || setting.isFixed) {
       const why = setting ? `it is set by ${setting.origin}` : "set it on the node's machine";
-      throw new SkyringError("forbidden", `Cannot change ${flag} here: ${why}`);
+      throw new SkyringError("forbidden", `Cannot change ${label} here: ${why}`);
     }
     return await this.#turn.run(async () => {
       const saved = { ...this.#saved, [flag]: value || undefined };
-      const next = this.#configWith({ ...this.#active, [flag]: saved[flag] });
+      const next = this.#configWith({ ...this.#active, [flag]: saved[flag] }, label);
       const poolFlag = nodeFlags.find((one) => one === flag);
       if (!isConfirmed && poolFlag !== undefined) {
         const key = configKeys[poolFlag];
         const [from, to] = [this.config()[key] ?? automatic, next[key] ?? automatic];
-        const change = { flag: poolFlag, from, to, needsRestart: true };
+        const change = { flag: poolFlag, label, from, to, needsRestart: true };
         if (to < from && lossOf[poolFlag]) throw await loweringRefused(ports, change);
         if (value !== "" && to !== from) assertUnrisky(ports, change);
       }
@@ -196,7 +196,8 @@ export class SavedSettings {
     this.#saved = saved;
   }
 
-  #configWith(saved: Saved): Config {
+  /** `label` names the one setting that has not been validated before. */
+  #configWith(saved: Saved, label?: string): Config {
     let config = withSwitches(this.#base, switchesIn(saved));
     for (const key of editable) {
       const { flag } = settingTable[key];
@@ -205,7 +206,11 @@ export class SavedSettings {
       if (text === undefined || isFixed) continue;
       const settings = config.settings
         .map((one) => one.flag === flag ? { ...one, value: text, origin } : one);
-      config = { ...config, settings, [key]: readValue(key, { text, origin }, pathPlaces()) };
+      config = {
+        ...config,
+        settings,
+        [key]: readValue(key, { text, origin, label }, pathPlaces()),
+      };
     }
     return config;
   }

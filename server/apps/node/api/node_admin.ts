@@ -94,7 +94,7 @@ export function makeAdmin(
       },
       "settings.own": () => Object.fromEntries(poolFlags.map((flag) => [flag, live.own(flag)])),
       async "settings.save"(change) {
-        await assertLocksAllow(parts, change.flag);
+        await assertLocksAllow(parts, change);
         await settings.save(change, lossPortsOf(parts));
       },
       "disk.command": ({ folder: added, bytes }) => ({

@@ -20,12 +20,19 @@ import {
 } from "../../../../shared/upkeep/admin/pool_settings.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { confirmationNeeded } from "../../../../shared/base/consent.ts";
-import { assertUnrisky, type LossPorts, loweringRefused } from "./setting_losses.ts";
+import {
+  assertUnrisky,
+  type LossPorts,
+  loweringRefused,
+  type NamedSetting,
+} from "./setting_losses.ts";
 import { spellSetting } from "../../../../shared/words/setting_words.ts";
 import { nounFor } from "../../../../shared/base/plurals.ts";
 
 export interface SettingChange {
   readonly flag: string;
+  /** What refusals call the setting, instead of its flag. */
+  readonly label?: string;
   /** In the syntax of the flag. Null makes each node use its own value again. */
   readonly value: string | null;
   /** Confirms a change that deletes data, lowers redundancy or is probably a slip. */
@@ -49,9 +56,9 @@ interface SettingPorts extends LossPorts {
   readonly callNode: CallNode;
   readonly lineage: () => string | undefined;
   /** @throws {SkyringError} bad_setting */
-  readonly parse: (flag: PoolFlag, text: string) => Pick<Candidate, "value" | "zone">;
+  readonly parse: (setting: NamedSetting, text: string) => Pick<Candidate, "value" | "zone">;
   /** Throws if an object lock forbids the change. */
-  readonly assertAllowed: (flag: PoolFlag, value: number | undefined) => Promise<void>;
+  readonly assertAllowed: (setting: NamedSetting, value: number | undefined) => Promise<void>;
   readonly lockingBucket: PoolSettings["lockingBucket"];
   readonly heldFolders: () => Promise<readonly string[]>;
 }
@@ -109,22 +116,23 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
     const text = `Cannot set ${wanted.flag} for the pool: expected ${listed(poolFlags, "or")}`;
     throw new SkyringError("not_found", text);
   }
+  const { label = flag } = wanted;
   const { value, zone } = wanted.value === null || meansUnset(flag, wanted.value)
     ? { value: undefined, zone: undefined }
-    : ports.parse(flag, wanted.value);
+    : ports.parse({ flag, label }, wanted.value);
   await own.index(settingRecords, { fresh: true });
-  await ports.assertAllowed(flag, value);
+  await ports.assertAllowed({ flag, label }, value);
   const [survey, stored] = [(await askNodes(ports))(flag), live.stored()];
   const id = stored.ours?.id ?? ports.lineage();
   if (id === undefined || survey.known.length === 0) {
-    throw new SkyringError("not_ready", `Cannot set ${flag}: this node has not joined a pool yet`);
+    throw new SkyringError("not_ready", `Cannot set ${label}: this node has not joined a pool yet`);
   }
   const old = stored.ours?.value[flag];
   if (value === undefined && old?.value === undefined && stored.others.length === 0) return;
   const pinned = survey.known.find((node) => node.isPinned && node.value > (value ?? Infinity));
   if (pinned !== undefined) {
     const text =
-      `Cannot lower ${flag}: ${pinned.name} fixes it at ${formatSetting(flag, pinned.value)} ` +
+      `Cannot lower ${label}: ${pinned.name} fixes it at ${formatSetting(flag, pinned.value)} ` +
       "with a flag, a variable or --control self. Change that on its machine first";
     throw new SkyringError("conflict", text);
   }
@@ -136,10 +144,10 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
   // A silent node's own value matters only if it applies before or after the change.
   const unknown = value === undefined || old?.value === undefined ? survey.silent : [];
   if (lowered !== undefined || unknown.length > 0) {
-    await assertMayLower(ports, { flag, force: wanted.force, value, lowered, unknown });
+    await assertMayLower(ports, { flag, label, force: wanted.force, value, lowered, unknown });
   }
   if (!wanted.force && value !== undefined && value !== old?.value) {
-    assertUnrisky(ports, { flag, to: value });
+    assertUnrisky(ports, { flag, label, to: value });
   }
   await own.prepareFor(settingRecords.folder);
   const setAt = own.clock.now();
@@ -155,15 +163,14 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
         JSON.stringify(one) === JSON.stringify(record?.[flag])
       );
       if (isExpected) return { ...record, [flag]: entry };
-      throw new SkyringError("conflict", `Cannot set ${flag}: someone else has just changed it`);
+      throw new SkyringError("conflict", `Cannot set ${label}: someone else has just changed it`);
     },
   });
 }
 
 async function assertMayLower(
   ports: SettingPorts,
-  { flag, force, value, lowered, unknown }: {
-    readonly flag: PoolFlag;
+  { flag, label, force, value, lowered, unknown }: NamedSetting & {
     readonly force: boolean;
     readonly value: number | undefined;
     /** The largest decrease on a node that responded. */
@@ -171,20 +178,20 @@ async function assertMayLower(
     readonly unknown: readonly string[];
   },
 ): Promise<void> {
-  const doubt = `${listed(unknown)} did not respond, so this may lower ${flag} there`;
+  const doubt = `${listed(unknown)} did not respond, so this may lower ${label} there`;
   // The space limit spares held versions, but expiry does not.
   const [held] = flag === "keep-versions" ? await ports.heldFolders() : [];
   if (held !== undefined) {
-    const cannot = lowered ? `Cannot lower ${flag}` : `${doubt}. Cannot change it`;
+    const cannot = lowered ? `Cannot lower ${label}` : `${doubt}. Cannot change it`;
     const text = `${cannot} during a hold: versions in ${held} would expire. ` +
       "Release the hold first";
     throw new SkyringError("conflict", text, { data: { held: true } });
   }
   if (force || lossOf[flag] === undefined) return;
-  if (lowered) throw await loweringRefused(ports, { flag, ...lowered });
+  if (lowered) throw await loweringRefused(ports, { flag, label, ...lowered });
   const change = value === undefined
-    ? `unset ${flag}`
-    : `set ${flag} to ${spellSetting(flag, value)}`;
+    ? `unset ${label}`
+    : `set ${label} to ${spellSetting(flag, value)}`;
   throw confirmationNeeded(
     change,
     `${nounFor(unknown.length, "node")} ${doubt}. If it does, ${lossOf[flag]}`,

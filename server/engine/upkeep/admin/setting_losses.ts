@@ -19,8 +19,13 @@ export interface LossPorts {
   readonly now: () => number;
 }
 
-interface Lowering {
+/** A setting, and what messages call it: its flag, or its label in the dashboard. */
+export interface NamedSetting {
   readonly flag: PoolFlag;
+  readonly label: string;
+}
+
+interface Lowering extends NamedSetting {
   readonly from: number;
   readonly to: number;
   readonly needsRestart?: boolean;
@@ -29,19 +34,19 @@ interface Lowering {
 /** Asks to confirm a value that is probably a slip. @throws {SkyringError} conflict */
 export function assertUnrisky(
   { nodes }: Pick<LossPorts, "nodes">,
-  { flag, to }: Pick<Lowering, "flag" | "to">,
+  { flag, label, to }: Omit<Lowering, "from">,
 ): void {
   const risk = riskOf(flag, { value: to, nodeCount: nodes().length });
   if (risk === undefined) return;
-  throw confirmationNeeded(`set ${flag} to ${spellSetting(flag, to)}`, risk);
+  throw confirmationNeeded(`set ${label} to ${spellSetting(flag, to)}`, risk);
 }
 
 /** The error that asks to confirm a lower value of a setting in `lossOf`. */
 export async function loweringRefused(ports: LossPorts, lowering: Lowering): Promise<SkyringError> {
-  const { flag, from, to, needsRestart } = lowering;
+  const { flag, label, from, to, needsRestart } = lowering;
   const amount = flag === "replicas" ? "" : `. ${await describeAmount(ports, lowering)}`;
   return confirmationNeeded(
-    `lower ${flag} from ${spellSetting(flag, from)} to ${spellSetting(flag, to)}`,
+    `lower ${label} from ${spellSetting(flag, from)} to ${spellSetting(flag, to)}`,
     `${needsRestart ? "after a restart, " : ""}${lossOf[flag]}${amount}`,
   );
 }

@@ -287,9 +287,8 @@ class ConversionRun {
       this.#run.signal.throwIfAborted();
       if (!isRefusal(error)) throw error;
       const size = this.#done[2] === 0 ? "" : ` (${formatSize(this.#done[2])} of files)`;
-      return `; the unconverted data${size} is kept for the --keep period, or until you run ` +
-        "`skyring collect`. " +
-        error.message;
+      return `; the unconverted data${size} is kept for the cleanup delay, or until you run ` +
+        "`skyring collect`. " + error.message;
     }
   }
 

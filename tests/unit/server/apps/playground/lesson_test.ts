@@ -43,3 +43,13 @@ Deno.test("every new ring is stable, names the right owners, and ends at its las
     }
   }
 });
+
+Deno.test("a lesson lists no successor that never existed", () => {
+  const lesson = new Lesson();
+  lesson.act({ kind: "new", bits: 6, successors: 3 });
+  const positions = lesson.view(null).nodes.map(({ at }) => at);
+  lesson.act({ kind: "fail", at: positions[1] });
+  lesson.act({ kind: "stabilise", at: positions[0] });
+  const { successors } = lesson.view(null).nodes[0];
+  assert.deepEqual(successors.map(({ at }) => at), positions.slice(2, 4));
+});

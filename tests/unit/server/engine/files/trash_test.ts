@@ -22,7 +22,7 @@ Deno.test("push() names the size of the trash when a file finds no space", () =>
     await pool.push(pieces(new Uint8Array(3_000_000)), { name: "a" });
     await pool.remove("a");
     await assert.rejects(refused("full"), {
-      message: "No space; the trash holds 3.00 MB, which `skyring trash --empty` frees",
+      message: "No space; the trash holds 3.00 MB, which emptying it frees",
       code: "full",
       data: { ...data, trashBytes: 3_000_000, versionBytes: 0 },
     });

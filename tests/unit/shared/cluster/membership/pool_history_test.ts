@@ -6,6 +6,7 @@ import {
   type Incident,
   PoolHistory,
 } from "../../../../../shared/cluster/membership/pool_history.ts";
+import { idEnding } from "../../../../../shared/base/ids.ts";
 import type { Liveness } from "../../../../../shared/cluster/membership/status.ts";
 
 const start = 1_700_000_040_000;
@@ -85,6 +86,19 @@ Deno.test("PoolHistory leaves short silences out, and tells who came and who lef
     { kind: "left", name: "node-b", from: start + 8_000, until: start + 22_000 },
     { kind: "joined", name: "node-b", from: start + 6_000 },
   ]);
+});
+
+Deno.test("PoolHistory replaces the end of a node's ID once it knows the name", () => {
+  const history = new PoolHistory();
+  const first = { id: "a", name: "a", state: "alive" as const, isLeaving: false };
+  history.look({ now: start, nodes: [first], copies: null });
+  const id = "12D3KooW3cAf9p9v";
+  for (const [second, name] of [idEnding(id), "attic", idEnding(id)].entries()) {
+    const nodes = [first, { ...first, id, name }];
+    history.look({ now: start + 1_000 * (second + 1), nodes, copies: null });
+  }
+  assert.deepEqual(history.incidents().map(({ name }) => name), ["attic"]);
+  assert.deepEqual(history.minutes().flatMap(({ came }) => came), ["attic"]);
 });
 
 Deno.test("PoolHistory counts files by folder, and keeps news of nodes beside them", () => {
