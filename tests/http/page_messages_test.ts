@@ -35,7 +35,7 @@ Deno.test("a refused resize or retirement names an outage, and only then", async
   }
 });
 
-Deno.test("a node that was just killed is neither up to date nor started by a command", async () => {
+Deno.test("a node that was just killed is not up to date, and needs no command", async () => {
   const killed = { ...node, id: "b", name: "b" };
   const { services } = createFixture();
   const fixtureAfter = (ms: number) => {
