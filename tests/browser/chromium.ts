@@ -1,6 +1,7 @@
 // The system's Chromium, driven by playwright-core, and what journeys share: pages that note
 // every error they print, and the shots that people look at.
 
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import {
   type Browser,
@@ -9,6 +10,8 @@ import {
   type Locator,
   type Page,
 } from "../packages/playwright.ts";
+import { shellCommand } from "../../shared/base/shell.ts";
+import type { LabHost } from "../lab/lab_host.ts";
 import { programPath } from "../gate/needs.ts";
 import { untilMsMax } from "../e2e/until.ts";
 import { testSession } from "../http/token_fetch.ts";
@@ -70,6 +73,16 @@ export async function withBrowser(
   } finally {
     await browser.close();
   }
+}
+
+/** Starts a browser on a host of the lab. */
+export async function launchOn(
+  { home, wrapper: [program = "", ...args] }: LabHost,
+): Promise<Browser> {
+  const executablePath = join(home, "chromium");
+  const script = `#!/bin/sh\nexec ${shellCommand(program, [], [...args, chromiumPath()])} "$@"\n`;
+  await Deno.writeTextFile(executablePath, script, { mode: 0o755 });
+  return await chromium.launch({ executablePath, args: [...launchFlags] });
 }
 
 /** Runs `use` with a page of its own context. */

@@ -2,14 +2,12 @@
 // invitation. The browser runs on the first host, whose nodes listen on loopback.
 
 import assert from "node:assert/strict";
-import { join } from "node:path";
-import { chromium, type Page } from "../packages/playwright.ts";
-import { shellCommand } from "../../shared/base/shell.ts";
+import type { Page } from "../packages/playwright.ts";
 import { until, untilMsMax } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";
 import type { LabHost } from "../lab/lab_host.ts";
-import { chromiumPath, launchFlags, shoot } from "./chromium.ts";
+import { launchOn, shoot } from "./chromium.ts";
 import { faults, follow, seen } from "./journey.ts";
 
 Deno.test({
@@ -73,13 +71,6 @@ Deno.test({
     );
   },
 });
-
-async function launchOn({ home, wrapper: [program = "", ...args] }: LabHost) {
-  const executablePath = join(home, "chromium");
-  const script = `#!/bin/sh\nexec ${shellCommand(program, [], [...args, chromiumPath()])} "$@"\n`;
-  await Deno.writeTextFile(executablePath, script, { mode: 0o755 });
-  return await chromium.launch({ executablePath, args: [...launchFlags] });
-}
 
 /** Checks that a page is accessible, and fits a phone. */
 async function check(page: Page, name: string): Promise<void> {

@@ -28,6 +28,7 @@ export type Need =
   | "other-systems"
   | "qemu-aarch64-static"
   | "systemd-nspawn"
+  | "sudo"
   | "cjpeg"
   | "openssl"
   | "fail2ban-regex"
@@ -97,6 +98,7 @@ const remedies: Readonly<Record<Need, string>> = {
   "other-systems": "the folder that .ci/other-systems fills, named by SKYRING_SYSTEMS",
   "qemu-aarch64-static": "the Debian packages qemu-user-static and libgcc-s1-arm64-cross",
   "systemd-nspawn": "the Debian packages systemd-container, dbus and libpam-systemd",
+  sudo: "the Debian package sudo",
   cjpeg: "the Debian package libjpeg-turbo-progs",
   pebble: "the Debian package pebble",
   WebKitWebDriver: "the Debian package webkit2gtk-driver",

@@ -5,12 +5,12 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { denoVersion } from "../../server/apps/launch/deno_program.ts";
 import { needing } from "../gate/needs.ts";
 import { tempFolder } from "../temp_folder.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { checkout } from "../e2e/node_child.ts";
 import { until } from "../e2e/until.ts";
+import { serveDenoRegistry } from "./deno_registry.ts";
 
 const nobody = 65_534;
 const commandMsMax = 280_000;
@@ -32,22 +32,14 @@ async function outputOf(command: Deno.Command): Promise<string> {
   return text;
 }
 
-/** A home with a repository, Deno and its cache, and the npm package `deno` as deno.tgz. */
+/** A home with a repository, Deno and its cache. */
 async function furnish(home: string): Promise<void> {
-  const api = `exports.runInstall = () => ${JSON.stringify(join(home, "deno/deno"))};`;
-  await Deno.mkdir(join(home, "package"));
   await Deno.mkdir(join(home, "tools"));
-  await Deno.writeTextFile(join(home, "package/install_api.cjs"), api);
-  await Deno.writeTextFile(
-    join(home, "package/package.json"),
-    JSON.stringify({ name: "deno", version: denoVersion }),
-  );
   await Deno.writeTextFile(join(home, "tools/systemctl"), systemctl, { mode: 0o755 });
   const info = await outputOf(new Deno.Command(Deno.execPath(), { args: ["info", "--json"] }));
   const env = { from: checkout, deno: Deno.execPath(), cache: JSON.parse(info).denoDir };
   await outputOf(shell(
     `mkdir repository deno cache here there
-    tar czf deno.tgz package
     cp "$deno" deno/deno
     cp -r "$cache/npm" "$cache/dl" cache
     tar c -C "$from" ${sources} | tar x -C repository
@@ -59,21 +51,6 @@ async function furnish(home: string): Promise<void> {
   ));
 }
 
-function registryIn(home: string): Deno.HttpServer<Deno.NetAddr> {
-  return Deno.serve(
-    { hostname: "127.0.0.1", port: freePort(), onListen: () => undefined },
-    ({ url }) => {
-      if (url.endsWith(".tgz")) return new Response(Deno.readFileSync(join(home, "deno.tgz")));
-      const only = { name: "deno", version: denoVersion, dist: { tarball: `${url}.tgz` } };
-      return Response.json({
-        name: "deno",
-        "dist-tags": { latest: denoVersion },
-        versions: { [denoVersion]: only },
-      });
-    },
-  );
-}
-
 Deno.test({
   ...needing(
     ["node", "npm", "git"],
@@ -83,7 +60,10 @@ Deno.test({
     await using temp = await tempFolder();
     const home = temp.path;
     await furnish(home);
-    await using registry = registryIn(home);
+    await using registry = await serveDenoRegistry({
+      hostname: "127.0.0.1",
+      deno: join(home, "deno/deno"),
+    });
     const asUser = (script: string) =>
       shell(script, {
         cwd: home,

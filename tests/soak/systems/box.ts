@@ -31,15 +31,18 @@ export class Box {
   readonly #holder: Deno.ChildProcess;
   readonly #running: Promise<number>[] = [];
 
-  private constructor(folder: string) {
+  private constructor(folder: string, wrapper: readonly string[]) {
     this.folder = folder;
-    const spaces = ["--net", "--pid", "--mount", "--fork", "--kill-child", "--mount-proc"];
-    const args = [...spaces, "bash", "-c", "ip link set lo up && echo && read"];
-    this.#holder = new Deno.Command("unshare", { args, stdin: "piped", stdout: "piped" }).spawn();
+    const network = wrapper.length === 0 ? ["--net"] : [];
+    const spaces = [...network, "--pid", "--mount", "--fork", "--kill-child", "--mount-proc"];
+    const holder = ["unshare", ...spaces, "bash", "-c", "ip link set lo up && echo && read"];
+    const [program = "", ...args] = [...wrapper, ...holder];
+    this.#holder = new Deno.Command(program, { args, stdin: "piped", stdout: "piped" }).spawn();
   }
 
-  static async open({ hasPackage = true } = {}): Promise<Box> {
-    const box = new Box(await Deno.makeTempDir({ prefix: "skyring-box-" }));
+  /** With the `wrapper` of a lab's host, the box has that host's network and name. */
+  static async open({ hasPackage = true, wrapper = [] as readonly string[] } = {}): Promise<Box> {
+    const box = new Box(await Deno.makeTempDir({ prefix: "skyring-box-" }), wrapper);
     await Deno.chmod(box.folder, 0o755);
     for await (const _ of box.#holder.stdout) break; // its network is up
     try {
@@ -83,6 +86,7 @@ export class Box {
     const spaces = [
       `--target=${pid}`,
       "--net",
+      "--uts",
       "--mount",
       `--pid=/proc/${pid}/ns/pid_for_children`,
     ];
