@@ -60,7 +60,7 @@ interface JoinTarget {
   retryAt: number;
   /** Consecutive dials that found the node overloaded. */
   timeouts: number;
-  /** Consecutive failed dials since this node has been a connected member. */
+  /** Consecutive failed dials since this node has had no need to join there. */
   lateFailures?: number;
 }
 
@@ -179,13 +179,16 @@ export class Mesh {
     const { join, network, log } = this.#options;
     const known = [...this.#known.values()].flatMap((addresses) => addresses.slice(0, 1));
     const connected = network.connected();
+    // The only member of a pool still dials those that have gone, but does not wait for them.
+    const isSoleMember = this.#options.isMember() && this.#options.members().length === 0;
     for (const address of isInPool ? join : [...join, ...known, ...more]) {
       const target = this.#targets.get(address) ?? { retryAt: 0, timeouts: 0 };
       this.#targets.set(address, target);
       const named = connected.find((id) => address.endsWith(`/p2p/${id}`));
       if (named !== undefined) target.id ??= named;
       if (isInPool && target.id !== undefined) continue;
-      if (!isInPool && target.lateFailures) Object.assign(target, { retryAt: 0, lateFailures: 0 });
+      const isLate = isInPool || isSoleMember && !join.includes(address);
+      if (!isLate && target.lateFailures) Object.assign(target, { retryAt: 0, lateFailures: 0 });
       // libp2p would break a second connection off, which the other side logs as a bad message.
       if (performance.now() < target.retryAt || connected.some((id) => id === target.id)) continue;
       const { lateFailures = 0 } = target;
@@ -195,13 +198,13 @@ export class Mesh {
         (id) => this.#targets.set(address, { id, retryAt: 0, timeouts: 0 }),
         (error) => {
           // A refusal has been logged with its remedy.
-          const isQuiet = isInPool || hasCode(error, "not_admitted") && !isBusy(error);
+          const isQuiet = isLate || hasCode(error, "not_admitted") && !isBusy(error);
           log[isQuiet ? "debug" : "info"]("mesh.join_failed", { address, error: messageOf(error) });
           // Dialling an absent node costs it nothing, and its return must be noticed quickly.
           target.timeouts = isBusy(error) ? target.timeouts + 1 : 0;
-          target.lateFailures = isInPool ? lateFailures + 1 : 0;
+          target.lateFailures = isLate ? lateFailures + 1 : 0;
           target.retryAt = performance.now() +
-            (isInPool
+            (isLate
               ? backoffMs(lateFailures, lateJoinBackoff)
               : backoffMs(target.timeouts, joinBackoff));
         },
