@@ -66,3 +66,12 @@ Deno.test("a request that needs a release is sent only if all nodes have it", as
   await new SkyringClient(upgraded.url).json("POST", "/x", { needs });
   assert.deepEqual(upgraded.requests, ["GET /api/status", "POST /x"]);
 });
+
+Deno.test("a restore under a new name is not sent to the previous release", async () => {
+  await using node = startNode(oldestPeerVersion, { oldestVersion: oldestPeerVersion });
+  const { trash } = new SkyringClient(node.url).files;
+  for (const options of [{ to: "new/" }, { to: "new/", operation: "id" }]) {
+    await assert.rejects(trash.restore("old/", options), { code: "node_too_old" });
+  }
+  assert.deepEqual(node.requests.filter((line) => !line.startsWith("GET")), []);
+});
