@@ -320,13 +320,12 @@ Deno.test("restore brings back a version that a suspended bucket has replaced", 
   ));
 
 Deno.test("a restore to a time before a share asks only about files that it never showed", () =>
-  withOffice(async ({ bob, link }) => {
+  withOffice(async ({ bob }) => {
     await put(bob, { "bob/seen/a": "first", "bob/seen/b": "b", "bob/unseen/a": "secret" });
     const at = await moment();
     await put(bob, { "bob/unseen/a": "cleaned" });
     await moment();
     await share(bob, "bob/", "carl");
-    await link(bob, { kind: "folder", names: ["bob/seen/"] });
     await moment();
     await put(bob, { "bob/seen/a": "second" });
     await bob("DELETE /api/files/bob/seen/b");

@@ -181,8 +181,11 @@ export class RestoreChecks {
     const place = file.keptBy?.name ?? departure ?? past.currentName(name);
     (await this.#gained({ from: place, to: name })).forEach(note);
     const attached = await this.#attachedTo(name, this.#renames);
-    // Access that began while the file was still current has shown it already.
-    (await this.#access.newTo(attached, { name, leftAt: file.until ?? past.at })).forEach(note);
+    // A person has seen what was current after the share began. A link can have new visitors.
+    const people = attached.filter(isOfPeople);
+    const others = attached.filter((item) => !isOfPeople(item));
+    (await this.#access.newTo(people, { name, leftAt: file.until ?? past.at })).forEach(note);
+    (await this.#access.newTo(others, { name, leftAt: past.at })).forEach(note);
   }
 
   /** What would newly open or expire a file that goes from one name to another. */
@@ -192,7 +195,6 @@ export class RestoreChecks {
     // Paused access is no gain for a file that returns within its folder.
     const before = (await this.#attachedTo(from))
       .filter((item) => isActive(item) || to.normalize("NFC").startsWith(item.folder));
-    const isOfPeople = (item: Attachment) => isRight(item) || item.kind === "own-folder";
     const readers = new Set(before.filter(isOfPeople).flatMap(({ users = [] }) => users))
       .add(this.#checked.folders.caller.name ?? "");
     const gained = (await this.#attachedTo(to, this.#renames)).filter((item) =>
@@ -261,4 +263,8 @@ export class RestoreChecks {
 
 function isExpiry({ kind, id }: Attachment): boolean {
   return kind === "setting" && id === "expiry";
+}
+
+function isOfPeople(item: Attachment): boolean {
+  return isRight(item) || item.kind === "own-folder";
 }
