@@ -3,9 +3,9 @@
 // triggers are temporary, so an older release can still use the database. If one does, the log is
 // discarded.
 //
-// Sequence numbers can be reused after a power failure, or after a data folder is restored. So each
-// node start begins an epoch with a random ID, and a log position is an epoch plus a sequence
-// number. A position is valid only if the log still assigns that number to that epoch.
+// Sequence numbers can be reused after a data folder is restored. So each node start begins an
+// epoch with a random ID, and a log position is an epoch plus a sequence number. A position is
+// valid only if the log still assigns that number to that epoch.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { ownFolder, renameFolder } from "../../../shared/names/own_names.ts";
@@ -55,6 +55,7 @@ export const changeLogMigrations: Migrations = {
     CREATE TABLE IF NOT EXISTS change_epoch (
       number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, run TEXT NOT NULL, start INTEGER NOT NULL
     );
+    CREATE TABLE IF NOT EXISTS change_synced (one INTEGER PRIMARY KEY, seq INTEGER NOT NULL);
     CREATE TEMP TRIGGER log_file_change BEFORE INSERT ON main.catalog
       WHEN ${isChange} AND new.name NOT GLOB '${ownFolder}*' AND NOT (${staysDeleted})
       BEGIN
@@ -99,12 +100,13 @@ export class ChangeLog {
   readonly #database: Database;
   readonly #runs: Runs;
   readonly #start: number;
+  #syncedSeq: number;
 
   /** The log must be constructed before this process first changes the catalog. */
   constructor(database: Database, runs: Runs) {
     this.#database = database;
     this.#runs = runs;
-    this.#start = this.#bounds().last;
+    this.#start = this.#syncedSeq = this.#bounds().last;
   }
 
   /**
@@ -137,6 +139,18 @@ export class ChangeLog {
         params: [randomBytes(9).toString("base64url"), run, this.#start],
       }]);
     }
+  }
+
+  /**
+   * Makes the log durable up to a position. The catalog commits without a sync, so a power failure
+   * would otherwise void a client's cursor, and the client would have to list all its files again.
+   */
+  async syncThrough({ seq }: LogPosition): Promise<void> {
+    if (seq <= this.#syncedSeq) return;
+    // SQLite syncs only a transaction that changes a page.
+    const change = { sql: "INSERT OR REPLACE INTO change_synced VALUES (1, ?)", params: [seq] };
+    await undefinedIf("metadata_full", this.#database.write([change]));
+    this.#syncedSeq = Math.max(this.#syncedSeq, seq);
   }
 
   /** The names that changed last before this process started. */

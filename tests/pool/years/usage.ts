@@ -11,7 +11,14 @@ export type Usage = Record<string, number>;
  * These tables have fixed bounds that a campaign is too small to reach: 250,000 changes, 1,000
  * starts, or a few rows per ring slot.
  */
-const boundedTables = ["change_log", "change_epoch", "register_floor", "slot_state", "tally"];
+const boundedTables = [
+  "change_log",
+  "change_epoch",
+  "change_synced",
+  "register_floor",
+  "slot_state",
+  "tally",
+];
 
 /** Lets the pool come to rest, and measures it over the next minute. */
 export async function measureUsage({ world, nodes }: Office): Promise<Usage> {

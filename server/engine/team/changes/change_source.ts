@@ -92,6 +92,7 @@ export async function readChanges(
   const isRenaming = !request.onlyRenames && await ports.isSplit(request.prefixes);
   const doubts = isRenaming ? { stale: true, isRenaming } : { stale };
   const page = { items, renames, position: { ...head, seq }, more: seq < last.seq, ...doubts };
+  if (!request.onlyRenames) await changeLog.syncThrough(head);
   return v.parse(sourcePage, page); // This removes the fields of a file that the API does not have.
 }
 
