@@ -98,9 +98,25 @@ Deno.test({
       assert.deepEqual([first, second, third].flatMap(({ errors }) => errors), []);
     });
 
+    await step("the readers of a data set serve each other too", () => passFrozenFile(room));
     await step("a browser whose storage fills up gets the plain download", () => fillUp(room));
   },
 });
+
+async function passFrozenFile(room: Classroom): Promise<void> {
+  await room.limit(1_000);
+  const file = await room.share({ bytes, crowd: true, isFrozen: true });
+  const [first, second] = [
+    await room.visit(file, { desk: 0 }),
+    await room.visit(file, { desk: 1 }),
+  ];
+  assert.equal((await first.download()).sha256, file.sha256);
+  await room.limit(0.25);
+  assert.equal((await second.download()).sha256, file.sha256);
+  await first.shows("served", /^1 person/);
+  assert.deepEqual([...first.errors, ...second.errors], []);
+  for (const { page } of [first, second]) await page.close();
+}
 
 async function fillUp(room: Classroom): Promise<void> {
   await room.limit(1_000);

@@ -125,7 +125,15 @@ export class Classroom implements AsyncDisposable {
   }
 
   /** Stores new random bytes, and creates a link. Chromium saves a text file without asking. */
-  async share({ bytes, ...wish }: { bytes: number; crowd: boolean; password?: string }) {
+  async share(
+    { bytes, isFrozen = false, ...wish }: {
+      bytes: number;
+      crowd: boolean;
+      password?: string;
+      /** Shares it as a file of a data set, by a permanent link. */
+      isFrozen?: boolean;
+    },
+  ) {
     const [name, hash] = [`notes-${crypto.randomUUID().slice(0, 4)}.txt`, createHash("sha256")];
     const body = ReadableStream.from(function* () {
       for (let left = bytes; left > 0; left -= MiB) {
@@ -134,14 +142,23 @@ export class Classroom implements AsyncDisposable {
         yield piece;
       }
     }());
-    const stored = await this.node.request(filePath(name), { method: "PUT", body });
+    const stored = await this.node.request(filePath(isFrozen ? `data/${name}` : name), {
+      method: "PUT",
+      body,
+    });
     assert.equal(stored.status, 201, await stored.text());
-    const { id, url } = await (await this.node.request("/api/links", {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ ...wish, names: [name], expires: Date.now() + 86_400_000 }),
-    })).json();
-    return { id, url: this.#origin + url, sha256: hash.digest("hex") } satisfies SharedFile;
+    const post = async (path: string, value: object) => {
+      const [headers, body] = [{ "content-type": "application/json" }, JSON.stringify(value)];
+      return await (await this.node.request(path, { method: "POST", headers, body })).json();
+    };
+    const to = `paper-${name}/`;
+    if (isFrozen) await post("/api/freeze", { from: "data/", to });
+    const target = isFrozen
+      ? { names: [to], expires: "never" }
+      : { names: [name], expires: Date.now() + 86_400_000 };
+    const { id, url: path } = await post("/api/links", { ...wish, ...target });
+    const url = this.#origin + path + (isFrozen ? name : "");
+    return { id, url, sha256: hash.digest("hex") } satisfies SharedFile;
   }
 
   /** Limits the router's connection in both directions. */
