@@ -111,7 +111,7 @@ Deno.test({
       const rows = await must(outsider, `${programs}/duckdb -csv -cmd '${settings}' < ${sql}`);
       assert.match(rows, /site 1,499.5\nsite 2,999.5$/);
       const script = saveExample(outsider, "python", link);
-      assert.equal(await must(outsider, `${programs}/python ${script}`), "3000");
+      assert.equal(await must(outsider, `${programs}/python ${script}`), "3000\n1999");
     });
   },
 });
