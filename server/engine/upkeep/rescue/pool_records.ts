@@ -47,6 +47,7 @@ import { readPage, withPagesOf } from "../../files/history_changes.ts";
 import type { ReadOptions } from "../../files/read_results.ts";
 import type { Pool } from "../../files/pool.ts";
 import type { Catalog } from "../../names/catalog.ts";
+import { unlessDamaged } from "../../names/catalog_damage.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
 import type { Offers } from "../../names/offers.ts";
 import type { Records } from "../../names/records.ts";
@@ -96,7 +97,11 @@ export interface RestoreOptions {
   readonly signal: AbortSignal;
 }
 
-type Order = RestoreOptions & { readonly record: SavedRecord };
+interface Order extends RestoreOptions {
+  readonly record: SavedRecord;
+  /** True if the pool is known to have no record under its key. */
+  readonly isAbsent?: boolean;
+}
 
 /** All records of a pool. */
 export interface PoolRecords {
@@ -153,11 +158,13 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
     async restore(records, options) {
       await ports.assertReadable();
       ports.assertWritable();
+      const absent = options.dryRun ? await findAbsent(ports, records) : undefined;
       return await mapConcurrent(records, async (record) => {
         try {
           const work = () =>
             restore(ports, {
               record: withNeedUpTo(withoutMark(record), needMaxOf(ports)),
+              isAbsent: absent?.has(record) === true,
               ...options,
             });
           const { activity } = ports;
@@ -175,6 +182,17 @@ async function requireFresh(ports: PoolRecordsPorts, { stale }: ReadOptions): Pr
   if ((await ports.freshCatalog() || stale) && !ports.catalog.rebuilding) return;
   const text = "Cannot list all files for the backup: this node is still synchronizing; try again";
   throw new SkyringError("unavailable", text, { retriable: true });
+}
+
+/** The records whose keys the pool lacks. One refresh of the catalog replaces a read of each. */
+async function findAbsent(
+  { catalog, freshCatalog }: PoolRecordsPorts,
+  records: readonly SavedRecord[],
+): Promise<ReadonlySet<SavedRecord>> {
+  const isUnknown = ({ key }: SavedRecord) => unlessDamaged(() => !catalog.getAny(key));
+  await catalog.preload(records.map(({ key }) => key));
+  const isComplete = records.some(isUnknown) && await freshCatalog() && !catalog.rebuilding;
+  return new Set(isComplete ? records.filter(isUnknown) : []);
 }
 
 /** A push needs k+1 members with free space. They get their points with the first shard. */
@@ -220,7 +238,7 @@ async function restore(ports: PoolRecordsPorts, order: Order): Promise<Restored>
   }
   if (!dryRun) await prepare(ports, order);
   if (!dryRun && !replaces) return { outcome: await offer(ports, order) };
-  const { last } = await ports.records.read(key);
+  const last = order.isAbsent ? undefined : (await ports.records.read(key)).last;
   const isLater = offeredOver(value, last) !== undefined;
   const state = isLater || last === undefined ? undefined : compare(record, last);
   const isReplaced = replaces && isReplaceable(record, state);

@@ -170,3 +170,19 @@ Deno.test("a pool that is too small for a code gets the versions of an opened pa
     assert.equal(await restore(opened(wide)), "restored");
     assert.equal((await bucket.texts()).length, 26);
   }));
+
+Deno.test("a dry run reads no name that a fresh catalog lacks, and all if it is not fresh", () =>
+  withBucket({}, async ({ ports, put }) => {
+    await put("text");
+    const { value } = ports.catalog.getAny(key) ?? assert.fail();
+    const saved = [key, fileKey("box/new")].map((key) => ({ key, value }));
+    for (const isFresh of [true, false]) {
+      const names: string[] = [];
+      const read = (key) => (names.push(key.name), ports.records.read(key));
+      const freshCatalog = () => Promise.resolve(isFresh);
+      const records = createPoolRecords({ ...ports, freshCatalog, records: { read } });
+      const results = await records.restore(saved, { dryRun: true, signal });
+      assert.deepEqual(results.map(({ outcome }) => outcome), ["present", "restored"]);
+      assert.deepEqual(names, isFresh ? ["box/a"] : ["box/a", "box/new"]);
+    }
+  }));
