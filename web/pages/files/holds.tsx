@@ -64,7 +64,7 @@ export function ReleaseChoices({ holds }: Pick<HeldView, "holds">) {
         <Checkbox name="release" value={releaseValue(hold)}>
           <span>
             <b>{hold.isOwn ? "That was me" : "Accept the change"}:</b>{" "}
-            {changeWords(hold, hold.folder)}. Release its hold, so that these files are deleted too.
+            {changeWords(hold, hold.folder)}. Release the hold, so that these files are deleted too.
           </span>
         </Checkbox>
       ))}

@@ -146,7 +146,7 @@ function RestoreAsSheet({ view: { prefix }, frame }: PageProps<TrashView>) {
 function HeldChoices({ view: { holds, mayPurgeHeld }, frame }: PageProps<TrashView>) {
   const mayRelease = releasable(holds).length > 0;
   return (
-    <div class="stack">
+    <>
       <p>
         Files on hold are kept{mayRelease || mayPurgeHeld
           ? ", unless you tick a box. The mass change can then no longer be undone."
@@ -158,7 +158,7 @@ function HeldChoices({ view: { holds, mayPurgeHeld }, frame }: PageProps<TrashVi
           Also delete the held files
         </Checkbox>
       )}
-    </div>
+    </>
   );
 }
 
