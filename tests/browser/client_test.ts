@@ -1,6 +1,7 @@
 // The client library in Chromium: the same tests as in Deno and Node.js, as a node serves it.
 
 import assert from "node:assert/strict";
+import type { Page } from "../packages/playwright.ts";
 import { needing } from "../gate/needs.ts";
 import { withClientCases } from "../client/client_package.ts";
 import { withClientServer } from "../client/client_server.ts";
@@ -115,6 +116,7 @@ Deno.test({
           assert.equal(saved.suggestedFilename(), "will.txt");
           assert.equal(await Deno.readTextFile(await saved.path()), text);
           await shoot(page, "decrypt");
+          await decryptsWithSpaces(page, files);
           assert.ok(sent.length > 2 && !sent.some((text) => text.includes("SECRET")));
           // A slow machine may miss a poll of the page, which says nothing about this script.
           assert.deepEqual(errors.filter((text) => !/Failed to (load|fetch)/.test(text)), []);
@@ -122,3 +124,15 @@ Deno.test({
       });
     }),
 });
+
+async function decryptsWithSpaces(page: Page, files: SkyringClient["files"]): Promise<void> {
+  const passphrase = "ends in a space ";
+  await files.put("notes/will.txt.age", "spaced", { encrypt: { passphrase } });
+  await page.getByLabel("Passphrase or secret key").fill(passphrase);
+  // Both clicks happen in one task, so the worker cannot finish between them.
+  await page.locator("[data-decrypt] button").evaluateAll((all) => all.map((one) => one.click()));
+  await page.getByText("Cancelled. Nothing was saved.").waitFor();
+  const saving = page.waitForEvent("download");
+  await page.getByRole("button", { name: "Decrypt and save" }).click();
+  assert.equal(await Deno.readTextFile(await (await saving).path()), "spaced");
+}

@@ -176,6 +176,13 @@ async function followsRename(page: Page, base: string): Promise<void> {
   assert.equal(await text.inputValue(), "edited");
   await follow(page.locator("main .btn-main"));
   assert.equal(await (await fetch(`${base}/api/files/drafts/new.txt`)).text(), "edited");
+  // What a form reported may no longer be true after Back.
+  const notice = page.locator("[data-form-notice]");
+  assert.equal(await notice.count(), 1);
+  await follow(menu(page, "Overview"));
+  await page.goBack();
+  await seen(page, "the file", "h1", /new\.txt/);
+  assert.equal(await notice.count(), 0);
 }
 
 async function keepsNoSetting(page: Page, base: string): Promise<void> {

@@ -39,6 +39,14 @@ export async function proveMember(browser: Browser, base: string): Promise<void>
     await follow(page.getByRole("button", { name: "Show" }));
     await seen(page, "the check", "#checked", /Checked in this browser: the member belongs/);
     assert.equal(await page.locator(".proof .proof-given").count(), 1);
+    const own = { name: "mine.txt", mimeType: "text/plain", buffer: Buffer.from("member 4") };
+    await page.getByLabel("Check your own file").setInputFiles(own);
+    await seen(page, "the user's file", "#checked.is-held", /mine\.txt belongs/);
+    await page.getByLabel("Check against a root").fill(`0x${"0".repeat(64)}`);
+    await page.keyboard.press("Tab");
+    await seen(page, "another root", "#checked.is-risk", /do not match that Merkle root/);
+    await page.getByLabel("Check against a root").fill("");
+    await page.getByLabel("Check your own file").setInputFiles([]);
     // A member that the node swapped does not pass.
     await page.route("**/files/4", (route) => route.fulfill({ body: "member 5" }));
     await page.reload();
