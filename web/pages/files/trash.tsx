@@ -250,7 +250,7 @@ function Selection(
         <button type="submit" class="btn btn-main">Restore</button>
         <Confirm label="Delete permanently…" warning="Nobody can restore them afterwards.">
           {rows.some(isHeld) && (
-            <div class="if-held-picked">
+            <div class="if-held-picked stack">
               <HeldChoices view={view} frame={frame} />
             </div>
           )}
