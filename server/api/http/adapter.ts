@@ -45,6 +45,11 @@ const turnMs = 10;
  * so writing a whole block at once would make a slow download look stalled.
  */
 const remoteWriteBytesMax = 128 * KiB;
+/**
+ * The largest write to a TLS socket. Deno allocates a buffer for its ciphertext, and malloc would
+ * map new pages for each larger one.
+ */
+const tlsWriteBytesMax = 64 * KiB;
 
 /** Answers one request. If it throws, the answer is `internal`. */
 export type FetchHandler = (request: Request, connection: Connection) => Promise<Response>;
@@ -288,8 +293,7 @@ async function send(
     if (pieces === null && !closes) return void outgoing.end();
     if (pieces === null || incoming.method === "HEAD") await pieces?.return?.();
     else {
-      const isLocal = isLoopback(exchange.connection.remoteAddress);
-      const sliceBytes = writeBytesMax ?? (isLocal ? Infinity : remoteWriteBytesMax);
+      const sliceBytes = writeBytesMax ?? writeBytesMaxOf(exchange.connection);
       await pump(pieces, { outgoing, onWritten, length, sliceBytes });
     }
     if (!outgoing.destroyed) await end(exchange, closes);
@@ -298,6 +302,11 @@ async function send(
     outgoing.destroy();
     incoming.socket.destroy();
   }
+}
+
+function writeBytesMaxOf({ encrypted, remoteAddress }: Connection): number {
+  if (encrypted) return tlsWriteBytesMax;
+  return isLoopback(remoteAddress) ? Infinity : remoteWriteBytesMax;
 }
 
 /**

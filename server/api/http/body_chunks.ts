@@ -13,6 +13,7 @@ import {
   timeoutRecheckMs,
 } from "../../../shared/base/limits.ts";
 import { adoptPiece } from "../../platform/net/sockets/socket_buffers.ts";
+import { freePlaintextOf } from "./plaintext_pieces.ts";
 
 /** `onFirstRead` runs once, before the first byte is asked for. */
 export interface BodyOptions {
@@ -66,6 +67,7 @@ export function bodyChunks(incoming: IncomingMessage, options: BodyOptions): Chu
     incoming.on("close", () => {
       if (!incoming.readableEnded) short();
     });
+    freePlaintextOf(incoming);
   };
   const more = (): Promise<IteratorResult<Uint8Array>> => {
     if (ended?.error !== undefined) return Promise.reject(ended.error);
