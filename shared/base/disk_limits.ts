@@ -1,7 +1,7 @@
 // Limits of the database and of the block store, each with its reason.
 
 import { assert } from "./assert.ts";
-import { GiB, KiB, MiB, valueBytesMax } from "./limits.ts";
+import { burstWaitMs, GiB, KiB, MiB, valueBytesMax } from "./limits.ts";
 
 /** Statements of one transaction. Copying them to the worker stops the sender for a moment. */
 export const transactionStatementsMax = 4_000;
@@ -41,6 +41,9 @@ export const putsWaitingBytesMax = 96 * MiB;
 /** Rows of new blocks share a commit. They wait at most this long, or until this many wait. */
 export const newRowsWaitMs = 250;
 export const newRowsAtOnce = 256;
+/** Few large blocks arrive in that time, so their rows wait for a pause, but at most this long. */
+export const largeRowsWaitMs = 5_000;
+export const largeRowsPauseMs = 2 * burstWaitMs;
 /** A lease or verification of a block that lies further in the future comes from a wrong clock. */
 export const blockTimeAheadMsMax = 3_600_000;
 /** Bad blocks kept for inspection; the oldest go first. */

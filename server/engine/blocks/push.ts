@@ -21,6 +21,7 @@ import {
   pushWindowBlocks,
   replicasDefault,
   replicasMax,
+  transferWindowBytes,
 } from "../../../shared/base/limits.ts";
 import { createChunker } from "../../../shared/blocks/chunker.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
@@ -29,9 +30,10 @@ import { createDagBuilder, type DagBuilder } from "../../../shared/blocks/dag_bu
 import { needPossible } from "../../../shared/upkeep/replication/push_rule.ts";
 import { needForSize } from "../../../shared/blocks/shard_id.ts";
 import { hashBlock } from "./block_hash.ts";
+import { Bursts } from "./bursts.ts";
 import type { HoldersPorts } from "./holders.ts";
 import type { LinkedContent } from "./link.ts";
-import { shardTakers } from "./place.ts";
+import { shardTakers, usableRemotes } from "./place.ts";
 import { SentCopies } from "./send_copies.ts";
 import type { TransferShare, TransferShares } from "./transfer_shares.ts";
 import { freeBehind } from "../../platform/net/sockets/socket_buffers.ts";
@@ -121,10 +123,12 @@ class Push {
   readonly #copies: SentCopies;
   readonly #share: TransferShare;
   readonly #window = new Semaphore(() => this.#windowBlocks());
+  readonly #bursts: Bursts;
   readonly #placing = new Set<Promise<void>>();
   /** Recently placed blocks, so that a repeated one (zeros, padding) is sent once. */
   readonly #recent = new Set<Cid>();
   #chunkBytes: number;
+  #placedBytes = 0;
   /** Made with the first leaf, when the chunk size is known. */
   #builder: DagBuilder | undefined;
   #body: AsyncIterator<Uint8Array> | undefined;
@@ -136,12 +140,14 @@ class Push {
     this.#options = options;
     this.#chunkBytes = options.chunkBytes ?? chunkBytesOf(options.contentLength ?? Infinity);
     this.#share = ports.shares.join();
+    this.#bursts = new Bursts(ports.clock);
     this.#copies = new SentCopies(ports, { replicas, need: options.need, signal: options.signal });
     this.signal = this.#copies.signal;
   }
 
   async run(body: AsyncIterable<Uint8Array>): Promise<BytesPushResult> {
     const dag = (await this.#take(body)).finish();
+    this.#bursts.release();
     for (const inner of dag.inner) await this.#place(inner.cid, inner.bytes);
     while (this.#placing.size > 0) await Promise.all(this.#placing);
     this.signal.throwIfAborted();
@@ -154,6 +160,7 @@ class Push {
   /** Ends everything that still runs and waits for it. */
   async stop(): Promise<void> {
     const stopped = this.#copies.stop();
+    this.#bursts.release();
     this.#share.leave();
     // Not awaited: a body that waits for its client would delay the error for ever.
     this.#body?.return?.().catch(() => undefined);
@@ -165,6 +172,18 @@ class Push {
     if (this.signal.aborted) return pushWindowBlocks;
     const blocks = Math.floor(this.#share.windowBytes() / this.#chunkBytes);
     return Math.min(pushWindowBlocks, Math.max(1, blocks));
+  }
+
+  /**
+   * How many leaves are sent together. The first window is sent at once, so that a short upload
+   * never waits. Distant holders get a steady flow, because their connections must stay busy.
+   */
+  #burstLeaves(): number {
+    const { ring, exchange } = this.#ports;
+    if (this.#placedBytes <= transferWindowBytes || !this.#share.allowsBursts()) return 1;
+    if (usableRemotes(ring).some((peer) => exchange.minRoundTripMs?.(peer))) return 1;
+    // The other half of the window keeps the holders busy meanwhile.
+    return Math.floor(this.#windowBlocks() / 2);
   }
 
   /** Reads the whole body through chunker and hash, and checks length and digests. */
@@ -263,7 +282,11 @@ class Push {
     // For other blocks and for small files, a question would cost as much as they do.
     const isSmall = (this.#options.contentLength ?? Infinity) < chunkBytesLarge;
     const maybePresent = bytes.length === this.#chunkBytes && !isSmall;
-    const placing = this.#copies.send(this.#copies.add(cid), bytes, { maybePresent })
+    const row = this.#copies.add(cid);
+    const send = (): Promise<boolean> => this.#copies.send(row, bytes, { maybePresent });
+    this.#placedBytes += bytes.length;
+    const leaves = maybePresent ? this.#burstLeaves() : 1;
+    const placing = (leaves > 1 ? this.#bursts.join(leaves).then(send) : send())
       .then((settled) => {
         if (settled) this.#ports.buffers?.free(bytes);
       }).catch((cause) => this.#copies.fail(cause)).finally(() => {

@@ -13,6 +13,8 @@ import { transferWindowBytes, transferWindowBytesMin } from "../../../shared/bas
 export interface TransferShare {
   /** How many bytes may be in flight now. */
   windowBytes(): number;
+  /** False with a hard disk. It is synced when blocks stop arriving, which is after each burst. */
+  allowsBursts(): boolean;
   /** Idempotent. */
   leave(): void;
 }
@@ -39,6 +41,7 @@ export function createTransferShares(syncs?: { readonly areCostly: boolean }): T
           const totalBytes = syncs?.areCostly ? syncGroupBytesMax : transferWindowBytes;
           return Math.max(transferWindowBytesMin, totalBytes / transfers);
         },
+        allowsBursts: () => !syncs?.areCostly,
         leave: () => {
           if (!hasLeft) transfers--;
           hasLeft = true;

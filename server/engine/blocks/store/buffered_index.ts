@@ -6,13 +6,19 @@
 // records, one commit at a time, and wait here until their commit has succeeded.
 
 import { BusyMap } from "../../../../shared/base/busy_map.ts";
-import { newRowsAtOnce, newRowsWaitMs } from "../../../../shared/base/disk_limits.ts";
+import {
+  largeRowsPauseMs,
+  largeRowsWaitMs,
+  newRowsAtOnce,
+  newRowsWaitMs,
+} from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { GiB } from "../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { TableFilter } from "../../../../shared/base/table_filter.ts";
 import type { HeldBlock } from "../../../../shared/blocks/block_store.ts";
 import type { Database, Statement } from "../../../platform/disk/database.ts";
+import { isOfLargeLeaf } from "../shards/shard_format.ts";
 import {
   type BlockEntry,
   type BlockRow,
@@ -83,6 +89,10 @@ export class BufferedIndex {
   #known: { readonly filter: Filter; addsLeft: number } | undefined;
   #entering: Promise<void> | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  /** The latest time for the next commit, on the monotonic clock. */
+  #dueAt = Infinity;
+  /** Whether further rows leave the timer as it is. */
+  #isTimerFinal = false;
   #totals: BlockTotals | undefined;
   /** The segment of the last committed row, and a count of changes to the segments before it. */
   #openSegment = 0;
@@ -112,7 +122,7 @@ export class BufferedIndex {
     }
     this.#totals &&= withRows(this.#totals, rows);
     if (this.#rows.size >= newRowsAtOnce && this.#entering === undefined) this.#enterAside();
-    else this.#enterLater();
+    else this.#enterLater(rows.every(isOfUpload) ? largeRowsWaitMs : newRowsWaitMs);
   }
 
   has(cid: Cid): boolean {
@@ -242,18 +252,23 @@ export class BufferedIndex {
     this.#groups.length = 0;
   }
 
-  #enterLater(): void {
-    if (this.#groups.length === 0) return;
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined;
+  /** Commits within `waitMsMax`, or sooner if no more rows arrive. */
+  #enterLater(waitMsMax: number): void {
+    if (this.#groups.length === 0 || this.#isTimerFinal) return;
+    const now = performance.now();
+    this.#isTimerFinal = waitMsMax <= largeRowsPauseMs;
+    this.#dueAt = Math.min(this.#dueAt, now + waitMsMax);
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      [this.#dueAt, this.#isTimerFinal] = [Infinity, false];
       this.#enterAside();
-    }, newRowsWaitMs);
+    }, Math.min(largeRowsPauseMs, this.#dueAt - now));
   }
 
   #enterAside(): void {
     this.enter().catch((error) => {
       this.#options.onError(error);
-      this.#enterLater();
+      this.#enterLater(newRowsWaitMs);
     });
   }
 
@@ -276,6 +291,10 @@ export class BufferedIndex {
     if (segmentOf(end) !== this.#openSegment) this.#closedChanges++;
     this.#openSegment = segmentOf(end);
   }
+}
+
+function isOfUpload({ bytes, moved }: NewRow): boolean {
+  return !moved && isOfLargeLeaf(bytes);
 }
 
 /** Omits the checksums, which would keep a larger shared buffer in memory. */

@@ -106,6 +106,7 @@ export class SegmentWriter {
   #leaving = false;
   #failed: SkyringError | undefined;
   #largeAt = -Infinity;
+  #wasGroupShared = false;
   /** The current burst of writes: its total bytes, and the time of its latest write. */
   #transfer = { bytes: 0, at: -Infinity };
   #arrivedAt = -Infinity;
@@ -171,6 +172,7 @@ export class SegmentWriter {
       if (this.#mayGather()) await this.#waitForBlocks(gatherMs, gatheredMax);
       if (this.#leaving || this.#isSegmentFull()) await this.#nextSegment();
       const group = this.#takeBatch(0);
+      this.#wasGroupShared = group.filter(({ block }) => isLarge(block)).length > 1;
       try {
         this.#enter(group, await this.#append(group));
       } catch (thrown) {
@@ -186,7 +188,8 @@ export class SegmentWriter {
     const [first] = this.#waiting;
     if (first === undefined || !areLarge) return false;
     const now = performance.now();
-    const flows = now - this.#largeAt < flowMs;
+    // After a burst of blocks (bursts.ts), the next block probably begins another one.
+    const flows = now - this.#largeAt < (this.#wasGroupShared ? pauseMs : flowMs);
     this.#largeAt = now;
     return flows && this.#waiting.length < gatheredMax(first.block);
   }

@@ -13,8 +13,12 @@ import {
 } from "../../../../../../server/engine/blocks/store/buffered_index.ts";
 import { placeAt } from "../../../../../../server/engine/blocks/store/segment_format.ts";
 import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
+import { largeRowsPauseMs, largeRowsWaitMs, newRowsWaitMs } from "../../../../../../shared/base/disk_limits.ts";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
+import { MiB } from "../../../../../../shared/base/limits.ts";
+import { waitFor } from "../../../../../../shared/peer/wait.ts";
 import { testBlock } from "../../../../../contract/block_fixture.ts";
+import { simulatedTest } from "../../../../../sim/world/simulate.ts";
 import { inFolder } from "../../../../../temp_folder.ts";
 
 interface Rig {
@@ -49,10 +53,10 @@ function withIndex(use: (rig: Rig) => Promise<void>): Promise<void> {
 }
 
 /** Adds the row of the record with this number. */
-function add(index: BufferedIndex, at: number): NewRow {
+function add(index: BufferedIndex, at: number, bytes = 52): NewRow {
   const { cid, kind } = testBlock(at, 52);
   const place = placeAt(1, at * 100);
-  const row = { cid, kind, bytes: 52, place, touchedAt: 1, verifiedAt: 1, moved: false };
+  const row = { cid, kind, bytes, place, touchedAt: 1, verifiedAt: 1, moved: false };
   index.add([row], place + 100n);
   return row;
 }
@@ -123,4 +127,20 @@ Deno.test("BufferedIndex queries a row again only after its block is moved or de
     assert.ok(index.has(row.cid), "the deletion is not committed yet");
     await deleting;
     assert.equal(index.find(row.cid), undefined);
+  }));
+
+simulatedTest("BufferedIndex delays the rows of large blocks only while more arrive", () =>
+  withIndex(async ({ index, disk }) => {
+    const gapMs = 0.8 * largeRowsPauseMs;
+    for (let at = 0; at * gapMs < 1.5 * largeRowsWaitMs; at++) {
+      add(index, at, MiB);
+      await waitFor(gapMs);
+    }
+    assert.equal(disk.commits, 1);
+    await waitFor(gapMs);
+    assert.equal(disk.commits, 2, "after a pause");
+    add(index, 100);
+    add(index, 101, MiB);
+    await waitFor(newRowsWaitMs + 1);
+    assert.equal(disk.commits, 3, "a small block's row does not wait longer");
   }));
