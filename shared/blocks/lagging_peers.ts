@@ -51,6 +51,8 @@ export interface PendingResponse {
   readonly quorumRoundTripMs: number;
   /** Whether this is the block's first copy in a second zone, which justifies a longer wait. */
   readonly addsZone: boolean;
+  /** Whether the peer gets a shard, which repair could only make from a whole leaf. */
+  readonly isShard?: boolean;
   /** Whether the peer is on this LAN, and its connection makes progress. */
   readonly isNearAndActive?: boolean;
   /**
@@ -72,7 +74,7 @@ export class LaggingPeers {
     const hasMissed = Math.abs(now - (this.#missedAt.get(peer) ?? -Infinity)) < missedMs;
     if (isLagging && (hasMissed || !addsZone)) return 0;
     // Queues on a LAN can make the round trip as long as that to a distant peer.
-    if (addsZone && pending.isNearAndActive) return graceMsMax;
+    if ((addsZone || pending.isShard) && pending.isNearAndActive) return graceMsMax;
     const isDistant = roundTripMs > 2 * quorumRoundTripMs + noiseMs;
     if (isDistant && !(addsZone && isStandIn)) return 0;
     const queuedMs = toleratedQueueMs(pending.uploadMs, quorumRoundTripMs);

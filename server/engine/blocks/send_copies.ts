@@ -279,6 +279,7 @@ export class SentCopies {
         block: { ...block, bytes },
         isPlanned: attempt.planned.includes(peer),
         isStandIn,
+        isShard: isCoded,
         addsZone,
         isReplaceable,
         onStored,

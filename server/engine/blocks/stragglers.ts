@@ -34,6 +34,7 @@ export interface RoundRequest {
   readonly isReplaceable: () => boolean;
   /** Whether the request stores a copy on a node that does not own the block. */
   readonly isStandIn?: boolean;
+  readonly isShard?: boolean;
   /** Whether this request's copy would add a second zone to the block's confirmed copies. */
   readonly addsZone?: () => boolean;
   /** When the peer began rejecting this request as busy. The time since then counts as a stall. */
@@ -169,6 +170,7 @@ export class Stragglers {
       addsZone,
       isNearAndActive: stalledMs < pushBehindMs && exchange.minRoundTripMs?.(peer) === 0,
       isStandIn: wait.request.isStandIn ?? false,
+      isShard: wait.request.isShard ?? false,
       quorumMs: quorum.at - startedAt,
       uploadMs: now - this.#startedAt,
       roundTripMs: this.#distanceMs(peer),

@@ -19,3 +19,17 @@ Deno.test("only a long upload to a distant quorum waits for a peer that is 3 s b
   assert.equal(graceMs(60_000, 0, 0), 0, "a LAN");
   assert.equal(graceMs(60_000, 0, 100), 0, "an office with a distant node");
 });
+
+Deno.test("a write waits longer for a near holder of a shard, until it proves slow", () => {
+  const peers = new LaggingPeers();
+  const times = { now: 0, quorumMs: 30, uploadMs: 9_000, roundTripMs: 0, quorumRoundTripMs: 0 };
+  const graceMs = (isShard: boolean, isNearAndActive: boolean) =>
+    peers.graceMs(peer, { ...times, addsZone: false, isStandIn: false, isShard, isNearAndActive });
+  assert.deepEqual([graceMs(true, true), graceMs(true, false)], [10_000, 1_500]);
+  assert.equal(graceMs(false, true), 1_500, "a copy");
+  for (let at = 10_000; at < 50_000; at += 10_000) {
+    const copy = { startedAt: at, quorumAt: at + 30, confirmedAt: at + 2_000 };
+    peers.confirmed(peer, { ...copy, uploadStartedAt: 0, quorumRoundTripMs: 0 });
+  }
+  assert.equal(graceMs(true, true), 0);
+});
