@@ -16,6 +16,8 @@ import { type RoundTrip, RoundTripEstimator } from "../base/round_trip.ts";
 export const timingTickMs = 50;
 const stepMsMax = 2 * timingTickMs;
 const probeEveryMs = 250;
+/** The interval while data arrives from a peer on a LAN without queues, since little can change. */
+const calmProbeEveryMs = 1_000;
 const probesPendingMax = 256;
 /**
  * A peer is probed each time this many bytes have arrived from it. An idle connection takes many
@@ -84,7 +86,8 @@ export interface Probe {
   readonly id: number;
 }
 
-interface Wait extends ReplyDeadline {
+interface Wait {
+  readonly deadline: ReplyDeadline;
   readonly callback: () => void;
   waitedMs: number;
 }
@@ -100,6 +103,8 @@ interface Path {
   probedAt: number;
   bytesSinceProbe: number;
   isHeard: boolean;
+  /** The time of the last tick that followed bytes from the peer. */
+  heardAt: number;
   silentMs: number;
   /**
    * An estimate of the queueing delay to the peer: how long the oldest unanswered probe had been
@@ -152,7 +157,7 @@ export class PeerTimingMachine implements PeerTiming {
   onOverdue(peer: NodeId, deadline: ReplyDeadline, callback: () => void): () => void {
     // If the timer is already running, its next tick comes after less than a full interval. Start
     // the elapsed time one tick below zero, so that the deadline cannot expire early.
-    const wait = { ...deadline, callback, waitedMs: this.isIdle ? 0 : -timingTickMs };
+    const wait = { deadline, callback, waitedMs: this.isIdle ? 0 : -timingTickMs };
     const { waits } = this.#activate(peer);
     waits.add(wait);
     return () => void waits.delete(wait);
@@ -203,14 +208,18 @@ export class PeerTimingMachine implements PeerTiming {
     const probes: Probe[] = [];
     for (const [peer, path] of [...this.#active]) {
       const [oldestSentAt = now] = path.pending.values();
-      if (path.isHeard) path.backlogMs = now - oldestSentAt;
+      if (path.isHeard) [path.backlogMs, path.heardAt] = [now - oldestSentAt, now];
       else if (path.pending.size > 0 || !path.isConnected) path.silentMs += stepMs;
       path.isHeard = false;
       const longestMs = advanceWaits(path, { stepMs, allowanceMs: this.allowanceMs(peer) });
       const isLate = longestMs > (path.estimator.current?.minMs ?? 0) + timingTickMs;
+      const everyMs = isCalm(path, now) ? calmProbeEveryMs : probeEveryMs;
+      const isDue = now - path.probedAt >= everyMs;
+      // On a calm path, the next bytes restart the timer, so it need not run until a probe is due.
+      const isBusy = path.bytesSinceProbe >= probeAfterBytes && (isDue || everyMs === probeEveryMs);
       const wantsProbe = path.isConnected && path.pending.size < probesPendingMax &&
-        (isLate || path.probesWanted > 0 || path.bytesSinceProbe >= probeAfterBytes);
-      if (wantsProbe && now - path.probedAt >= probeEveryMs) {
+        (isLate || path.probesWanted > 0 || isBusy);
+      if (wantsProbe && isDue) {
         const id = path.nextId++;
         path.pending.set(id, now);
         [path.probedAt, path.bytesSinceProbe] = [now, 0];
@@ -233,6 +242,13 @@ export class PeerTimingMachine implements PeerTiming {
   }
 }
 
+/** Whether the peer is near, answers probes quickly, and has just sent something. */
+function isCalm(path: Path, now: number): boolean {
+  const trip = path.estimator.current;
+  return trip !== undefined && !trip.isDistant && trip.smoothedMs < delayedMsMin &&
+    path.pending.size === 0 && path.probesWanted <= 1 && now - path.heardAt < probeEveryMs;
+}
+
 /**
  * Advances a peer's pending deadlines by `stepMs`, and runs the callbacks of those that expire.
  * @returns the longest time waited among all of these deadlines, expired or not
@@ -243,10 +259,11 @@ function advanceWaits(
 ): number {
   let longestMs = 0;
   for (const wait of path.waits) {
-    wait.waitedMs = wait.isProgressing?.() ? 0 : wait.waitedMs + stepMs;
+    const { workMs, sentBytes = 0, isProgressing } = wait.deadline;
+    wait.waitedMs = isProgressing?.() ? 0 : wait.waitedMs + stepMs;
     longestMs = Math.max(longestMs, wait.waitedMs);
-    const limitMs = wait.workMs + allowanceMs;
-    const sendingMs = path.silentMs >= limitMs ? 0 : (wait.sentBytes ?? 0) / bytesPerMsMin;
+    const limitMs = workMs + allowanceMs;
+    const sendingMs = path.silentMs >= limitMs ? 0 : sentBytes / bytesPerMsMin;
     if (wait.waitedMs < limitMs + sendingMs) continue;
     path.waits.delete(wait);
     wait.callback();
@@ -265,6 +282,7 @@ function newPath(): Path {
     probedAt: -Infinity,
     bytesSinceProbe: 0,
     isHeard: false,
+    heardAt: -Infinity,
     silentMs: 0,
     backlogMs: 0,
   };

@@ -127,8 +127,10 @@ function releaseMemory({ network: { scheduler }, disk, engines }: NodeParts): ()
     collectGarbage();
   };
   const residentBytes = () => Deno.memoryUsage().rss;
+  const isTransferring = (lingerMs: number): boolean =>
+    engines.activity.isTransferring(lingerMs) || engines.exchange.isTransferring(lingerMs);
   const cancels = [
-    releaseWhenIdle({ scheduler, activity: engines.activity, release, residentBytes }),
+    releaseWhenIdle({ scheduler, activity: { isTransferring }, release, residentBytes }),
     scheduler.every(indexRest, () => void engines.catalog.index.suspendIfUnused()),
   ];
   return () => cancels.forEach((cancel) => cancel());

@@ -20,7 +20,7 @@ import type { NodeParts } from "./node_parts.ts";
 const expelledWaitMs = 86_400_000;
 
 /** How often refresh() runs. */
-export const refreshDelay = { ms: 500, idleMs: 5_000 };
+export const refreshDelay = { ms: 500, idleMs: 5_000, isGradual: true };
 
 /** Connects the events of one part with the actions of others. */
 export function connect(parts: NodeParts): void {
@@ -54,6 +54,7 @@ export function connect(parts: NodeParts): void {
     if (event.kind === "admitted") engines.sync.wake();
   });
   netmap.onEvent((event) => {
+    if (event.kind === "profile" && event.isRoutine) return;
     scheduler.noteActivity();
     if (event.kind === "profile") {
       engines.mesh.wake();

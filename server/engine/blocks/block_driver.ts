@@ -112,6 +112,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
   });
   readonly #tabReads = new Semaphore(() => tabReadBytesMax);
   readonly #forwarder: Forwarder | undefined;
+  #servedAt = -Infinity;
 
   constructor(options: BlockDriverOptions) {
     this.#options = options;
@@ -269,6 +270,11 @@ export class BlockDriver implements BlockExchange, TabExchange {
     return trip && trip.isDistant ? trip.minMs : 0;
   }
 
+  /** Whether a peer has sent or fetched a block within the last `lingerMs`. */
+  isTransferring(lingerMs: number): boolean {
+    return performance.now() - Math.max(this.#servedAt, this.incoming.lastAt) < lingerMs;
+  }
+
   isForwarding(): boolean {
     return this.#forwarder?.mayCongest ?? false;
   }
@@ -358,6 +364,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
   }
 
   #serve(stream: ByteStream, caller: Caller): void {
+    const pace = this.#paceOf(caller);
     const link = serveBlocks(stream, {
       caller,
       store: this.#options.store,
@@ -365,7 +372,10 @@ export class BlockDriver implements BlockExchange, TabExchange {
       startHash: startNodeHash,
       checkShard: isIntactShard,
       rooms: this.#options.buffers,
-      pace: this.#paceOf(caller),
+      pace: (bytes) => {
+        this.#servedAt = performance.now();
+        return pace(bytes);
+      },
       askPace: this.#askPaceOf(caller),
       stallMs: caller.role === "member" ? undefined : tabStallMs,
       tabs: this.#options.tabs,

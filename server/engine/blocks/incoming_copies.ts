@@ -17,10 +17,17 @@ const waitMsMax = 60_000;
 export class IncomingCopies {
   #begun = 0;
   #ended = 0;
+  #lastAt = -Infinity;
+
+  /** When the latest copy began to arrive, on the monotonic clock. */
+  get lastAt(): number {
+    return this.#lastAt;
+  }
 
   /** Records that a copy has begun to arrive. Call end() once it is stored or has failed. */
   begin(): void {
     this.#begun++;
+    this.#lastAt = performance.now();
   }
 
   end(): void {

@@ -1,6 +1,7 @@
 // Timers for work that polls a node's state. While nothing happens, that state does not change, so
 // they run less often, and share one wake-up per second. Any activity restores their normal
-// intervals, and runs the overdue ones at once.
+// intervals, and runs the overdue ones at once. Gradual timers begin to slow down before the node
+// is idle, since most effects of a change follow it closely.
 //
 // Invariant: every timer runs within its idle interval, so activity that nobody reports only
 // delays work.
@@ -13,11 +14,15 @@ export const idleBeatMs = 1_000;
 export const idlePollMs = 10_000;
 /** How long a node stays active. A change has delayed effects, which routine work has not. */
 export const activeMs = { change: 30_000, routine: 3_000 } as const;
+/** A gradual timer waits at least this share of the time since the last activity. */
+const quietShare = 1 / 4;
 
 /** A delay on an active node, and the longest delay on an idle one, by default the same. */
 export interface Delay {
   readonly ms: number;
   readonly idleMs?: number | undefined;
+  /** Whether the delay grows toward `idleMs` with the time since the last activity. */
+  readonly isGradual?: boolean;
 }
 
 interface Timer {
@@ -29,7 +34,10 @@ interface Timer {
 export class IdleScheduler {
   readonly #idleBeatMs: number;
   readonly #sleeping = new Map<Timer, { readonly dueAt: number; readonly beats: number }>();
+  /** Gradual timers that wait longer than their normal delay, with the time when that ends. */
+  readonly #slowed = new Map<Timer, { readonly dueAt: number }>();
   #activeUntil = Infinity;
+  #quietSince = Infinity;
   #beats = 0;
   #nextBeat: ReturnType<typeof setTimeout> | undefined;
 
@@ -44,26 +52,37 @@ export class IdleScheduler {
 
   /** Call it once all sources of activity are connected. */
   allowIdle(): void {
-    this.#activeUntil = performance.now() + activeMs.change;
+    this.#quietSince = performance.now();
+    this.#activeUntil = this.#quietSince + activeMs.change;
   }
 
   /** Keeps the node active for a while. It runs no action synchronously. */
   noteActivity(kind: keyof typeof activeMs = "change"): void {
     const now = performance.now();
     this.#activeUntil = Math.max(this.#activeUntil, now + activeMs[kind]);
-    for (const [timer, { dueAt }] of this.#sleeping) {
+    this.#quietSince = Math.max(this.#quietSince, now);
+    if (this.#sleeping.size + this.#slowed.size === 0) return;
+    for (const [timer, { dueAt }] of [...this.#sleeping, ...this.#slowed]) {
       this.#cancel(timer);
       timer.timeout = setTimeout(timer.action, toBeat(Math.max(0, dueAt - now)));
     }
   }
 
   /** Runs `action` once. On an idle node that may be before `ms`. @returns a cancel function */
-  after({ ms, idleMs = 0 }: Delay, action: () => void): () => void {
+  after({ ms, idleMs = 0, isGradual = false }: Delay, action: () => void): () => void {
     const timer: Timer = { action };
+    const now = performance.now();
+    const slowedMs = isGradual ? Math.min(idleMs, quietShare * (now - this.#quietSince)) : 0;
     if (idleMs > 0 && idleMs >= ms && this.isIdle) {
       const beats = idleMs / this.#idleBeatMs;
-      this.#sleeping.set(timer, { dueAt: performance.now() + ms, beats });
+      this.#sleeping.set(timer, { dueAt: now + ms, beats });
       this.#nextBeat ??= setTimeout(() => this.#beat(), this.#idleBeatMs);
+    } else if (slowedMs > ms) {
+      this.#slowed.set(timer, { dueAt: now + ms });
+      timer.timeout = setTimeout(() => {
+        this.#slowed.delete(timer);
+        action();
+      }, toBeat(slowedMs));
     } else timer.timeout = setTimeout(action, toBeat(ms));
     return () => this.#cancel(timer);
   }
@@ -94,6 +113,7 @@ export class IdleScheduler {
 
   #cancel(timer: Timer): void {
     clearTimeout(timer.timeout);
+    this.#slowed.delete(timer);
     if (!this.#sleeping.delete(timer) || this.#sleeping.size > 0) return;
     clearTimeout(this.#nextBeat);
     this.#nextBeat = undefined;

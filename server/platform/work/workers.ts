@@ -413,7 +413,8 @@ class Loop {
     const backoff = { firstMs: Math.max(everyMs, restMs ?? 0), maxMs: errorDelayMsMax };
     const ms = backoffMs(Math.min(this.#failures, 6), backoff);
     const { promise: rung, resolve } = Promise.withResolvers<void>();
-    const cancel = scheduler.after({ ms, idleMs: isPolling ? idlePollMs : undefined }, resolve);
+    const delay = isPolling ? { ms, idleMs: idlePollMs, isGradual: true } : { ms };
+    const cancel = scheduler.after(delay, resolve);
     this.#ring = resolve;
     await rung;
     cancel();

@@ -57,7 +57,13 @@ export interface SwimDriverOptions extends SwimOptions {
 /** What changed. `paused` and `resumed` are about this node. */
 export type LivenessEvent =
   | { readonly kind: "state"; readonly id: NodeId; readonly state: Liveness }
-  | { readonly kind: "profile"; readonly id: NodeId; readonly profile: Profile }
+  | {
+    readonly kind: "profile";
+    readonly id: NodeId;
+    readonly profile: Profile;
+    /** Whether it differs from the previous one only in counters, which every transfer changes. */
+    readonly isRoutine: boolean;
+  }
   /** A member answered another one, and not this node. */
   | { readonly kind: "relayed"; readonly id: NodeId }
   | { readonly kind: "paused" }
@@ -139,9 +145,9 @@ export class SwimDriver {
   /** Sets this node's profile. Changes are sent at a limited rate, and counters less often. */
   setProfile(profile: Profile): void {
     if (JSON.stringify(profile) === JSON.stringify(this.#ownProfile)) return;
-    this.#options.scheduler.noteActivity();
     this.#ownProfile = profile;
     this.#change = urgentPartOf(profile) === this.#sentUrgentPart ? "counters" : "profile";
+    if (this.#change === "profile") this.#options.scheduler.noteActivity();
     this.#tellProfile();
   }
 
@@ -277,8 +283,10 @@ export class SwimDriver {
   #takeProfile(id: NodeId, body: Uint8Array): void {
     try {
       const profile = decodeProfile(body);
+      const previous = this.#profiles.get(id);
+      const isRoutine = previous !== undefined && urgentPartOf(previous) === urgentPartOf(profile);
       this.#profiles.set(id, profile);
-      this.#emit({ kind: "profile", id, profile });
+      this.#emit({ kind: "profile", id, profile, isRoutine });
     } catch (thrown) {
       this.#options.log.warn("profile_refused", { id, reason: messageOf(thrown) });
     }

@@ -122,3 +122,23 @@ Deno.test("an idle peer is not probed, and a disconnected one is forgotten", () 
   timing.reset(peer, { isConnected: false });
   assert.equal(timing.roundTrip(peer), undefined);
 });
+
+Deno.test("a transfer on a LAN is probed less often, and its stall is still noticed", () => {
+  const probesOf = (roundTripMs: number): number => {
+    const { timing, state, run, request } = simulate({ roundTripMs });
+    let stalls = 0;
+    timing.onStall(peer, 1_000, () => stalls += 1);
+    state.probes = 0;
+    for (let ms = 0; ms < 10_000; ms += 100) {
+      request(16 * KiB, () => {});
+      run(100);
+    }
+    const { probes } = state;
+    state.isFrozen = true;
+    run(1_350);
+    assert.equal(stalls, roundTripMs < 1 ? 1 : 0);
+    return probes;
+  };
+  const [near, distant] = [probesOf(0.4), probesOf(30)];
+  assert.ok(near <= 22 && distant >= 70, `${near} and ${distant} probes in both directions`);
+});

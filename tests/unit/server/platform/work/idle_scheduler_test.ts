@@ -61,3 +61,22 @@ simulatedTest("the awake clock counts idle time, and leaves no timer", async (_,
   await waitFor(idlePollMs);
   assert.equal(world.counts.timers, timers + 1);
 });
+
+simulatedTest("a gradual timer slows down after a change, and resumes on activity", async () => {
+  const scheduler = new IdleScheduler();
+  scheduler.allowIdle();
+  const runs = { steady: 0, gradual: 0 };
+  const delay = { ms: 500, idleMs: idlePollMs };
+  const cancels = [
+    scheduler.every(delay, () => runs.steady++),
+    scheduler.every({ ...delay, isGradual: true }, () => runs.gradual++),
+  ];
+  await waitFor(2_200);
+  assert.deepEqual(runs, { steady: 4, gradual: 4 });
+  await waitFor(25_000);
+  assert.deepEqual(runs, { steady: 54, gradual: 15 });
+  scheduler.noteActivity("routine");
+  await waitFor(1_700);
+  assert.equal(runs.gradual, 19);
+  for (const cancel of cancels) cancel();
+});
