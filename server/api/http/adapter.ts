@@ -47,9 +47,9 @@ const turnMs = 10;
 const remoteWriteBytesMax = 128 * KiB;
 /**
  * The largest write to a TLS socket. Deno allocates a buffer for its ciphertext, and malloc would
- * map new pages for each larger one.
+ * map new pages for each one that comes close to 128 KiB (permissions.ts).
  */
-const tlsWriteBytesMax = 64 * KiB;
+const tlsWriteBytesMax = 96 * KiB;
 
 /** Answers one request. If it throws, the answer is `internal`. */
 export type FetchHandler = (request: Request, connection: Connection) => Promise<Response>;
