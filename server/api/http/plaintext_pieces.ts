@@ -1,6 +1,6 @@
-// Frees the plaintext of a long HTTPS body once it is parsed. TLS allocates a buffer for each piece,
-// and the HTTP parser copies the body's bytes out of it. Only a full collection would free the
-// original, and the kernel would clear new pages for each piece until then.
+// Frees the plaintext of a long HTTPS body once it is parsed. TLS allocates a buffer for each
+// piece, and the HTTP parser copies the body's bytes out of it. Only a full collection would free
+// the original, and the kernel would clear new pages for each piece until then.
 //
 // Invariant: a piece is freed only if the body continues after it, and the parser has copied
 // from it. The bytes after a body may belong to another reader, such as a WebSocket.

@@ -1,5 +1,5 @@
-// Releases the leaves of a long upload in groups. A holder then wakes up, writes, syncs and responds
-// once for several blocks. Those steps cost it more CPU time than the bytes of one shard do.
+// Releases the leaves of a long upload in groups. A holder then wakes up, writes, syncs and
+// responds once for several blocks. Those steps cost it more than the bytes of one shard do.
 
 import { burstWaitMs } from "../../../shared/base/limits.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";

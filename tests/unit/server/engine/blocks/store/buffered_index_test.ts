@@ -13,7 +13,11 @@ import {
 } from "../../../../../../server/engine/blocks/store/buffered_index.ts";
 import { placeAt } from "../../../../../../server/engine/blocks/store/segment_format.ts";
 import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
-import { largeRowsPauseMs, largeRowsWaitMs, newRowsWaitMs } from "../../../../../../shared/base/disk_limits.ts";
+import {
+  largeRowsPauseMs,
+  largeRowsWaitMs,
+  newRowsWaitMs,
+} from "../../../../../../shared/base/disk_limits.ts";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import { MiB } from "../../../../../../shared/base/limits.ts";
 import { waitFor } from "../../../../../../shared/peer/wait.ts";
@@ -129,18 +133,21 @@ Deno.test("BufferedIndex queries a row again only after its block is moved or de
     assert.equal(index.find(row.cid), undefined);
   }));
 
-simulatedTest("BufferedIndex delays the rows of large blocks only while more arrive", () =>
-  withIndex(async ({ index, disk }) => {
-    const gapMs = 0.8 * largeRowsPauseMs;
-    for (let at = 0; at * gapMs < 1.5 * largeRowsWaitMs; at++) {
-      add(index, at, MiB);
+simulatedTest(
+  "BufferedIndex delays the rows of large blocks only while more arrive",
+  () =>
+    withIndex(async ({ index, disk }) => {
+      const gapMs = 0.8 * largeRowsPauseMs;
+      for (let at = 0; at * gapMs < 1.5 * largeRowsWaitMs; at++) {
+        add(index, at, MiB);
+        await waitFor(gapMs);
+      }
+      assert.equal(disk.commits, 1);
       await waitFor(gapMs);
-    }
-    assert.equal(disk.commits, 1);
-    await waitFor(gapMs);
-    assert.equal(disk.commits, 2, "after a pause");
-    add(index, 100);
-    add(index, 101, MiB);
-    await waitFor(newRowsWaitMs + 1);
-    assert.equal(disk.commits, 3, "a small block's row does not wait longer");
-  }));
+      assert.equal(disk.commits, 2, "after a pause");
+      add(index, 100);
+      add(index, 101, MiB);
+      await waitFor(newRowsWaitMs + 1);
+      assert.equal(disk.commits, 3, "a small block's row does not wait longer");
+    }),
+);
