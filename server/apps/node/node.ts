@@ -128,7 +128,7 @@ function releaseMemory({ network: { scheduler }, disk, engines }: NodeParts): ()
   };
   const residentBytes = () => Deno.memoryUsage().rss;
   const isTransferring = (lingerMs: number): boolean =>
-    engines.activity.isTransferring(lingerMs) || engines.exchange.isTransferring(lingerMs);
+    engines.activity.isTransferring(lingerMs) || engines.isServingBlocks(lingerMs);
   const cancels = [
     releaseWhenIdle({ scheduler, activity: { isTransferring }, release, residentBytes }),
     scheduler.every(indexRest, () => void engines.catalog.index.suspendIfUnused()),

@@ -100,7 +100,8 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     ring.placement().members.length >= (config.largePoolNodes ?? dhtReplication + 1);
   const findHolders = createDhtHolders({ ...ports, providers: host.providers, isLarge });
   const directTabs = makeDirectTabs(options.network, tabs);
-  return { tabs, directTabs, watched, ports: { ...ports, findHolders } };
+  const isServing = (lingerMs: number): boolean => driver.isTransferring(lingerMs);
+  return { tabs, directTabs, watched, isServing, ports: { ...ports, findHolders } };
 }
 
 /** What reads small ranges of leaves. */

@@ -46,6 +46,8 @@ export interface NodeEngines extends Omit<NodeCatalog, "spread"> {
   readonly blockFiles: NodeBlocks["watched"];
   readonly activity: Activity;
   readonly exchange: NodeBlocks["ports"]["exchange"];
+  /** Whether a peer has recently sent or fetched a block. */
+  readonly isServingBlocks: NodeBlocks["isServing"];
   readonly tabs: TabBlocks;
   readonly directTabs: NodeBlocks["directTabs"];
   readonly mesh: Mesh;
@@ -109,6 +111,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     store: blocks.ports.store,
     blockFiles: blocks.watched,
     exchange: blocks.ports.exchange,
+    isServingBlocks: blocks.isServing,
     tabs: blocks.tabs,
     directTabs: blocks.directTabs,
     holdersOf: (cids) => sourcesOf(blocks.ports, cids),
