@@ -46,7 +46,9 @@ Deno.test("a node that was just killed is not up to date, and needs no command",
   };
   assert.match(await textAt(fixtureAfter(0), "/ui/part/nodes"), /^ ?1 of 2 nodes is online/);
   const start = "/ui/node/start?node=b";
-  assert.match(await textAt(fixtureAfter(2_000), start), /Checking whether this page can start b/);
+  for (const ms of [0, 2_000]) {
+    assert.match(await textAt(fixtureAfter(ms), start), /Checking whether this page can start b/);
+  }
   assert.match(await textAt(fixtureAfter(60_000), start), /Start b on its machine/);
 });
 

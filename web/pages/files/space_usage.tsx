@@ -69,7 +69,7 @@ function DiskRows({ disks, view }: { readonly disks: DiskUsage; readonly view: S
   const { used, bytes, unusedBytes, isEstimate, dueAt, uncountedNodes } = disks;
   const rest = used - totalSpace(bytes) - unusedBytes;
   const due = disks.isConverting
-    ? "The running conversion deletes them when it ends."
+    ? "Some may be new blocks of the running conversion. It deletes the others when it ends."
     : dueAt > view.now
     ? (
       <>
@@ -79,7 +79,7 @@ function DiskRows({ disks, view }: { readonly disks: DiskUsage; readonly view: S
     : "They are due now. Deleting them requires every node to be online.";
   const note = (
     <>
-      No file uses them any more. {unusedBytes > 0 && due} {isEstimate && "The size is estimated."}
+      No file uses them. {unusedBytes > 0 && due} {isEstimate && "The size is estimated."}
       {uncountedNodes.length > 0 && ` Not counted on ${listed(uncountedNodes)}.`}
     </>
   );

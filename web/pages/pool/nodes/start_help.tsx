@@ -61,7 +61,8 @@ export function StartPage({ view, frame }: PageProps<StartView>) {
 }
 
 function Ways({ node, start, isWaiting, isJustKilled }: StartView) {
-  if (node.state === "alive") return <p>{node.name} is online.</p>;
+  // A killed node counts as alive until it has missed some probes.
+  if (node.state === "alive" && !isJustKilled) return <p>{node.name} is online.</p>;
   const rejoins = "It rejoins with its existing data and fetches what it missed.";
   if (isWaiting) {
     return (
