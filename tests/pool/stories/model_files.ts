@@ -4,8 +4,10 @@
 import {
   audienceOf,
   type Content,
+  type Credential,
   dayMs,
   type Entry,
+  may,
   type Model,
   type Pair,
   parentOf,
@@ -115,6 +117,10 @@ export function moveFile(model: Model, { from, to }: Pair): void {
   if (source.present === undefined) return;
   writeNewName(model, { from, to });
   source.present.copyOf = undefined;
+  // For a writer who cannot follow the file, the move is a deletion.
+  const losesFile = (who: Credential) =>
+    may(model, who, "write", from) && !may(model, who, "write", to);
+  if (model.credentials.some(losesFile)) source.trashed.add(source.present.content.id);
   retire(model, from);
   source.expiring = source.expiring.filter(({ displaced }) => displaced === "surely");
   source.movedTo = to;
