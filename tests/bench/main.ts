@@ -112,6 +112,7 @@ const { values: args } = parseArgs({
     /** For features: the seed of the first run, and an installed `skyring` to measure. */
     seed: { type: "string", default: "1" },
     command: { type: "string" },
+    allocations: { type: "boolean", default: false },
     /** For crowd: the size of the class. */
     visitors: { type: "string", default: "30" },
     /** Which measurements to run, in benchmarks such as `versus`, `crowd` and `distance`. */
@@ -297,6 +298,7 @@ async function run(): Promise<void> {
         seeds: Array.from({ length: runs }, (_, run) => Number(args.seed) + run),
         restMs: 1_000 * Number(args.rest),
         command: args.command && resolve(args.command),
+        countsAllocations: args.allocations,
       });
     }
     for (let run = 0; run < runs; run++) {
@@ -325,7 +327,9 @@ const bound = setTimeout(
     console.error("bench: ended after its time limit");
     Deno.exit(1); // the nodes end with the pipes that this process holds
   },
-  chosen?.some((name) => ["aged", "size", "folders", "crowd", "sync", "terabytes"].includes(name))
+  chosen?.some((name) =>
+      ["aged", "size", "folders", "crowd", "sync", "terabytes", "features"].includes(name)
+    )
     ? runs * fillMsMax
     : runs * runMsMax,
 );

@@ -40,11 +40,33 @@ function clockSecondsOf(pid: number): number {
   return Number(time[0]) + Number(time[1]) / 1e9;
 }
 
+/** The minor and major page faults of all threads of a process so far. */
+export function pageFaultsOf(pid: number): number {
+  const fields = statFields(`/proc/${pid}/stat`);
+  return fields[7] + fields[9];
+}
+
+/** For each running thread of a process, its ID and how often it has slept so far. */
+export function wakeUpsByThreadOf(pid: number): [thread: string, count: number][] {
+  return [...Deno.readDirSync(`/proc/${pid}/task`)].flatMap(({ name }) => {
+    try {
+      const status = Deno.readTextFileSync(`/proc/${pid}/task/${name}/status`);
+      return [[name, Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)?.[1])]];
+    } catch {
+      return []; // the thread has ended
+    }
+  });
+}
+
 function statSeconds(path: string, userField: number): number {
+  const fields = statFields(path);
+  return (fields[userField] + fields[userField + 1]) / ticksPerSecond;
+}
+
+function statFields(path: string): number[] {
   const stat = Deno.readTextFileSync(path);
   // The name in parentheses may hold blanks: fields are counted behind it.
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[userField]) + Number(fields[userField + 1])) / ticksPerSecond;
+  return stat.slice(stat.lastIndexOf(")") + 2).split(" ").map(Number);
 }
 
 /** A process and all that it has started. */

@@ -44,7 +44,8 @@ export const dataSets: Group = {
   },
 };
 
-async function startKubo(scene: Scene, name: string): Promise<Kubo> {
+/** Starts a daemon that listens on loopback only. */
+export async function startKubo(scene: Scene, name: string): Promise<Kubo> {
   const variables = Object.entries(kuboVariables(scene.path(name))).map((pair) => pair.join("="));
   const run = async (...args: string[]) =>
     (await scene.run(["env", ...variables, "ipfs", ...args])).trim();

@@ -1,6 +1,7 @@
 // `deno task bench --only features [--rows GROUP,GROUP.ROW] [--files N] [--mib N] [--seed N]
-// [--runs N] [--rest SECONDS] [--command PATH]` measures the CPU time of each feature beside the
-// program that a user would choose instead, and prints the table of docs/performance.md.
+// [--runs N] [--rest SECONDS] [--command PATH] [--allocations]` measures the CPU time of each
+// feature beside the program that a user would choose instead, and prints the table of
+// docs/performance.md.
 //
 // It installs the checkout, unless --command names an installed `skyring`. Each run has new servers
 // and the next seed. A row that is not selected still runs, unmeasured, if a later one needs it.
@@ -18,9 +19,19 @@ import type { Bench } from "../scenarios.ts";
 import { backup, copy, crypt, importing } from "./command_rows.ts";
 import { freeze } from "./freeze_rows.ts";
 import { Inputs, type Sizes } from "./inputs.ts";
+import { pinning } from "./pinning_rows.ts";
 import { dav, keys, links, photos } from "./request_rows.ts";
-import { costOf, cpuSecondsOf, type IdleRow, residentMibOf, settle, type WorkRow } from "./row.ts";
-import { erasure, gateway, https, node, s3, three } from "./s3_rows.ts";
+import {
+  type Cost,
+  costOf,
+  cpuSecondsOf,
+  type IdleRow,
+  memoryMibOf,
+  settle,
+  type Side,
+  type WorkRow,
+} from "./row.ts";
+import { erasure, garage, gateway, https, node, s3, three } from "./s3_rows.ts";
 import { type Group, Scene } from "./scene.ts";
 import { sync } from "./sync_rows.ts";
 import { type Result, tableOf } from "./table.ts";
@@ -34,6 +45,8 @@ export interface FeatureOptions {
   readonly seeds: readonly number[];
   readonly restMs: number;
   readonly command: string | undefined;
+  /** Has V8 log the nodes' collections, which costs a little CPU time. */
+  readonly countsAllocations: boolean;
 }
 
 interface Run extends FeatureOptions {
@@ -60,6 +73,8 @@ const groups: Readonly<Record<string, Group>> = {
   https,
   gateway,
   three,
+  garage,
+  pinning,
   erasure,
 };
 
@@ -77,7 +92,8 @@ export async function featureCosts({ report, folder }: Bench, options: FeatureOp
   for (const seed of options.seeds) {
     report.heading(`Seed ${seed}: CPU time of servers + clients, and peak memory of a client`);
     const inputs = new Inputs(join(folder, `inputs-${seed}`), { seed, sizes: options.sizes });
-    const newScene = () => new Scene(Deno.makeTempDirSync({ dir: folder }), { command, inputs });
+    const newScene = () =>
+      new Scene(Deno.makeTempDirSync({ dir: folder }), { ...options, command, inputs });
     failures.push(...await runGroups(names, { ...options, report, newScene, results }));
   }
   console.log(`\n${tableOf(results)}`);
@@ -124,9 +140,9 @@ async function runGroup(group: string, run: Run & { scene: Scene }): Promise<Idl
     if ("idle" in row) {
       if (isSelected && left.size === 0) return { ...row, name };
     } else if (isSelected) {
-      if (!isSettled) await settle(row.sides.flatMap(({ servers }) => servers));
+      if (!isSettled) await settle(sidesOf(row).flatMap(({ servers }) => servers));
       await measure({ ...row, name }, run);
-    } else for (const { work } of row.sides) await work();
+    } else for (const { work } of sidesOf(row)) await work();
     isSettled = isSelected;
     if (!isWhole && left.size === 0) return;
   }
@@ -134,18 +150,47 @@ async function runGroup(group: string, run: Run & { scene: Scene }): Promise<Idl
 }
 
 async function measure(row: WorkRow, { report, results, scene }: Run & { scene: Scene }) {
-  const [values, notes]: [number[], string[]] = [[], []];
-  for (const side of row.sides) {
+  const costs: Cost[] = [];
+  const notes: string[] = [];
+  const names = ["Skyring", row.peer, "floor"];
+  for (const [at, side] of sidesOf(row).entries()) {
     scene.peaksMib.length = 0;
-    const { serverSeconds, clientSeconds } = await costOf(side, row);
+    const cost = await costOf(side, row);
+    const seconds = [cost.serverSeconds, cost.clientSeconds].map((part) => part.toFixed(2));
     const peak = Math.max(0, ...scene.peaksMib).toFixed(0);
-    values.push(serverSeconds + clientSeconds);
-    notes.push(`${serverSeconds.toFixed(2)} + ${clientSeconds.toFixed(2)} s, ${peak} MiB`);
+    costs.push(cost);
+    notes.push(`${at > 0 ? `${names[at]}: ` : ""}${seconds.join(" + ")} s, ${peak} MiB`);
   }
   await row.check?.();
-  const [skyring, other] = values;
-  report.add(row.name, skyring / other, "x", notes.join(`; ${row.peer}: `));
-  results.push({ title: row.title, peer: row.peer, unit: "s", skyring, other });
+  const [skyring, other, floor] = costs.map((cost) => cost.serverSeconds + cost.clientSeconds);
+  report.add(row.name, skyring / other, "x", notes.join("; "));
+  results.push({ title: row.title, peer: row.peer, unit: "s", skyring, other, floor });
+  const compare = (what: string, unit: string, valueOf: (cost: Cost) => number | undefined) => {
+    const figures = costs.map((cost, at) => ({ of: names[at], value: valueOf(cost) ?? NaN }))
+      .filter(({ value }, at) => value >= 0 && costs[at].peaksMib.length > 0);
+    if (figures.length > 0) report.compare(`  ${row.name}: ${what}`, unit, figures);
+  };
+  compare("page faults", "1,000", ({ pageFaults }) => pageFaults / 1_000);
+  compare("wake-ups", "1,000", ({ wakeUps }) => wakeUps / 1_000);
+  compare("allocated", "MiB", ({ heap }) => heap?.allocatedMib);
+  compare("full collections", "times", ({ heap }) => heap?.fullCollections);
+  addProcesses(report, `${row.name}: peak`, costs.map(({ peaksMib }, at) => [names[at], peaksMib]));
+}
+
+function sidesOf({ sides, floor }: WorkRow): readonly Side[] {
+  return floor === undefined ? sides : [...sides, floor];
+}
+
+/** Adds the memory of Skyring's largest process, with that of every process as a note. */
+function addProcesses(
+  report: Report,
+  name: string,
+  sides: readonly (readonly [of: string, mib: readonly number[]])[],
+): void {
+  const lists = sides.filter(([, mib]) => mib.length > 0)
+    .map(([of, mib]) => `${of} ${mib.map(Math.round).join(" + ")}`);
+  if (lists.length === 0) return;
+  report.add(`  ${name} per process`, Math.max(0, ...sides[0][1]), "MiB", lists.join("; "));
 }
 
 /** Starts to watch idle servers. @returns a function that ends the watch and adds its results */
@@ -164,6 +209,11 @@ function watchIdle({ name, title, peer, idle }: IdleRow, { report, results, rest
     const { atMs, seconds } = await started;
     const minutes = (performance.now() - atMs) / 60_000;
     add("a minute", "s", idle.map((side, at) => (cpuSecondsOf(side) - seconds[at]) / minutes));
-    add("memory", "MiB", idle.map(residentMibOf));
+    const memory = idle.map(memoryMibOf);
+    add("memory", "MiB", memory.map((side) => side.reduce((sum, one) => sum + one.resident, 0)));
+    for (const kind of ["resident", "own"] as const) {
+      const [ours, theirs] = memory.map((side) => side.map((one) => one[kind]));
+      addProcesses(report, `${name}: ${kind}`, [["Skyring", ours], [peer, theirs]]);
+    }
   };
 }

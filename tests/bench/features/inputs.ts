@@ -25,6 +25,8 @@ const words = "summer lake invoice draft notes scan report garden school trip bu
 const filesPerFolder = 25;
 const smallBytesMedian = 6_000;
 const smallBytesMax = 900_000;
+/** With the default size, they have 1 GiB together. */
+const warmFiles = 4;
 const filesPerPhoto = 375;
 const photo = { width: 4_000, height: 3_008, scale: 16 };
 /** Some programs read a recently changed file twice, so the files are dated in the past. */
@@ -62,6 +64,16 @@ export class Inputs {
   large(): Promise<Input> {
     const content = () => this.noise("large")(this.sizes.mib * MiB);
     return this.#made("large", (path) => write(join(path, "film.bin"), content()));
+  }
+
+  /** More files of the large one's size, for servers that have already transferred that one. */
+  warm(): Promise<Input> {
+    return this.#made("warm", (path) => {
+      const bytes = this.noise("warm");
+      for (let at = 0; at < warmFiles; at++) {
+        write(join(path, `film-${at}.bin`), bytes(this.sizes.mib * MiB));
+      }
+    });
   }
 
   /** JPEG files of 12 megapixels. Smooth colours with noise compress as a camera's photos do. */

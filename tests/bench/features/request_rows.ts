@@ -14,14 +14,18 @@ const linkReader =
   `const { openLink } = await import(new URL("/api/client/skyring.js", Deno.args[0]));
 await Deno.writeFile("ours", (await openLink(Deno.args[0])).body);`;
 
-/** Runs a job for each item, four at a time, as rclone and file managers do. */
-export function forEach<Item>(items: readonly Item[], job: (item: Item) => Promise<unknown>) {
-  return inLanes({ count: items.length, lanes: 4 }, async (at) => void await job(items[at]));
+/** Runs a job for each item, by default four at a time, as rclone and file managers do. */
+export function forEach<Item>(
+  items: readonly Item[],
+  job: (item: Item) => Promise<unknown>,
+  lanes = 4,
+) {
+  return inLanes({ count: items.length, lanes }, async (at) => void await job(items[at]));
 }
 
 /** A drive. The peer serves a plain folder, without versions or fsync. */
 export const dav: Group = {
-  needs: ["rclone"],
+  needs: ["rclone", "openssl"],
   async *rows(scene) {
     const input = await scene.inputs.small();
     const [pool, rclone] = [await scene.pool(), await serveFolder(scene, scene.path("served"))];
@@ -30,6 +34,11 @@ export const dav: Group = {
       peer: "rclone serve webdav",
       sides: sidesOn([pool], [rclone])(() => work(bases[0]), () => work(bases[1])),
     });
+    const bare = await scene.bareStore();
+    const withFloor = (work: (base: string) => Promise<unknown>) => ({
+      ...both(work),
+      floor: { servers: [bare], work: () => work(bare.url) },
+    });
     const list = async (url: string) => {
       const text = `${await request(url, { method: "PROPFIND", headers: { depth: "1" } })}`;
       return text.match(/<\w+:response[ >]/g)?.length;
@@ -37,7 +46,7 @@ export const dav: Group = {
     yield {
       name: "put",
       title: "WebDAV: upload small files",
-      ...both(async (base) => {
+      ...withFloor(async (base) => {
         await request(`${base}/flat`, { method: "MKCOL" });
         await forEach(input.names, (name) => {
           const init = { method: "PUT", body: input.read(name) };
@@ -49,7 +58,7 @@ export const dav: Group = {
       name: "get",
       title: "WebDAV: download them",
       isRead: true,
-      ...both((base) =>
+      ...withFloor((base) =>
         forEach(input.names, async (name) => {
           assertContent(input, name, await request(`${base}/flat/${basename(name)}`));
         })
@@ -72,7 +81,7 @@ export const dav: Group = {
 
 /** Small values, through the JSON gateway of a single etcd. */
 export const keys: Group = {
-  needs: ["etcd"],
+  needs: ["etcd", "openssl"],
   async *rows(scene) {
     const [pool, peers] = [await scene.pool(), `http://127.0.0.1:${freePort()}`];
     const etcd = await scene.serve((port) => [
@@ -91,26 +100,31 @@ export const keys: Group = {
       const response = await fetch(`${etcd.url}/v3/kv/${verb}`, { method: "POST", body });
       return JSON.parse(`${await bodyOf(response)}`);
     };
-    const urlOf = (key: string) => `${pool.url}/api/kv/${key}`;
     const inTurn = (job: (pair: typeof pairs[0]) => Promise<unknown>) => async () => {
       for (const pair of pairs) await job(pair);
     };
+    const setAt = ({ url }: HttpServer) =>
+      inTurn(({ key, value }) => request(`${url}/api/kv/${key}`, { method: "PUT", body: value }));
+    const getAt = ({ url }: HttpServer) =>
+      inTurn(async ({ key, value }) =>
+        assert.equal(`${await request(`${url}/api/kv/${key}`)}`, value)
+      );
+    const bare = await scene.bareStore();
     yield {
       name: "set",
       title: "set keys, one at a time",
       peer: "etcd",
-      sides: both(
-        inTurn(({ key, value }) => request(urlOf(key), { method: "PUT", body: value })),
-        inTurn((pair) => callEtcd("put", pair)),
-      ),
+      floor: { servers: [bare], work: setAt(bare) },
+      sides: both(setAt(pool), inTurn((pair) => callEtcd("put", pair))),
     };
     yield {
       name: "get",
       title: "get them",
       peer: "etcd",
       isRead: true,
+      floor: { servers: [bare], work: getAt(bare) },
       sides: both(
-        inTurn(async ({ key, value }) => assert.equal(`${await request(urlOf(key))}`, value)),
+        getAt(pool),
         inTurn(async ({ key, value }) => {
           assert.equal(atob((await callEtcd("range", { key })).kvs[0].value), value);
         }),

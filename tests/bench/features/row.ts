@@ -5,17 +5,21 @@
 import { MiB } from "../../../shared/base/limits.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import {
+  anonymousBytesOf,
   childrenCpuSeconds,
   familyCpuSecondsOf,
   familyOf,
   residentBytesOf,
 } from "../process_meter.ts";
 import type { RivalProcess } from "../rival_process.ts";
+import { type Counts, startCounting } from "./counters.ts";
 
 /** One program, or several that work together. */
 export interface Service {
   /** The work of a row may add the processes that it starts. */
   readonly processes: readonly RivalProcess[];
+  /** The file to which its Deno processes log their collections, if they do. */
+  readonly gcLog?: string | undefined;
 }
 
 export interface Side {
@@ -33,6 +37,8 @@ interface Heading {
 
 export interface WorkRow extends Heading {
   readonly sides: readonly [skyring: Side, peer: Side];
+  /** The same work by a bare Deno program (bare_store.ts). */
+  readonly floor?: Side | undefined;
   /** Repeats short work after one warm-up. The cost is that of one repetition. */
   readonly times?: number;
   /** Set if the work leaves no background work to wait for. */
@@ -48,7 +54,7 @@ export interface IdleRow extends Heading {
 
 export type Row = WorkRow | IdleRow;
 
-export interface Cost {
+export interface Cost extends Counts {
   readonly serverSeconds: number;
   readonly clientSeconds: number;
 }
@@ -70,11 +76,16 @@ export function sidesOn(ours: readonly Service[], theirs: readonly Service[]) {
 export async function costOf({ servers, work }: Side, row: WorkRow): Promise<Cost> {
   const { times = 1, isRead = false } = row;
   if (times > 1) await work();
+  const count = startCounting(() => ({
+    pids: pidsOf(servers).flatMap(familyOf),
+    gcLogs: servers.flatMap(({ gcLog }) => gcLog ?? []),
+  }));
   const [serversBefore, clientsBefore] = [cpuSecondsOf(servers), childrenCpuSeconds()];
   for (let time = 0; time < times; time++) await work();
   const clientSeconds = (childrenCpuSeconds() - clientsBefore) / times;
   if (!isRead) await settle(servers);
-  return { serverSeconds: (cpuSecondsOf(servers) - serversBefore) / times, clientSeconds };
+  const serverSeconds = (cpuSecondsOf(servers) - serversBefore) / times;
+  return { serverSeconds, clientSeconds, ...count(times) };
 }
 
 /** Waits until the servers are idle. @throws if they stay busy */
@@ -93,10 +104,12 @@ export function cpuSecondsOf(servers: readonly Service[]): number {
   return pidsOf(servers).reduce((sum, pid) => sum + familyCpuSecondsOf(pid), 0);
 }
 
-/** The resident memory of the servers. A page that two processes share counts twice. */
-export function residentMibOf(servers: readonly Service[]): number {
-  return pidsOf(servers).flatMap(familyOf).reduce((sum, pid) => sum + residentBytesOf(pid), 0) /
-    MiB;
+/** The memory of each process. `resident` includes the pages of programs, which they may share. */
+export function memoryMibOf(servers: readonly Service[]): Record<"resident" | "own", number>[] {
+  return pidsOf(servers).flatMap(familyOf).map((pid) => ({
+    resident: residentBytesOf(pid) / MiB,
+    own: anonymousBytesOf(pid) / MiB,
+  }));
 }
 
 function pidsOf(servers: readonly Service[]): number[] {

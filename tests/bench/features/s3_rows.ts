@@ -25,12 +25,15 @@ type Send = (call: Call) => Promise<Buffer>;
 
 interface Pair {
   readonly stores: readonly [skyring: Store, peer: Store];
+  /** The bare program with the same copies or shards. */
+  readonly bare?: Store | undefined;
   /** Begins each title. */
   readonly setting: string;
   readonly peer: string;
 }
 
 const keysPerDeletion = 1_000;
+const titles = { small: "small files", large: "a large file", warm: "four more, warm" } as const;
 
 /** A new node until its first write, and then idle. */
 export const node: Group = {
@@ -53,11 +56,12 @@ export const node: Group = {
 
 /** One node over plain HTTP. */
 export const s3: Group = {
-  needs: ["minio"],
+  needs: ["minio", "openssl"],
   async *rows(scene) {
     const stores = [await scene.pool(), await scene.store()] as const;
     const pair = { stores, setting: "S3", peer: "MinIO" };
-    yield* transferRows(scene, pair);
+    const bare = await scene.bareStore();
+    yield* transferRows(scene, { ...pair, bare }, ["small", "large"]);
     const keys = (await scene.inputs.small()).names.map((name) => `small/${name}`);
     yield {
       name: "delete",
@@ -78,6 +82,7 @@ export const s3: Group = {
         }
       },
     };
+    yield* transferRows(scene, { ...pair, bare }, ["warm"]);
   },
 };
 
@@ -87,7 +92,8 @@ export const https: Group = {
   async *rows(scene) {
     const pool = await scene.pool({ hasTls: true });
     const stores = [pool, await scene.store("MinIO alone with TLS")] as const;
-    yield* transferRows(scene, { stores, setting: "HTTPS", peer: "MinIO" });
+    const bare = await scene.bareStore({ hasTls: true });
+    yield* transferRows(scene, { stores, bare, setting: "HTTPS", peer: "MinIO" });
   },
 };
 
@@ -99,7 +105,7 @@ export const gateway: Group = {
     const behind = async (store: Store, commandFor: (port: number) => string[], probe: string) => {
       const { url, processes } = await scene.serve(commandFor, probe);
       const door = { ...store.door, port: Number(new URL(url).port) };
-      return { url, door, processes: [...store.processes, ...processes] };
+      return { ...store, url, door, processes: [...store.processes, ...processes] };
     };
     const flags = [
       "gateway",
@@ -119,39 +125,52 @@ export const gateway: Group = {
 
 /** Three copies, against four processes with 2+2 shards. */
 export const three: Group = {
-  needs: ["minio"],
+  needs: ["minio", "openssl"],
   async *rows(scene) {
     const stores = [await scene.pool({ nodes: 3 }), await scene.store("MinIO")] as const;
-    yield* transferRows(scene, { stores, setting: "three nodes", peer: "MinIO, 2+2" });
+    const bare = await scene.bareStore({ nodes: 3 });
+    yield* transferRows(scene, { stores, bare, setting: "three nodes", peer: "MinIO, 2+2" });
+  },
+};
+
+/** Garage does the same job: three synced copies, content hashes and encrypted connections. */
+export const garage: Group = {
+  needs: ["garage", "openssl"],
+  async *rows(scene) {
+    const stores = [await scene.pool({ nodes: 3 }), await scene.store("Garage")] as const;
+    const bare = await scene.bareStore({ nodes: 3 });
+    yield* transferRows(scene, { stores, bare, setting: "three copies", peer: "Garage" });
   },
 };
 
 /** Six nodes on each side, with four data shards and two parity shards. */
 export const erasure: Group = {
-  needs: ["minio"],
+  needs: ["minio", "openssl"],
   async *rows(scene) {
     const stores = [await scene.pool({ nodes: 6 }), await scene.store("MinIO 4+2")] as const;
     const [{ url }] = stores;
     await setCode(url, [4, "bench"]);
-    const pair = { stores, setting: "six nodes, 4+2", peer: "MinIO, 4+2" };
+    const bare = await scene.bareStore({ nodes: 6, need: 4 });
+    const pair = { stores, bare, setting: "six nodes, 4+2", peer: "MinIO, 4+2" };
     const check = async () => {
       const info = await request(`${url}/api/files/bench/large/film.bin?view=info`);
       assert.equal(JSON.parse(`${info}`).need, 4);
     };
-    for await (const row of transferRows(scene, pair, ["large"])) yield { ...row, check };
+    for await (const row of transferRows(scene, pair, ["large", "warm"])) yield { ...row, check };
   },
 };
 
 async function* transferRows(
   scene: Scene,
   pair: Pair,
-  kinds: readonly ("small" | "large")[] = ["small", "large"],
+  kinds: readonly (keyof typeof titles)[] = ["small", "large", "warm"],
 ): AsyncIterable<Row> {
   for (const kind of kinds) {
     const input = await scene.inputs[kind]();
-    const what = kind === "small" ? "small files" : "a large file";
+    const what = titles[kind];
+    const lanes = kind === "small" ? undefined : 1;
     const forFiles = (job: (send: Send, name: string) => Promise<unknown>) =>
-      onBoth(pair, (send) => forEach(input.names, (name) => job(send, name)));
+      onBoth(pair, (send) => forEach(input.names, (name) => job(send, name), lanes));
     yield {
       name: `put-${kind}`,
       title: `${pair.setting}: PUT ${what}`,
@@ -170,9 +189,13 @@ async function* transferRows(
   }
 }
 
-function onBoth({ stores: [ours, theirs], peer }: Pair, work: (send: Send) => Promise<unknown>) {
+function onBoth(
+  { stores: [ours, theirs], bare, peer }: Pair,
+  work: (send: Send) => Promise<unknown>,
+) {
   const both = sidesOn([ours], [theirs]);
-  return { peer, sides: both(() => work(senderTo(ours)), () => work(senderTo(theirs))) };
+  const floor = bare && { servers: [bare], work: () => work(senderTo(bare)) };
+  return { peer, floor, sides: both(() => work(senderTo(ours)), () => work(senderTo(theirs))) };
 }
 
 /** Uses HTTP/1.1, as the AWS SDKs do. */

@@ -2,12 +2,16 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { v8Arguments } from "../../../server/apps/launch/permissions.ts";
 import { freePort } from "../../e2e/free_port.ts";
 import { fetchWithToken, testToken } from "../../http/token_fetch.ts";
 import { measureCommand } from "../measured_command.ts";
 import { type RivalProcess, startRival, untilReady } from "../rival_process.ts";
 import type { S3Door } from "../s3_client.ts";
 import { makeCertificate, startStore, type StoreName, takesWrite } from "../s3_stores.ts";
+import type { BarePlan } from "./bare_store.ts";
+import { loggingCollections } from "./counters.ts";
 import type { Inputs } from "./inputs.ts";
 import type { Row, Service } from "./row.ts";
 
@@ -27,12 +31,20 @@ export interface Store extends HttpServer {
   readonly door: S3Door;
 }
 
+interface SceneOptions {
+  readonly command: string;
+  readonly inputs: Inputs;
+  readonly countsAllocations: boolean;
+}
+
+const bareStorePath = fileURLToPath(new URL("bare_store.ts", import.meta.url));
 const passphrase = "a passphrase for the benchmark";
 const commandMsMax = 900_000;
 
 export class Scene implements AsyncDisposable {
   readonly #cleanup = new AsyncDisposableStack();
   readonly #folder: string;
+  readonly #countsAllocations: boolean;
   /** The path of the installed `skyring`. */
   readonly command: string;
   readonly inputs: Inputs;
@@ -41,7 +53,8 @@ export class Scene implements AsyncDisposable {
   /** The peak memory of each command since the list was last emptied. */
   readonly peaksMib: number[] = [];
 
-  constructor(folder: string, { command, inputs }: { command: string; inputs: Inputs }) {
+  constructor(folder: string, { command, inputs, countsAllocations }: SceneOptions) {
+    this.#countsAllocations = countsAllocations;
     this.#folder = folder;
     this.command = command;
     this.inputs = inputs;
@@ -115,20 +128,42 @@ export class Scene implements AsyncDisposable {
       ...hasTls ? ["--tls-key", this.path("tls/private.key")] : [],
     ];
     const processes: RivalProcess[] = [];
+    const { gcLog, prefix } = this.#gcLogOf(ports[0]);
     for (const [at, port] of ports.entries()) {
       const place = isTemporary ? ["--temporary"] : [
         ...["--data", this.path(`node-${port}`), "--name", `node-${at}`, "--zone", `zone-${at}`],
         ...["--group", `bench-${ports[0]}`, "--secret", testToken, "--no-mdns", "--p2p-port", "0"],
         ...at > 0 ? ["--join", url] : [],
       ];
-      const command = [this.command, "node", "--port", `${port}`, ...place, ...flags];
+      const command = [...prefix, this.command, "node", "--port", `${port}`, ...place, ...flags];
       processes.push(this.own(startRival(command, { env: this.env, stderr: "inherit" })));
       if (at > 0) continue;
       await untilReady("Skyring", () => hasBucket ? takesWrite(door) : serves(`${url}/ready`));
     }
     if (nodes > 1) await untilReady("the pool", () => hasMembers(url, nodes));
     this.env.SKYRING_NODE = url;
-    return { url, door, processes };
+    return { url, door, processes, gcLog };
+  }
+
+  /** Starts the bare Deno program that shows a row's floor. */
+  async bareStore({ nodes = 1, need = 1, hasTls = false } = {}): Promise<Store> {
+    const ports = Array.from({ length: nodes }, freePort);
+    const plan: BarePlan = { folder: this.path(`bare-${ports[0]}`), ports, need, hasTls };
+    const certificate = await makeCertificate(plan.folder, "127.0.0.1");
+    const { gcLog, prefix } = this.#gcLogOf(ports[0]);
+    const deno = [...prefix, Deno.execPath(), "run", "-qA", "--no-lock", ...v8Arguments()];
+    const processes = ports.map((_, at) => {
+      const command = [...deno, bareStorePath, JSON.stringify(plan), `${at}`];
+      return this.own(startRival(command, { stderr: "inherit" }));
+    });
+    const door = { port: ports[0], id: "any", secret: "any", ...hasTls && { certificate } };
+    await untilReady("the bare store", () => takesWrite(door));
+    return { url: `${hasTls ? "https" : "http"}://127.0.0.1:${ports[0]}`, door, processes, gcLog };
+  }
+
+  #gcLogOf(port: number): Pick<Service, "gcLog"> & { readonly prefix: readonly string[] } {
+    const gcLog = this.#countsAllocations ? this.path(`gc-${port}.log`) : undefined;
+    return { gcLog, prefix: gcLog === undefined ? [] : loggingCollections(gcLog) };
   }
 
   /** Starts another S3 store, which rclone knows as `remote`. */

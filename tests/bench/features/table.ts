@@ -9,6 +9,8 @@ export interface Result {
   readonly unit: "s" | "MiB";
   readonly skyring: number;
   readonly other: number;
+  /** The figure of a bare Deno program, if the row has one. */
+  readonly floor?: number | undefined;
 }
 
 /** Gives medians, and the ratio's range after several runs. Bold means that Skyring costs more. */
@@ -16,7 +18,7 @@ export function tableOf(results: readonly Result[]): string {
   const rows = [...Map.groupBy(results, ({ title }) => title).values()];
   const hasRanges = rows.some((runs) => runs.length > 1);
   const lines = rows.map((runs, at) => {
-    const [{ title, peer, unit }] = runs;
+    const [{ title, peer, unit, floor }] = runs;
     const ratios = runs.map(({ skyring, other }) => skyring / other);
     const ratio = rounded(median(ratios));
     return [
@@ -24,15 +26,16 @@ export function tableOf(results: readonly Result[]): string {
       peer === rows[at - 1]?.[0].peer ? "" : peer,
       amount(median(runs.map(({ skyring }) => skyring)), unit),
       amount(median(runs.map(({ other }) => other)), unit),
+      floor === undefined ? "" : amount(median(runs.map(({ floor = NaN }) => floor)), unit),
       Number(ratio) > 1 ? `**${ratio}**` : ratio,
       `${rounded(Math.min(...ratios))} to ${rounded(Math.max(...ratios))}`,
     ];
   });
   return [
-    ["work", "peer", "Skyring", "the peer", "ratio", "range"],
-    ["---", "---", "--:", "--:", "--:", "--:"],
+    ["work", "peer", "Skyring", "the peer", "floor", "ratio", "range"],
+    ["---", "---", "--:", "--:", "--:", "--:", "--:"],
     ...lines,
-  ].map((cells) => `| ${cells.slice(0, hasRanges ? 6 : 5).join(" | ")} |`).join("\n");
+  ].map((cells) => `| ${cells.slice(0, hasRanges ? 7 : 6).join(" | ")} |`).join("\n");
 }
 
 /** Of an even number of values, this is the mean of the middle two. */
