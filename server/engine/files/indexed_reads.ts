@@ -62,8 +62,9 @@ export interface IndexedReads {
 }
 
 /** Creates the file index queries of a Pool. They throw the same errors as its other methods. */
-export function createIndexedReads({ catalog: { index }, assertReadable }: {
+export function createIndexedReads({ catalog: { index }, frozen, assertReadable }: {
   readonly catalog: { readonly index: FileIndex };
+  readonly frozen?: { isOn(): boolean };
   readonly assertReadable: () => Promise<void>;
 }): IndexedReads {
   const read: FileIndex["read"] = async (prefixes, query) => {
@@ -88,8 +89,10 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
       ),
     frozenTally: (dataSet) =>
       readComplete([dataSet.root], (call) => call("readFrozenTally", dataSet)),
-    hasFrozenFiles: (folder) =>
-      readComplete([folder], async (call) => (await call("readFrozenRoots", folder)).length > 0),
+    // A pool that has never frozen a folder need not wait for its index.
+    hasFrozenFiles: async (folder) =>
+      frozen?.isOn() === true &&
+      (await readComplete([folder], (call) => call("readFrozenRoots", folder))).length > 0,
     recent: (prefixes, query) =>
       read(prefixes, async (call, isWhole) => {
         const [isBackfilled, page] = await Promise.all([
