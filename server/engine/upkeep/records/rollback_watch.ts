@@ -167,7 +167,7 @@ export class RollbackWatch {
     if (key === undefined || value === undefined) return true;
     if (predatesLoss(value.version, consensus.history())) return true;
     if (doubtedAt === null) this.#notice(value.version);
-    else if (!this.#wasNoticedAround(doubtedAt)) {
+    else if (!this.#wasNoticedSince(doubtedAt - doubtMs)) {
       // After a start, the reports of the other nodes have yet to arrive.
       return Math.abs(now() - Math.max(doubtedAt, this.#startedAt)) >= doubtMs;
     }
@@ -179,9 +179,10 @@ export class RollbackWatch {
     return kind === "ok" || kind === "failed";
   }
 
-  #wasNoticedAround(at: number): boolean {
+  /** A node that was offline since its doubt can learn of the rollback much later. */
+  #wasNoticedSince(at: number): boolean {
     const noticed = [this.report(), ...this.#ports.reports().map((report) => report?.rollback)];
-    return noticed.some((one) => one !== undefined && Math.abs(one.at - at) < doubtMs);
+    return noticed.some((one) => one !== undefined && one.at > at);
   }
 }
 
