@@ -282,8 +282,10 @@ export async function playCrash(
       await checkSplitFolder(admin, { ...act.renames, before, versions: plot.versions });
     } else checkUniqueIds(await listFiles(admin));
   }
-  if (plot.other !== undefined && !(await plot.other.perform(as(plot.other.who))).ok) {
-    throw new Violation("result", `after the crash, nobody ${plot.other.says}`);
+  // Without a job, the repeat is a new operation, and rightly covers the other step's files.
+  const other = crash.openJobs.size > 0 ? plot.other : undefined;
+  if (other !== undefined && !(await other.perform(as(other.who))).ok) {
+    throw new Violation("result", `after the crash, nobody ${other.says}`);
   }
   // Without a record in the pool the operation is over, and only a repeat can finish it.
   const isOpen = (plot.isJob ? crash.openJobs : crash.openCommands).size > 0;
@@ -305,7 +307,7 @@ export async function playCrash(
   const ids = { written: changed?.id, moved: source?.id };
   const conflictCopy = later && await checkKept(as(token).admin, later, ids);
   const isMissed = ending !== plot.ending || later !== plot.later;
-  return { other: plot.other, later, conflictCopy, isMissed };
+  return { other, later, conflictCopy, isMissed };
 }
 
 /** @returns the ID of a written file; undefined if the file to delete is not there */

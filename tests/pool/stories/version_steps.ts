@@ -309,9 +309,13 @@ const deleteVersion: Step = {
       async perform(visitor) {
         const id = await keptId(visitor, { name, content });
         if (actor.way === "cli") return await visitor.cli("versions", name, "--id", id, "--delete");
-        return actor.way === "s3"
-          ? await visitor.s3("DELETE", `${name}?versionId=${id}`)
-          : await visitor.api("DELETE", `/api/versions${queryOf({ name, id })}`);
+        const path = `/api/versions${queryOf({ name, id })}`;
+        if (actor.way === "api") return await visitor.api("DELETE", path);
+        // S3 answers 204 for a version that does not exist, and so for one that is hidden.
+        const answer = await visitor.s3("DELETE", `${name}?versionId=${id}`);
+        if (mustSee(model, actor.who, name, content.id)) return answer;
+        const { items } = await visitor.admin.get(`/api/versions${queryOf({ name })}`);
+        return { ...answer, ok: answer.ok && !items.some((row) => row.id === id) };
       },
       apply(model) {
         const entry = entryOf(model, name);
