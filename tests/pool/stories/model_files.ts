@@ -170,9 +170,9 @@ export function bringPast(model: Model, { from, to }: Pair): void {
   const target = entryOf(model, to);
   target.hasArrival = true;
   for (const id of entryOf(model, from).trashed) target.trashed.add(id);
-  // The same content may arrive as a version of another file.
+  // A name lists a content once, even if it is both a deleted file and another file's version.
   target.expiring = target.expiring.map((version) =>
-    version.displaced && entryOf(model, from).placed.has(version.content.id)
+    entryOf(model, from)[version.displaced ? "placed" : "trashed"].has(version.content.id)
       ? { ...version, displaced: "maybe" }
       : version
   );
