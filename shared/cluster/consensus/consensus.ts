@@ -48,6 +48,7 @@ import { createProposer } from "./proposer.ts";
 import type { RecordBody } from "./register_message.ts";
 import { createSettling } from "./settle.ts";
 import { createRosterClaims } from "./roster_claims.ts";
+import { createRosterRecovery } from "./roster_recovery.ts";
 import { answerSlotRead } from "./slot_reader.ts";
 import { createTombstones } from "./tombstone.ts";
 
@@ -106,6 +107,7 @@ export function createConsensus(options: ConsensusOptions): Consensus {
   const holds = (roster: Roster) => claims.holds(roster);
   const seat = createCouncilSeat(core, { saved: options.disk.saved.council, better, holds });
   const claims = createRosterClaims(core, seat);
+  const recovery = createRosterRecovery(core, councilProposer);
   const handover = createHandover(core, core.install);
   const settling = createSettling(core);
   const tombstones = createTombstones(core, proposer);
@@ -132,6 +134,7 @@ export function createConsensus(options: ConsensusOptions): Consensus {
   /** Changes the chain, and restarts the parts that depend on it. */
   function replace(roster: Roster | undefined, change: () => void): void {
     change();
+    core.catalogAheadSince = undefined;
     seat.adopted();
     claims.adopted();
     if (roster !== undefined) core.emit({ kind: "adopted", roster });
@@ -183,6 +186,7 @@ export function createConsensus(options: ConsensusOptions): Consensus {
   function onMessage(from: NodeId, message: ConsensusMessage): void {
     const { body, epoch, lineage } = message;
     claims.spoke(from);
+    recovery.heard(from, message);
     if (body.kind === "rosters") return onRosters(from, message);
     if (body.kind === "meet") return meeting.met(from, body);
     const roster = rosterOf(core);
@@ -269,6 +273,7 @@ export function createConsensus(options: ConsensusOptions): Consensus {
     membership.tick();
     councilProposer.tick(core.now);
     forcing.tick();
+    recovery.tick();
     proposer.tick();
     handover.tick();
     settling.tick();
@@ -297,14 +302,17 @@ export function createConsensus(options: ConsensusOptions): Consensus {
         return membership.begin(input);
       case "propose":
         return membership.propose(input.proposal);
-      case "liveness":
-        meeting.appeared(input.alive.filter((id) => !core.alive.has(id)));
+      case "liveness": {
+        const appeared = input.alive.filter((id) => !core.alive.has(id));
+        meeting.appeared(appeared);
+        recovery.appeared(appeared);
         core.alive = new Set([self, ...input.alive]);
         // A member that came back must not be expelled by an older request.
         councilProposer.withdraw(({ kind, ...change }) =>
           kind === "expel" && "id" in change && core.alive.has(change.id)
         );
         return;
+      }
       case "reports":
         return trim(core, input.reports);
       case "copied":

@@ -46,6 +46,8 @@ export interface Core extends Omit<ConsensusOptions, "disk"> {
   settled: ReadonlySet<NodeId>;
   /** For each row whose ballots are damaged, the roster under which that was first seen. */
   readonly lostPromises: Map<string, Pick<Roster, "lineage" | "epoch">>;
+  /** Since when operations have waited for a later epoch, which their catalog entries have (B6). */
+  catalogAheadSince: number | undefined;
   write(write: ConsensusWrite): void;
   /** To a peer, or to this node itself: that arrives after the step is on disk. */
   send(to: NodeId, body: RosterBody | RecordBody, under?: { epoch: number }): void;
@@ -115,6 +117,7 @@ export function createCore(options: ConsensusOptions): Core {
     followers: new Set([self]),
     settled: new Set(),
     lostPromises: new Map(),
+    catalogAheadSince: undefined,
     write: (write) => void writes.push(write),
     send(to, body, under) {
       const roster = rosterOf(core);

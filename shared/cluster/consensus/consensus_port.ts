@@ -371,7 +371,7 @@ export type ConsensusOutput =
    * living members. The machine repeats this until `catalog rows` answers.
    */
   | { readonly kind: "catalog read"; readonly ask: number; readonly slots: readonly SlotQuestion[] }
-  /** A majority of the voters showed less than this version, which the catalog has (B1). */
+  /** Most voters lack this version, which the catalog has (B1), or a roster was forgotten (B4). */
   | { readonly kind: "forgotten"; readonly version: Ballot }
   /** A decided value, for the catalog. Only the node that saw the majority gets this. */
   | { readonly kind: "decided"; readonly key: string; readonly value: Value };

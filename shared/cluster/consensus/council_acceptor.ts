@@ -16,6 +16,19 @@ export function compareCouncilBallots(
   return left[0] - right[0] || nodes || left[2] - right[2];
 }
 
+/** R2: of the rosters that promises report, the one with the highest ballot. @throws never */
+export function highestAccepted(
+  promises: Iterable<Pick<CouncilState, "accepted">>,
+): CouncilState["accepted"] {
+  let highest: CouncilState["accepted"] = null;
+  for (const { accepted } of promises) {
+    if (compareCouncilBallots(accepted?.ballot ?? null, highest?.ballot ?? null) > 0) {
+      highest = accepted;
+    }
+  }
+  return highest;
+}
+
 /** A reply, and the new state if one must go to disk first. */
 export interface CouncilReply {
   readonly state: CouncilState | undefined;

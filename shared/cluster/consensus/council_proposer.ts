@@ -8,7 +8,7 @@ import type { Lineage, NodeId } from "../../base/ids.ts";
 import { largePoolMembers, rosterChangesMax } from "../../base/limits.ts";
 import type { Prng } from "../../base/prng.ts";
 import type { ConsensusSettings } from "./consensus_port.ts";
-import { compareCouncilBallots } from "./council_acceptor.ts";
+import { compareCouncilBallots, highestAccepted } from "./council_acceptor.ts";
 import { has, isVoid, majority, nextRoster } from "./roster_change.ts";
 import { type Roster, rosterName } from "../ring/roster.ts";
 import type { CouncilBallot, RosterBody, RosterChange } from "./roster_message.ts";
@@ -181,13 +181,8 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
     roster: Roster,
     { current, now }: { readonly current: Attempt; readonly now: number },
   ): void {
-    let highest: { ballot: CouncilBallot; roster: Roster } | null = null;
     const promises = [...current.promises.values()];
-    for (const { accepted } of promises) {
-      if (compareCouncilBallots(accepted?.ballot ?? null, highest?.ballot ?? null) > 0) {
-        highest = accepted;
-      }
-    }
+    let highest = highestAccepted(promises);
     const changes = [...wanted.values()].map((pending) => pending.change);
     const into = promises[0]?.better ?? null;
     const agreed = into !== null && promises.every(({ better }) => better === into);

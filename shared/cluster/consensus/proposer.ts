@@ -43,7 +43,7 @@ import {
   type OperationRequest,
   type VoteRequest,
 } from "./running_operation.ts";
-import { noteForgotten, raiseRoundAbove, recallKnown } from "./rollback.ts";
+import { awaitEpochOf, noteForgotten, raiseRoundAbove, recallKnown } from "./rollback.ts";
 import { answerOf, highestOf, showsLess } from "./shown.ts";
 import type { Ballot, Value } from "./value.ts";
 import { VoteTimes } from "./vote_times.ts";
@@ -252,7 +252,9 @@ export function createProposer(
     const highest = highestOf([...operation.seen.values()]);
     const lacks = showsLess(highest, known);
     noteForgotten(core, operation);
-    if (lacks && raiseRoundAbove(operation, known)) return start(operation);
+    // Voters need not show a tombstone, but a change must outbid that too.
+    if (known && awaitEpochOf(core, known)) return;
+    if (known && raiseRoundAbove(operation, known)) return start(operation);
     const found = lacks ? recallKnown(core, operation, known) : highest;
     if (found !== undefined) propose(operation, { ballot, value: found, lacks, sole });
   }

@@ -1,8 +1,8 @@
-// What a proposer does when the voters show less than its catalog (CONSENSUS.md B1, B2). Their
-// disks were then lost, or restored from snapshots.
+// What a proposer does when the voters show less than its catalog (CONSENSUS.md B1, B2, B6).
+// Their disks were then lost, or restored from snapshots.
 
 import { sameBallot } from "./ballot.ts";
-import type { Core } from "./consensus_core.ts";
+import { type Core, rosterOf } from "./consensus_core.ts";
 import { majority } from "./roster_change.ts";
 import type { Operation } from "./running_operation.ts";
 import { showsLess } from "./shown.ts";
@@ -25,6 +25,16 @@ export function noteForgotten(core: Core, { seen, known, deciders }: Operation):
 export function raiseRoundAbove(operation: Operation, { version: [epoch, round] }: Value): boolean {
   if (operation.ballot?.[0] !== epoch || operation.ballot[1] > round) return false;
   operation.round = round;
+  return true;
+}
+
+/**
+ * B6: no round outbids a version of a later epoch, which the council has forgotten (B4).
+ * @returns whether the operation must wait for another roster
+ */
+export function awaitEpochOf(core: Core, { version: [epoch] }: Value): boolean {
+  if (epoch <= (rosterOf(core)?.epoch ?? 0)) return false;
+  core.catalogAheadSince ??= core.now;
   return true;
 }
 

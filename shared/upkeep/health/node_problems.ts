@@ -180,7 +180,8 @@ function rollback({ present, now }: Survey): Problem[] {
     message: "Some nodes have forgotten changes, probably because they were restored from " +
       `snapshots. ${namesOf(nodes)} noticed this ${sinceText(now - at)} ago.`,
     action: "Start any stopped nodes. Overwritten files are kept as earlier versions. Check " +
-      "recent changes to users, keys and permissions. This warning ends after a day.",
+      "recent changes to users, keys and permissions. Run skyring nodes, and repeat any missing " +
+      "forget or revoke. This warning ends after a day.",
   })];
 }
 

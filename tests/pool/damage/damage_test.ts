@@ -39,3 +39,5 @@ Deno.test("a node resumes a rebuild that a crash has interrupted", () =>
 Deno.test("the rollback of one node breaks no promise, and that of two is reported", async () => {
   for (const seed of seedsOf(repetitions({ gate: 3, exhaustive: 20 }))) await rollBack(seed);
 });
+
+Deno.test("a restored majority regains a roster that it has forgotten", () => rollBack(637366270));

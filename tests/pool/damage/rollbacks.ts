@@ -2,7 +2,8 @@
 // virtual machines, and later restored from those copies.
 //
 // One node's rollback breaks no promise. After a majority's, once an intact node is back, health
-// reports it, and the last file of each branch is current or a version.
+// reports it, and the last file of each branch is current or a version. The nodes then agree on one
+// roster, and later writes take effect.
 
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
@@ -18,6 +19,7 @@ import {
   keyPaths,
   type Model,
   problemsOf,
+  run,
   type Trial,
   withFilledPool,
   write,
@@ -37,6 +39,9 @@ const touched = [...paths, newKey, busyFile, filePaths[9]];
  */
 const variants = ["one file", "plain", "purge", "plain", "plain", "plain"] as const;
 
+/** After the snapshot, the pool decides two rosters. With "forked", the restored nodes do too. */
+const rosterVariants = ["none", "forgotten", "forked", "none"] as const;
+
 /** Runs a seed. An even one restores two of three nodes, and an odd one a single node. */
 export function rollBack(seed: number): Promise<void> {
   return withFilledPool({ nodes: 3, seed }, async (trial) => {
@@ -48,6 +53,8 @@ export function rollBack(seed: number): Promise<void> {
     const snapshots = restored.map(({ folder }) => readFolder(folder));
     const atSnapshot = new Map(model);
     const variant = variants[seed % variants.length];
+    const rosters = rosterVariants[Math.floor(seed / 12) % rosterVariants.length];
+    if (rosters !== "none") await decideRosters(pool.node(0), [7, 8]);
     await write(pool.node(0), model, [busyFile, "forgotten"]);
     if (variant !== "one file") {
       await change(trial, { through: pool.nodes, tag: "forgotten" });
@@ -61,12 +68,21 @@ export function rollBack(seed: number): Promise<void> {
     }
     await Promise.all(restored.map((node) => node.start()));
     if (restored.length > 1) {
+      if (rosters === "forked") await decideRosters(restored[0], [4, 5, 6].slice(prng.int(3)));
       return await afterMajority(trial, { restored, branch: atSnapshot, variant });
     }
     await assertServes(restored[0], model, touched);
     await change(trial, { through: pool.nodes, tag: "after" });
     for (const node of pool.nodes) await assertServes(node, model, touched);
   });
+}
+
+/** Decides one roster for each capacity, in GiB. */
+async function decideRosters(node: LocalNode, capacities: readonly number[]): Promise<void> {
+  for (const capacity of capacities) {
+    const line = `resize ${node.name} ${capacity}GiB --force`;
+    await until(line, async () => (await run(node, line)).code === 0);
+  }
 }
 
 /** Makes some changes through random nodes. @returns whether it deleted each changed path */
@@ -126,6 +142,15 @@ async function afterMajority(
       assert.ok(!one || kept.includes(one), `${path} lacks ${one}: ${kept}`);
     }
   }
+  for (const path of touched) await write(trial.prng.pick(pool.nodes), branch, [path, "last"]);
+  for (const path of touched) assert.equal((await ask(node, path)).text, "last", path);
+  await until("one roster", () => new Set(pool.nodes.map(capacitiesAt)).size === 1);
+}
+
+/** The part of a node's roster that the two branches change. */
+function capacitiesAt(node: LocalNode): string {
+  const { status, nodes } = node.report();
+  return [status.epoch, ...nodes.map(({ id, capacity }) => `${id} ${capacity}`).sort()].join();
 }
 
 /** Starts a node, and kills it once its catalog has replaced the busy file. */
