@@ -57,7 +57,7 @@ export const hunts: readonly Hunt[] = [
   { mutant: "old-node-joins-late", profile: "churn-upgrade", seed: 25, runs: 60, fails: "safety" },
   { mutant: "voters-ignore-zones", profile: "calm-changes", seed: 1, runs: 20, fails: "safety" },
   { mutant: "five-of-four", profile: "churn-five", seed: 9, runs: 40, fails: "safety" },
-  { mutant: "five-in-any-zones", profile: "churn-five", seed: 4, runs: 40, fails: "safety" },
+  { mutant: "five-in-any-zones", profile: "churn-five", seed: 9, runs: 40, fails: "safety" },
   {
     mutant: "carry-five-to-three",
     profile: "splits-changes",
@@ -70,7 +70,7 @@ export const hunts: readonly Hunt[] = [
   { mutant: "arriving-answers", profile: "returns", seed: 2, runs: 40, fails: "safety" },
   { mutant: "previous-configuration-only", profile: "storm", seed: 5, runs: 60, fails: "safety" },
   { mutant: "one-yes-stops", profile: "rivals", seed: 9, runs: 80, fails: "safety" },
-  { mutant: "one-owner-read", profile: "returns", seed: 6, runs: 60, fails: "safety" },
+  { mutant: "one-owner-read", profile: "returns", seed: 11, runs: 60, fails: "safety" },
   { mutant: "carry-three-to-one", profile: "late", seed: 147, runs: 200, fails: "safety" },
   { mutant: "sole-though-read", profile: "growth", seed: 2, runs: 100, fails: "safety" },
   { mutant: "former-drops-at-once", profile: "returns", seed: 2, runs: 40, fails: "safety" },
@@ -78,7 +78,7 @@ export const hunts: readonly Hunt[] = [
   { mutant: "leaver-exits-early", profile: "exodus", seed: 2, runs: 40, fails: "progress" },
   { mutant: "reply-before-disk", profile: "crashes", seed: 2, runs: 60, fails: "safety" },
   { mutant: "created-by-majority", profile: "fresh", seed: 31, runs: 100, fails: "safety" },
-  { mutant: "created-read-by-majority", profile: "fresh", seed: 434, runs: 100, fails: "safety" },
+  { mutant: "created-read-by-majority", profile: "fresh", seed: 532, runs: 100, fails: "safety" },
   { mutant: "created-outranks", profile: "fresh", seed: 105, runs: 100, fails: "safety" },
   { mutant: "created-void-too-soon", profile: "fresh", seed: 474, runs: 100, fails: "safety" },
   { mutant: "kept-unpromised", profile: "calm", seed: 150, runs: 100, fails: "safety" },
@@ -100,5 +100,5 @@ export const hunts: readonly Hunt[] = [
   { mutant: "force-without-consent", profile: "disks", seed: 77, runs: 100, fails: "progress" },
   { mutant: "tombstone-on-majority", profile: "returns", seed: 17, runs: 600, fails: "safety" },
   { mutant: "tombstone-too-young", profile: "tombs", seed: 2, runs: 200, fails: "safety" },
-  { mutant: "tombstone-by-one-clock", profile: "clocks", seed: 70, runs: 400, fails: "safety" },
+  { mutant: "tombstone-by-one-clock", profile: "clocks", seed: 87, runs: 400, fails: "safety" },
 ];
