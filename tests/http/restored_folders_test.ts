@@ -164,3 +164,18 @@ Deno.test("a reader, who sees no versions, is told how to replace an outdated do
       await Deno.remove(folder, { recursive: true });
     }
   }));
+
+Deno.test("a refused restore suggests another name, and not a wider share", () =>
+  withOffice((office) =>
+    withCommandLine({ ...office, person: office.anna }, async ({ run }) => {
+      const { anna } = office;
+      await put(anna, { [plan]: "old plan" });
+      await share(anna, trip, "bob");
+      await anna(deletion);
+      await put(anna, { [route]: "new route" });
+      await share(anna, trip, "carl", "read");
+      const { complaints } = await run("restore", trip);
+      assert.match(complaints, /user carl may read.*restore anna\/trip\/ --to NEW/s);
+      assert.doesNotMatch(complaints, /share --resume/);
+    })
+  ));

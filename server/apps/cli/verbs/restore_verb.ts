@@ -188,8 +188,11 @@ async function restoreBelow(
     };
   }
   terminal.report(`restored ${counted(done.files, "file")}, ${formatSize(done.bytes)}`, done);
-  await reportPaused(command, folder, { before: paused });
   const unconfirmed = new Set(done.unconfirmed);
+  // After a refusal, advice on sharing more would point the wrong way.
+  if (done.files > 0 || unconfirmed.size === 0) {
+    await reportPaused(command, folder, { before: paused });
+  }
   for (const name of done.taken.filter((name) => !unconfirmed.has(name))) {
     terminal.remark(
       `${name} stays in the trash: a file or folder already has this name, possibly with ` +
@@ -198,6 +201,10 @@ async function restoreBelow(
   }
   if (unconfirmed.size > 0) {
     terminal.remark(`kept in the trash: ${someOf([...unconfirmed])}; ${yesAdvice}`);
+    if (folder.endsWith("/") && done.files === 0) {
+      const elsewhere = shellCommand("restore", [folder]);
+      terminal.remark(`to restore them under another name, run ${elsewhere} --to NEW`);
+    }
   }
   if (done.older !== undefined) {
     const again = shellCommand("restore", [folder]);

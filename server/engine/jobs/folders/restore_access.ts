@@ -169,7 +169,8 @@ export function warningAbout(
   item: Attachment,
   { caller, effect }: { readonly caller: Caller; readonly effect: string },
 ): string {
-  return `${effect}: ${isKnownTo(caller, item) ? attachmentLine(item) : "other users' access"}`;
+  if (!isKnownTo(caller, item)) return `${effect}: other users' access`;
+  return `${effect}: ${attachmentLine(item)}${isActive(item) ? "" : ", once its pause ends"}`;
 }
 
 /** @throws {SkyringError} conflict, with `data.obstacles`, if there are any */
