@@ -82,10 +82,10 @@ function decideRosters(stage: Stage, number: number, count: number): void {
   }
 }
 
-function revoke(stage: Stage, number: number): void {
+function revoke(stage: Stage, number: number, key = "ab"): void {
   const sealedKey = "ab".repeat(48);
   const survivors = [1, 2, 3].map((one) => ({ id: stage.id(one), sealedKey }));
-  const revocation = { generation: 1, publicKey: "ab".repeat(32), survivors, contents: sealedKey };
+  const revocation = { generation: 1, publicKey: key.repeat(32), survivors, contents: sealedKey };
   const proposal = { kind: "revoke", lost: [], revocation } as const;
   feed(stage.world, stage.node(number), { kind: "propose", proposal });
   stage.pass(2_000);
@@ -141,6 +141,15 @@ Deno.test("a longer chain does not undo a revocation of the restored nodes", () 
   revoke(stage, 1);
   reunite(stage);
   assert.equal(generationOf(rosterAt(stage, 3)), 1);
+});
+
+Deno.test("one node's longer chain never replaces the revocation of a council", () => {
+  const stage = rolledBack((stage) => (revoke(stage, 3, "cd"), decideRosters(stage, 3, 3)));
+  revoke(stage, 1);
+  launch(stage.world, stage.node(3));
+  stage.pass(30_000);
+  assert.equal(rosterAt(stage, 1).revocation.publicKey, "ab".repeat(32));
+  assert.match(stage.world.violations.join(), /reports a rollback/);
 });
 
 Deno.test("a change waits for the epoch of the catalog's value, even if no node has it", () => {

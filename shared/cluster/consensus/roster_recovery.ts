@@ -73,8 +73,9 @@ export function createRosterRecovery(
       if (generationOf(ours) > generationOf(theirs)) renewOwn(ours);
       else askToRenew(core, from, theirs);
     } else if (behind.get(from)?.isAsked) {
-      if (generationOf(theirs) > generationOf(ours)) askToRenew(core, from, theirs);
-      else reproposal.begin(theirs);
+      if (generationOf(theirs) <= generationOf(ours)) reproposal.begin(theirs);
+      // Renewals could never close a gap that was forged.
+      else if (own !== undefined) askToRenew(core, from, theirs);
     }
   }
 
@@ -124,6 +125,8 @@ function createReproposal(core: Core) {
     begin(base: Roster): void {
       const next = core.history.find(({ epoch }) => epoch > base.epoch);
       if (next?.lineage !== base.lineage || core.now < (attempt?.until ?? 0)) return;
+      // A revoked node can feed an isolated survivor a forged chain, with a secret of its own.
+      if (base.revocation && base.revocation.publicKey !== next.revocation?.publicKey) return;
       // A late reply to one of this node's ordinary ballots in that epoch must not count.
       round = Math.max(core.ask(), round + 1);
       const until = core.now + core.settings.rosterBackoffMs.most;
