@@ -125,5 +125,10 @@ Deno.test("only an exact count reads more rows for a file with three times the b
     .filter(([label, rows]) => rows > 1.5 * (small.get(label) ?? 0) + 200)
     .map(([label, rows]) => `${label} (from ${small.get(label)} to ${rows} rows)`);
   assert.ok(grown.some((line) => line.startsWith("exact count")), "lookups are counted");
-  assert.deepEqual(grown.filter((line) => !line.startsWith("exact count")), []);
+  // A start checks the block index only if it reads the whole database anyway, up to 256 MiB.
+  const isStartCheck = /^(restart|start after a kill): [^(]*\(SELECT count.* AS isIntact /s;
+  const others = grown.filter((line) =>
+    !line.startsWith("exact count") && !isStartCheck.test(line)
+  );
+  assert.deepEqual(others, []);
 });
