@@ -84,7 +84,8 @@ simulatedTest(
     assert.deepEqual(files.map(({ name }) => name.split(".").at(-1)).sort(), ["own", "records"]);
     assert.match(await run("backup saved", 1), /^backed up .*files were saved, but.*--files-only/s);
     assert.equal((await run("backup --list saved")).match(/ complete$/gm)?.length, 2);
-    assert.match(JSON.stringify(await send("GET /api/health")), /backup_failed.*files were saved/);
+    const health = async () => JSON.stringify(await send("GET /api/health"));
+    await until("the report", async () => /backup_failed.*files were saved/.test(await health()));
 
     await using next = await LocalPool.start({ nodes: 1, flags: ["--secret=the-second-secret"] });
     const fresh = operate(next, pool.folder);
