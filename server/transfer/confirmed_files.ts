@@ -50,7 +50,7 @@ export class ConfirmedFiles {
     if (!local.isRecent) this.#used.add(lineOf(local, cid));
   }
 
-  /** Replaces the list, if it has changed. */
+  /** Writes the entries that this transfer has used to the cache, unless it has exactly those. */
   async save(): Promise<void> {
     if (this.#used.symmetricDifference(this.#saved).size === 0) return;
     const folder = dirname(this.#path);

@@ -8,7 +8,7 @@
 import type { IncomingMessage } from "node:http";
 import { discardPiece } from "../../platform/net/sockets/socket_buffers.ts";
 
-/** Call it once the body has a reader. It does nothing without TLS. @throws never */
+/** Frees each decrypted piece of a request's body after parsing. The body must have a reader. */
 export function freePlaintextOf(incoming: IncomingMessage): void {
   const { socket } = incoming;
   // A plain socket is read by the parser itself, which a listener would prevent.

@@ -408,7 +408,7 @@ export class SentCopies {
     return JSON.stringify([rule, members]);
   }
 
-  /** The confirmed copies of the weakest of some blocks. */
+  /** Counts the confirmed copies of these blocks, and returns the lowest count. */
   countOf(rows: readonly number[]): CopyCount {
     const ledger = this.#ledger;
     const holders = rows.map((row) => ledger.holdersOf(row));

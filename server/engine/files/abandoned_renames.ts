@@ -44,7 +44,7 @@ export function createRenameSweep(ports: PoolPorts): () => Promise<void> {
     else if (sweeps > 0) await renames.read(name);
   };
   return async () => {
-    // Whatever is refused now is tried again by the next sweep.
+    // The next sweep repeats any lookup or settlement that the pool refuses now.
     if (loadedAt !== catalog.index.generation) await undefinedIf(isRefusal, load());
     const [names, previous] = [[...marked], sweepsById];
     sweepsById = new Map();

@@ -17,7 +17,7 @@ import type { Catalog } from "../names/catalog.ts";
 interface RecordChange extends ChangeOptions {
   readonly name: string;
   readonly edit: RecordEdit;
-  /** True at the end of an upload, which only the deciders of its name may still refuse. */
+  /** True at the end of an upload, which only the voters of its name may still refuse. */
   readonly wasChecked?: boolean | undefined;
 }
 

@@ -3,9 +3,9 @@
 // triggers are temporary, so an older release can still use the database. If one does, the log is
 // discarded.
 //
-// Sequence numbers can be reused after a data folder is restored. So each node start begins an
-// epoch with a random ID, and a log position is an epoch plus a sequence number. A position is
-// valid only if the log still assigns that number to that epoch.
+// Sequence numbers can be reused after a power failure, or after a data folder is restored. So each
+// node start begins an epoch with a random ID, and a log position is an epoch plus a sequence
+// number. A position is valid only if the log still assigns that number to that epoch.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { ownFolder, renameFolder } from "../../../shared/names/own_names.ts";
@@ -149,8 +149,11 @@ export class ChangeLog {
     if (seq <= this.#syncedSeq) return;
     // SQLite syncs only a transaction that changes a page.
     const change = { sql: "INSERT OR REPLACE INTO change_synced VALUES (1, ?)", params: [seq] };
-    await undefinedIf("metadata_full", this.#database.write([change]));
-    this.#syncedSeq = Math.max(this.#syncedSeq, seq);
+    const synced = this.#database.write([change]).then(() => {
+      this.#syncedSeq = Math.max(this.#syncedSeq, seq);
+    });
+    // A full disk must not stop the feed. The next page tries again.
+    await undefinedIf("metadata_full", synced);
   }
 
   /** The names that changed last before this process started. */

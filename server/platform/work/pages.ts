@@ -2,7 +2,7 @@
 // runs hundreds of changes side by side, and they reach each step at the same moment. A lone item
 // is a page of one, and waits for nothing but the code that is running.
 
-/** Some items, and the result of the call that handles them. */
+/** A batch of items that one call handles, and the result of that call. */
 export interface Page<Item, Result> {
   readonly items: readonly Item[];
   readonly result: Promise<Result>;

@@ -16,7 +16,7 @@ export function compareCouncilBallots(
   return left[0] - right[0] || nodes || left[2] - right[2];
 }
 
-/** R2: of the rosters that promises report, the one with the highest ballot. @throws never */
+/** The accepted roster with the highest ballot, which a proposer must finish first (R2). */
 export function highestAccepted(
   promises: Iterable<Pick<CouncilState, "accepted">>,
 ): CouncilState["accepted"] {

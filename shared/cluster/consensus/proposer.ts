@@ -252,7 +252,7 @@ export function createProposer(
     const highest = highestOf([...operation.seen.values()]);
     const lacks = showsLess(highest, known);
     noteForgotten(core, operation);
-    // Voters need not show a tombstone, but a change must outbid that too.
+    // Catalogs ignore a change whose version is below theirs, even if theirs is a tombstone.
     if (known && awaitEpochOf(core, known)) return;
     if (known && raiseRoundAbove(operation, known)) return start(operation);
     const found = lacks ? recallKnown(core, operation, known) : highest;

@@ -1,5 +1,5 @@
-// What a proposer does when the voters show less than its catalog (CONSENSUS.md B1, B2, B6).
-// Their disks were then lost, or restored from snapshots.
+// A proposer uses these rules if the voters lack a value that its catalog has, because their disks
+// were lost or restored from snapshots (CONSENSUS.md B1, B2, B6).
 
 import { sameBallot } from "./ballot.ts";
 import { type Core, rosterOf } from "./consensus_core.ts";

@@ -15,7 +15,7 @@ import { majority } from "./roster_change.ts";
 import type { CouncilBallot, RosterBody } from "./roster_message.ts";
 
 export interface RosterRecovery {
-  /** Notes peers that were not alive before. They may have decided other rosters meanwhile. */
+  /** Checks the rosters of peers that have come online, since they may have decided other ones. */
   appeared(peers: readonly NodeId[]): void;
   /** Observes a message of any epoch, before its ordinary handling. */
   heard(from: NodeId, message: ConsensusMessage): void;
@@ -36,7 +36,7 @@ const askHellos = 3;
 /** How long an intact node has to supply an epoch that the catalog shows, in the same unit. */
 const supplyHellos = 10;
 
-/** The recovery at one node. @throws never */
+/** Finds peers with older or other rosters, and reconciles them. */
 export function createRosterRecovery(
   core: Core,
   proposer: Pick<CouncilProposer, "want">,

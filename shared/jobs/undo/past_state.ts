@@ -48,7 +48,7 @@ export interface PastFile {
   readonly file: FileRecord;
   /** When it got its name. */
   readonly from: number;
-  /** When it was replaced or deleted, if that happened under this name. */
+  /** When this file was replaced or deleted. It is unset if another name keeps the content. */
   readonly until?: number | undefined;
   /** The name that keeps its content now, if that is another one. */
   readonly keptBy?: Named | undefined;

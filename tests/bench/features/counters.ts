@@ -1,5 +1,5 @@
-// What the servers of one side did during a row, besides using CPU time. These counts depend less
-// on the machine's load than the time does.
+// Counts what the measured servers do during a benchmark row, besides using CPU time. These counts
+// depend less on the machine's load than the time does.
 
 import { MiB } from "../../../shared/base/limits.ts";
 import { pageFaultsOf, peakBytesOf, resetPeakOf, wakeUpsByThreadOf } from "../process_meter.ts";

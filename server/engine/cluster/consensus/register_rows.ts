@@ -352,7 +352,7 @@ export function keyBytes(key: string): Uint8Array {
   return utf8Of(key);
 }
 
-/** The key of such bytes; empty if damage has changed the column's type. @throws never */
+/** Decodes a stored register key. The result is empty if damage has changed the column's type. */
 export function keyText(bytes: Uint8Array): string {
   if (!(bytes instanceof Uint8Array)) return "";
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
