@@ -19,10 +19,10 @@ import type { Value } from "../../../../../shared/cluster/consensus/value.ts";
 const self = asNodeId("a");
 const read: Change = { kind: "get" };
 
-function valueOf(epoch: number, text: string, deleted = false): Value {
-  const version = [epoch, 1, self, 1] as const;
+function valueOf(round: number, text: string, deleted = false): Value {
+  const version = [1, round, self, 1] as const;
   const body = new TextEncoder().encode(text);
-  return { version, n: 3, stamp: [epoch, 0], deleted, recent: [version], body };
+  return { version, n: 3, stamp: [round, 0], deleted, recent: [version], body };
 }
 
 /** One founder alone. @returns the outcome of an operation on its one register */
@@ -102,4 +102,10 @@ Deno.test("an older catalog value, or an old deletion, changes nothing", () => {
   assert.equal(textOf(operate(read, valueOf(1, "", true))), undefined);
   assert.equal(textOf(operate(read, valueOf(2, "later"))), "later");
   assert.equal(textOf(operate(read, valueOf(1, "earlier"))), "later");
+});
+
+Deno.test("a catalog value of a later epoch makes the operation wait for that roster (B6)", () => {
+  const operate = lone();
+  const known = { ...valueOf(1, "ahead"), version: [2, 1, self, 1] as const };
+  assert.equal(operate(read, known), undefined);
 });
