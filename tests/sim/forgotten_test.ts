@@ -4,6 +4,8 @@
 import assert from "node:assert/strict";
 import { asSlot } from "../../shared/base/ids.ts";
 import { launch } from "./nemesis.ts";
+import { profileNamed } from "./profiles.ts";
+import { run } from "./run.ts";
 import { feed, type SimNode } from "./sim_node.ts";
 import { createStage, type Stage } from "./stage.ts";
 import { addNode, crash } from "./world.ts";
@@ -96,4 +98,11 @@ Deno.test("an outsider joins the pool that declared its whole council lost", () 
   const lineageOf = (node: typeof survivor) => node.machine?.status().roster?.lineage;
   stage.until(() => outsider.machine?.status().member === true, "the outsider as a member");
   assert.equal(lineageOf(outsider), lineageOf(survivor));
+});
+
+Deno.test("a force is possible while a council member lives in the pool of another force", () => {
+  const profile = profileNamed("disks");
+  assert.ok(profile);
+  const { stuck, violations, gaveUp } = run({ seed: 41_700_018, profile });
+  assert.deepEqual({ stuck, violations, gaveUp }, { stuck: null, violations: [], gaveUp: true });
 });

@@ -4,19 +4,12 @@
 
 import type { NodeId, Slot } from "../../base/ids.ts";
 import { type CouncilHost, createCouncilProposer } from "./council_proposer.ts";
-import { has } from "./roster_change.ts";
+import { has, majority } from "./roster_change.ts";
 import { type Roster, rosterName } from "../ring/roster.ts";
 import type { RosterBody } from "./roster_message.ts";
 import { ballotMsMax, tombstoneAgeMs, tombstoneRestMs } from "../../base/limits.ts";
 import { answers, decide } from "./acceptor.ts";
-import {
-  type Core,
-  createCore,
-  hasCouncil,
-  isMember,
-  livingCouncil,
-  rosterOf,
-} from "./consensus_core.ts";
+import { type Core, createCore, hasCouncil, isMember, rosterOf } from "./consensus_core.ts";
 import type {
   Consensus,
   ConsensusInput,
@@ -337,6 +330,9 @@ export function createConsensus(options: ConsensusOptions): Consensus {
   function status(): ConsensusStatus {
     const roster = rosterOf(core);
     const unsettled = settling.unsettled();
+    // After two forces at once, a council member can be alive in the other pool. It votes no more.
+    const council = roster?.council ?? [];
+    const living = council.filter((id) => core.alive.has(id) && !meeting.isElsewhere(id)).length;
     return {
       roster,
       member: isMember(core),
@@ -345,8 +341,8 @@ export function createConsensus(options: ConsensusOptions): Consensus {
       awaited: handover.awaited(),
       unsettled,
       mayExit: mayExit(roster, unsettled),
-      livingCouncil: livingCouncil(core),
-      readOnly: !hasCouncil(core),
+      livingCouncil: living,
+      readOnly: living < majority(council.length),
       // A leaver that is out of the roster may exit instead.
       forgotten: (!core.leaving || isMember(core)) && membership.forgotten(),
       operations: proposer.count(),

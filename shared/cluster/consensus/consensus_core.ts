@@ -75,15 +75,10 @@ export function isMember(core: Core): boolean {
   return roster !== undefined && has(roster, core.self);
 }
 
-/** How many members of the present council seem alive. */
-export function livingCouncil(core: Core): number {
-  return rosterOf(core)?.council.filter((id) => core.alive.has(id)).length ?? 0;
-}
-
 /** Whether a majority of the present council seems alive (R6). */
 export function hasCouncil(core: Core): boolean {
-  const { council } = rosterOf(core) ?? {};
-  return council !== undefined && livingCouncil(core) >= majority(council.length);
+  const council = rosterOf(core)?.council ?? [];
+  return council.filter((id) => core.alive.has(id)).length >= majority(council.length);
 }
 
 /** The core with the state from the disk. @throws {AssertionError} when the saved chain has gaps */

@@ -388,7 +388,7 @@ export interface ConsensusStatus {
   readonly unsettled: number;
   /** It has left, and all its former slots are settled: it may exit for good (R8). */
   readonly mayExit: boolean;
-  /** Council members that seem alive. */
+  /** Council members that seem alive, and are not in another pool. */
   readonly livingCouncil: number;
   /** They are no majority: no new roster and no writes (R6). */
   readonly readOnly: boolean;

@@ -35,6 +35,8 @@ export interface Meeting {
   better(): Lineage | undefined;
   /** Members of such a pool that this node has not met. It needs connections to them. */
   toMeet(): readonly NodeId[];
+  /** Whether a node has recently said that it is a member of another pool. */
+  isElsewhere(id: NodeId): boolean;
   /** Whether it has no roster, and founds one unless it finds one. */
   founds(): boolean;
   adopted(): void;
@@ -244,6 +246,7 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
     },
     better,
     toMeet,
+    isElsewhere: (id) => pools.size > 0 && pools.values().some((pool) => knows(pool, id)),
     founds,
     adopted() {
       // After a change of chain, the wait starts again.

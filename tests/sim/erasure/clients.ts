@@ -76,11 +76,11 @@ export class Clients {
     const entry = registers.get(name);
     const leaves = entry === undefined ? [] : judge.storedIn(entry);
     if (leaves.length === 0) return;
-    // Nodes die and start while the count runs. What was there at its beginning or end may count.
-    const seen = leaves.map(() => new Set<unknown>());
+    // Nodes die and start while the count runs. Each that ran in that time may count.
+    const [seen, beganAt] = [leaves.map(() => new Set<unknown>()), performance.now()];
     const look = () =>
       leaves.map(({ id }, at) => {
-        for (const disk of this.#world.answering()) {
+        for (const disk of this.#world.answering(beganAt)) {
           if (disk.holds(id)) seen[at]?.add(disk.pointOf(id) ?? disk);
         }
         return seen[at]?.size ?? 0;

@@ -49,9 +49,11 @@ export class World {
     return [...this.machines].flatMap(({ id, process }) => has(this.roster, id) && process || []);
   }
 
-  /** The disks of all machines that run. */
-  answering(): Disk[] {
-    return [...this.machines].flatMap(({ disk, process }) => process ? disk : []);
+  /** The disks of all machines that run, or that have run at or after the time `since`. */
+  answering(since = Infinity): Disk[] {
+    return [...this.machines].flatMap(({ disk, process, diedAt }) =>
+      process || diedAt >= since ? disk : []
+    );
   }
 
   machineOf(id: string): Machine | undefined {
