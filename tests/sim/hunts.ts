@@ -81,7 +81,7 @@ export const hunts: readonly Hunt[] = [
   { mutant: "created-read-by-majority", profile: "fresh", seed: 532, runs: 100, fails: "safety" },
   { mutant: "created-outranks", profile: "fresh", seed: 105, runs: 100, fails: "safety" },
   { mutant: "created-void-too-soon", profile: "fresh", seed: 474, runs: 100, fails: "safety" },
-  { mutant: "kept-unpromised", profile: "calm", seed: 150, runs: 100, fails: "safety" },
+  { mutant: "kept-unpromised", profile: "calm", seed: 24, runs: 100, fails: "safety" },
   { mutant: "kept-follows-any-value", profile: "calm", seed: 12, runs: 100, fails: "safety" },
   { mutant: "kept-by-minority", profile: "tombs", seed: 62, runs: 100, fails: "safety" },
   { mutant: "register-forgets-promises", profile: "tombs", seed: 1, runs: 40, fails: "safety" },
