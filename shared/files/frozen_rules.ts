@@ -56,6 +56,16 @@ export function guardFrozen(before: FileEntry, after: FileEntry, change: FrozenC
   return { ...after, current: { ...next, headers: withoutLabel(next).headers } };
 }
 
+/** The data set whose label a file keeps when a job restores it, by rule 3. */
+export function rejoinedDataSet(
+  file: Pick<FileLabels, "headers">,
+  change: Pick<FrozenChange, "name" | "wholeFolder">,
+): FrozenFolder | undefined {
+  const label = labelOf(file);
+  if (label === undefined || !isWhole(label, change)) return undefined;
+  return { id: label.id, root: frozenRootOf(change.name, label) };
+}
+
 /** Refuses to take a labelled file from its name, by rule 1. @throws {SkyringError} forbidden */
 export function assertMayLeave(
   file: Pick<FileLabels, "headers"> | undefined,

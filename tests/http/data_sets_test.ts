@@ -32,6 +32,17 @@ async function namesIn({ names }: Office, folder: string): Promise<string[]> {
   return (await names()).filter((name) => name.startsWith(folder));
 }
 
+function isFile(name: string): boolean {
+  return !name.endsWith("/");
+}
+
+async function undo({ order }: Office, request: object): Promise<void> {
+  const job = await order("POST /api/undo", request);
+  const state = async () => (await order(`GET /api/jobs/${job.id}`)).state;
+  await until("the end of the undo", async () => ["done", "failed"].includes(await state()));
+  assert.equal(await state(), "done");
+}
+
 /** A time that is later than all changes so far, and earlier than all further ones. */
 function moment({ ports }: Office): number {
   return ports.own.clock.cutoff();
@@ -160,10 +171,8 @@ Deno.test("a data set stays frozen through a rename, the trash and an undo", () 
     const at = moment(office);
     await client.folders.freeze("team/offers", "team/later");
     await order(`DELETE /api/folders?name=${paper.to}`);
-    const job = await order("POST /api/undo", { folder: "team/", at, trashNewer: true });
-    const state = async () => (await order(`GET /api/jobs/${job.id}`)).state;
-    await until("the end of the undo", async () => ["done", "failed"].includes(await state()));
-    assert.equal(await state(), "done");
+    await order("PUT /api/files/team/paper/a.txt.locked", "in the way until it is trashed");
+    await undo(office, { folder: "team/", at, trashNewer: true });
     await assertWhole(paper.to);
     await assertWhole("team/later/");
   }));
@@ -186,6 +195,63 @@ Deno.test("a second copy of a data set from the trash never becomes a part of th
     await order("POST /api/moves", { from: "team/twin/", to: "team/paper/inner/" });
     const around = await bob(`POST /api/trash?prefix=${paper.to}`);
     assert.match(around.json.detail, /another folder has that name/);
+  }));
+
+Deno.test("the trash gives a reused name to one folder, and restores the files around it", () =>
+  withOffice(async (office) => {
+    const { bob, order } = office;
+    const restoreTeam = async () => (await order("POST /api/trash?prefix=team/&since=0")).taken;
+    await freeze(bob);
+    await order(`DELETE /api/folders?name=${paper.to}`);
+    await order("PUT /api/files/team/small/a.txt", "other");
+    const { cid } = await freeze(bob, { from: "team/small/", to: paper.to });
+    await order("DELETE /api/files/team/small/a.txt");
+    const whole = { cid, files: 1, bytes: 5, isComplete: true };
+
+    // The older data set stays in the trash, whether the newer one is there or comes back too.
+    assert.ok((await restoreTeam()).includes("team/paper/sub/b.txt"));
+    assert.deepEqual(await namesIn(office, "team/small/a"), ["team/small/a.txt"]);
+    await order(`DELETE /api/folders?name=${paper.to}`);
+    assert.ok((await restoreTeam()).includes("team/paper/sub/b.txt"));
+    assert.deepEqual(await frozenOf(office, paper.to), whole);
+
+    await order(`DELETE /api/folders?name=${paper.to}`);
+    await order("PUT /api/files/team/paper/mine.txt", "ordinary");
+    await order(`DELETE /api/folders?name=${paper.to}`);
+    await restoreTeam();
+    assert.deepEqual((await namesIn(office, paper.to)).filter(isFile), ["team/paper/mine.txt"]);
+    assert.equal(await frozenOf(office, paper.to), undefined);
+  }));
+
+Deno.test("no page of a restore puts a data set's files into another folder", () =>
+  withOffice(async (office) => {
+    const { bob, order } = office;
+    await freeze(bob, { ...paper, to: "team/old/paper/" });
+    await order("DELETE /api/folders?name=team/old/");
+    await order("PUT /api/files/team/old/paper/mine.txt", "ordinary");
+    let cursor = "";
+    do {
+      const { next } = await order(`POST /api/trash?prefix=team/old/&limit=1${cursor}`);
+      cursor = next && `&cursor=${encodeURIComponent(next)}`;
+    } while (cursor);
+    assert.deepEqual(await namesIn(office, "team/old/paper/"), ["team/old/paper/mine.txt"]);
+  }));
+
+Deno.test("an undo does not freeze a folder that has taken a data set's name", () =>
+  withOffice(async (office) => {
+    const { bob, order } = office;
+    await freeze(bob);
+    const at = moment(office);
+    await order(`DELETE /api/folders?name=${paper.to}`);
+    for (const name of ["a.txt", "new.txt"]) await order(`PUT /api/files/team/paper/${name}`, "my");
+    const { warnings } = await order(`GET /api/undo?folder=team/&at=${at}`);
+    assert.match(warnings.join(), /data set team\/paper\/ as ordinary files/);
+    await undo(office, { folder: "team/", at });
+    assert.equal(await frozenOf(office, paper.to), undefined);
+    assert.equal((await bob("GET /api/files/team/paper/a.txt")).text.length, 5);
+    for (const name of ["a.txt", "new.txt", "sub/b.txt"]) {
+      await order(`PUT /api/files/team/paper/${name}`, "edited");
+    }
   }));
 
 Deno.test("what leaves a data set alone is an ordinary file", () =>

@@ -17,9 +17,9 @@ import { assertMay, forAdmins } from "../../access/people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";
 import { isFolder, movedName } from "../../../../shared/base/paths.ts";
 import { changeEach, isCounted, type Work } from "./work.ts";
-import { filePages, requireWhole } from "../../files/pool_reads.ts";
-import { isPartOf, labelOf, markerLabelOf } from "../../../../shared/files/frozen.ts";
-import { isImplied } from "../../../../shared/files/file_labels.ts";
+import { requireWhole } from "../../files/pool_reads.ts";
+import { labelOf, markerLabelOf } from "../../../../shared/files/frozen.ts";
+import { findMixedFolders, folderTaken } from "./data_set_names.ts";
 
 /** What to do with which page. */
 export interface TrashPageChange extends TrashSelection {
@@ -67,10 +67,13 @@ export async function changeTrashPage(
   const { pool, tally, signal, pageSize: limit } = work;
   const { items, next, stale = false } = await pool.deleted({ prefix, limit, after, fresh: true });
   const isUndo = (change.by ?? change.operation) !== undefined;
+  const returning = (file: DeletedFile) => ({
+    ...file,
+    name: movedName(file.name, { from: prefix, to: change.to ?? prefix }),
+    wholeFolder: wholeFolderOf(change, file.name),
+  });
   const restore = async (file: DeletedFile, allowsClash = false): Promise<boolean> => {
-    const { cid } = file;
-    const name = movedName(file.name, { from: prefix, to: change.to ?? prefix });
-    const wholeFolder = wholeFolderOf(change, file.name);
+    const { cid, name, wholeFolder } = returning(file);
     const options = { name, condition: { kind: "absent" }, signal, wholeFolder } as const;
     try {
       if (name === file.name) await pool.restore(name, { cid, allowsClash }, options);
@@ -109,8 +112,17 @@ export async function changeTrashPage(
     return next;
   }
   requireWhole({ stale });
-  if (change.to === undefined) await assertNamesFree(pool, due.filter(markerLabelOf));
+  const mixedFolderOf = await findMixedFolders(pool, due.map(returning));
+  const mixed = new Map(due.map((file) => [file, mixedFolderOf(returning(file))]));
+  // Only a request for that very folder has nothing else to restore.
+  const isBlocked = due.length > 0 && due.every((file) => mixed.get(file) === prefix);
+  if (isBlocked && after === undefined) throw folderTaken(prefix);
   const restoreAndCount = async (file: DeletedFile): Promise<void> => {
+    const folder = mixed.get(file);
+    if (folder !== undefined) {
+      if (onTaken === undefined) throw folderTaken(folder);
+      return onTaken(file.name);
+    }
     if (await isWithheld?.(file) || !await restore(file)) return;
     if (isCounted(file)) tally.files++;
     tally.bytes += file.size;
@@ -127,19 +139,6 @@ function wholeFolderOf(
 ): string | undefined {
   const whole = picks ? picks.find((pick) => isFolder(pick) && name.startsWith(pick)) : prefix;
   return whole && movedName(whole, { from: prefix, to });
-}
-
-/** Refuses to restore data sets among other files. Each marker comes before its files. */
-async function assertNamesFree(pool: Pool, markers: readonly DeletedFile[]): Promise<void> {
-  for (const marker of markers) {
-    const [{ name }, id] = [marker, labelOf(marker)?.id ?? ""];
-    for await (const page of filePages(pool, { prefix: name })) {
-      if (page.every((file) => isImplied(file) || isPartOf({ id, root: name }, file))) continue;
-      const text = `Cannot restore the data set ${name}: another folder has that name now. ` +
-        "Rename that folder first, or restore the data set under another name";
-      throw new SkyringError("conflict", text, { data: { name } });
-    }
-  }
 }
 
 function asSource({ replicas: wanted, ...file }: DeletedFile): CopySource {

@@ -6,7 +6,7 @@ import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
 import { isWithin, topLevel } from "../../../../shared/base/paths.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
-import { fileKey } from "../../../../shared/files/file_record.ts";
+import { fileKey, type FileLabels } from "../../../../shared/files/file_record.ts";
 import type { OpenPage } from "../../../../shared/files/kept_list.ts";
 import { Lineage } from "../../../../shared/files/lineage.ts";
 import { FormerNames, type FormerPrefix } from "../../../../shared/files/past/former_names.ts";
@@ -35,6 +35,8 @@ import type { PoolPorts } from "../../files/pool_ports.ts";
 import { type Permission, showsVersion } from "../../../../shared/access/people/past_rights.ts";
 import { seesHistory } from "../../../../shared/files/kept_sight.ts";
 import { labelOf } from "../../../../shared/files/frozen.ts";
+import { rejoinedDataSet } from "../../../../shared/files/frozen_rules.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
 
 export interface PastPorts extends PoolPorts {
   /** The pool without the rights of any caller. */
@@ -68,6 +70,7 @@ interface NameRange extends Pick<ChangeQuery, "after" | "skipsNew"> {
 
 /** A record's stamp is taken before its change, which may then wait for its deciders. */
 const clockSlackMs = 60_000;
+const rootsMax = 100;
 
 /** The past of a folder or other prefix, as one caller sees it. Methods throw as those of Pool. */
 export class PastFolder {
@@ -78,6 +81,8 @@ export class PastFolder {
   readonly #look: Omit<Look, "open">;
   readonly #owned: readonly string[];
   readonly #recent: View;
+  /** The last results of thaws(), by data set. Names come in order, so few are needed again. */
+  readonly #takenRoots = new RecentMap<string, boolean>(rootsMax);
 
   private constructor(ports: PastPorts, recent: View & Viewpoint, following: Following) {
     const { folder, at, author, owned = [] } = recent;
@@ -188,6 +193,19 @@ export class PastFolder {
     if (step.kind !== "newer" || !name.endsWith("/") && kindOf(current) !== "folder") return step;
     // Drives and `sync` mark a folder when its files go. Such a folder is not new.
     return await this.#hadBelow(name, ["file", "unknown"]) ? { kind: "same" } : step;
+  }
+
+  /**
+   * Whether a restore brings a data set's file back as an ordinary one, because another folder has
+   * the data set's name. Freezing that folder would lock files that were never part of it.
+   */
+  async thaws(name: string, file: Pick<FileLabels, "headers">): Promise<boolean> {
+    const dataSet = rejoinedDataSet(file, { name, wholeFolder: this.folder });
+    if (dataSet === undefined) return false;
+    const isTaken = this.#takenRoots.get(dataSet.root) ??
+      (await this.#ports.pool.frozenTally(dataSet)).hasOthers;
+    this.#takenRoots.set(dataSet.root, isTaken);
+    return isTaken;
   }
 
   /** The earlier versions that come back with the file that a name held. */

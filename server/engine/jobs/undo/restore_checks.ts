@@ -5,6 +5,7 @@
 import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { counted } from "../../../../shared/base/words.ts";
+import { markerLabelOf } from "../../../../shared/files/frozen.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { movedName } from "../../../../shared/base/paths.ts";
 import {
@@ -109,7 +110,14 @@ export class RestoreChecks {
     if (step.kind === "newer") this.#newer++;
     if (!("past" in step)) return;
     this.#restored++;
-    this.#bytes += step.past.file.size;
+    const { file } = step.past;
+    if (markerLabelOf(file) && await this.#checked.past.thaws(named.name, file)) {
+      this.#warnings.add(
+        `would restore the data set ${named.name} as ordinary files, if another folder still has ` +
+          "its name. To keep it frozen, rename that folder first",
+      );
+    }
+    this.#bytes += file.size;
     if (current === undefined) await this.#checkName(named.name);
     if (!named.name.endsWith("/")) await this.#checkAccess(named, step.past);
   }

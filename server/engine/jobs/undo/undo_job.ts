@@ -17,6 +17,7 @@ import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { counted, countedOf, whole } from "../../../../shared/base/words.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import type { FileRecord } from "../../../../shared/files/file_record.ts";
+import { markerLabelOf } from "../../../../shared/files/frozen.ts";
 import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
 import type { UndoPlan } from "../../../../shared/api/undo_answers.ts";
 import { operationAuthor, tokenAuthor } from "../../../../shared/jobs/undo/authors.ts";
@@ -325,7 +326,10 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
   if ("past" in step) {
     const { file } = step.past;
     const { etag, headers, mtime, mode } = file;
-    const restoring = { ...options, wholeFolder: order.folder };
+    const isThawed = await past.thaws(name, file);
+    // Without its label, the marker would be a file that consists of directory blocks.
+    if (isThawed && markerLabelOf(file) !== undefined) return;
+    const restoring = { ...options, wholeFolder: isThawed ? undefined : order.folder };
     // No record may have kept the block of an empty file.
     if (file.size === 0) {
       const labels = () => ({ etag, headers });

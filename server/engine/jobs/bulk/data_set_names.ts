@@ -1,0 +1,46 @@
+// Keeps a restore from the trash from mixing a data set with other files. A data set's name belongs
+// to the folder that has it now, or else to the one that was deleted last.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { isImplied } from "../../../../shared/files/file_labels.ts";
+import { type FrozenFolder, isPartOf } from "../../../../shared/files/frozen.ts";
+import { rejoinedDataSet } from "../../../../shared/files/frozen_rules.ts";
+import type { Pool } from "../../files/pool.ts";
+import type { DeletedFile } from "../../files/version_queries.ts";
+
+/** A deleted file under the name that the restore gives it. */
+interface Returning extends Pick<DeletedFile, "name" | "headers" | "operation"> {
+  readonly wholeFolder: string | undefined;
+}
+
+/**
+ * Decides for one page of the trash, which lists the last deleted file first.
+ * @returns for a file that must stay in the trash, the folder whose name is in use
+ */
+export async function findMixedFolders(
+  pool: Pick<Pool, "frozenTally">,
+  page: readonly Returning[],
+): Promise<(file: Returning) => string | undefined> {
+  const [seen, restored] = [new Set<string>(), new Array<FrozenFolder>()];
+  for (const file of page) {
+    const dataSet = rejoinedDataSet(file, file);
+    if (dataSet === undefined || seen.has(dataSet.root)) continue;
+    seen.add(dataSet.root);
+    const last = page.find((one) => one.name.startsWith(dataSet.root) && !isImplied(one));
+    if (last?.operation !== file.operation) continue;
+    if (!(await pool.frozenTally(dataSet)).hasOthers) restored.push(dataSet);
+  }
+  return (file) => {
+    if (isImplied(file)) return undefined;
+    const around = restored.filter(({ root }) => file.name.startsWith(root));
+    if (around.length === 0) return rejoinedDataSet(file, file)?.root;
+    return around.find((dataSet) => !isPartOf(dataSet, file))?.root;
+  };
+}
+
+/** The failure of a data set whose name is in use. */
+export function folderTaken(name: string): SkyringError {
+  const text = `Cannot restore ${name}: another folder has that name now, and one of the two is ` +
+    "a data set. Rename the folder that is there, or restore this one under another name";
+  return new SkyringError("conflict", text, { data: { name } });
+}
