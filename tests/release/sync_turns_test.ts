@@ -49,3 +49,25 @@ async function takeTurns(): Promise<void> {
     assert.equal(await current("watch", "team/video", "--once", "--settle=0"), "team/video/a\n");
   });
 }
+
+Deno.test({
+  ...needing(["git"], "the last release takes a file in the new layout for unchanged"),
+  async fn() {
+    const program = await programOf(lastRelease);
+    await NodePool.with({ nodes: 1 }, async (pool) => {
+      const user = { url: pool.node(0).url, folder: join(pool.folder, "home") };
+      const root = join(user.folder, "team");
+      const [earlier, current] = [cliOf(program, user), currentCli(user)];
+      // The last release would cut the first file into several blocks.
+      const files = { "medium.txt": "0123456789".repeat(60_000), "small.txt": "small" };
+      for (const [name, text] of Object.entries(files)) change(root, name, text);
+      await current("upload", "-r", "team");
+      const versions = () => current("versions", "team/medium.txt", "--json");
+      const stored = await versions();
+      await earlier("upload", "-r", "team");
+      await earlier("sync", "--once", "team");
+      assert.equal(await versions(), stored);
+      assert.deepEqual(textsOf(root), files);
+    });
+  },
+});
