@@ -66,6 +66,8 @@ export class Scene implements AsyncDisposable {
       SKYRING_TOKEN: testToken,
       SKYRING_PASSPHRASE: passphrase,
       AWS_EC2_METADATA_DISABLED: "true",
+      // rclone 1.60 fails whenever this variable has a value.
+      AWS_CA_BUNDLE: "",
       RCLONE_CONFIG: "/dev/null",
       RESTIC_PASSWORD: passphrase,
       RESTIC_CACHE_DIR: this.path("restic-cache"),
