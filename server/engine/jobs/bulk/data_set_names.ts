@@ -41,6 +41,6 @@ export async function findMixedFolders(
 /** The failure of a data set whose name is in use. */
 export function folderTaken(name: string): SkyringError {
   const text = `Cannot restore ${name}: another folder has that name now, and one of the two is ` +
-    "a data set. Rename the folder that is there, or restore this one under another name";
+    "a data set. Restore it under another name";
   return new SkyringError("conflict", text, { data: { name } });
 }

@@ -114,7 +114,7 @@ export class RestoreChecks {
     if (markerLabelOf(file) && await this.#checked.past.thaws(named.name, file)) {
       this.#warnings.add(
         `would restore the data set ${named.name} as ordinary files, if another folder still has ` +
-          "its name. To keep it frozen, rename that folder first",
+          "its name. To keep it frozen, restore it from the trash under another name",
       );
     }
     this.#bytes += file.size;
