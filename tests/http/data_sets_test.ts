@@ -237,6 +237,17 @@ Deno.test("no page of a restore puts a data set's files into another folder", ()
     assert.deepEqual(await namesIn(office, "team/old/paper/"), ["team/old/paper/mine.txt"]);
   }));
 
+Deno.test("files whose data set has lost its marker return as ordinary files", () =>
+  withOffice(async (office) => {
+    const { bob, order } = office;
+    await freeze(bob);
+    await order(`DELETE /api/folders?name=${paper.to}`);
+    await order("PUT /api/files/team/paper/mine.txt", "ordinary");
+    await order("POST /api/moves", { from: paper.to, to: "team/mine/" });
+    assert.equal((await bob("POST /api/trash?prefix=team/mine/&to=team/back/")).json.files, 2);
+    await order("PUT /api/files/team/back/a.txt", "edited");
+  }));
+
 Deno.test("an undo does not freeze a folder that has taken a data set's name", () =>
   withOffice(async (office) => {
     const { bob, order } = office;

@@ -1,9 +1,16 @@
 // Keeps a restore from the trash from mixing a data set with other files. A data set's name belongs
 // to the folder that has it now, or else to the one that was deleted last.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
-import { type FrozenFolder, isPartOf } from "../../../../shared/files/frozen.ts";
+import {
+  type FrozenFolder,
+  type FrozenLabel,
+  frozenRootOf,
+  isPartOf,
+  labelOf,
+  markerLabelOf,
+} from "../../../../shared/files/frozen.ts";
 import { rejoinedDataSet } from "../../../../shared/files/frozen_rules.ts";
 import type { Pool } from "../../files/pool.ts";
 import type { DeletedFile } from "../../files/version_queries.ts";
@@ -36,6 +43,40 @@ export async function findMixedFolders(
     if (around.length === 0) return rejoinedDataSet(file, file)?.root;
     return around.find((dataSet) => !isPartOf(dataSet, file))?.root;
   };
+}
+
+/**
+ * Finds the data sets of a page whose markers were purged, or were dropped by a later folder's
+ * rename. Their files return as ordinary ones, since a label without a marker would only lock them.
+ * @returns whether a deleted file is of such a data set
+ */
+export async function findUnmarkedFiles(
+  pool: Pick<Pool, "peek" | "versions">,
+  page: readonly DeletedFile[],
+): Promise<(file: DeletedFile) => boolean> {
+  const unmarked: FrozenFolder[] = [];
+  const seen = new Set<string>();
+  const isHidden = (error: unknown): boolean => hasCode(error, "not_found", "forbidden");
+  for (const file of page) {
+    const label = labelOf(file);
+    if (label === undefined) continue;
+    const [id, root] = [label.id, frozenRootOf(file.name, label)];
+    if (seen.has(id + root)) continue;
+    seen.add(id + root);
+    // Whoever may not read the marker can restore only a part of the data set.
+    const markers = await undefinedIf(isHidden, markersAt(pool, root)) ?? [];
+    if (!markers.some((label) => label?.id === id)) unmarked.push({ id, root });
+  }
+  return (file) => unmarked.some((dataSet) => isPartOf(dataSet, file));
+}
+
+/** The labels of a folder's current, earlier and deleted markers. */
+async function markersAt(
+  pool: Pick<Pool, "peek" | "versions">,
+  root: string,
+): Promise<(FrozenLabel | undefined)[]> {
+  const { items, deleted = [] } = await pool.versions(root);
+  return [await pool.peek(root), ...items, ...deleted].map(markerLabelOf);
 }
 
 /** The failure of a data set whose name is in use. */

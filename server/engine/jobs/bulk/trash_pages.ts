@@ -19,7 +19,7 @@ import { isFolder, movedName } from "../../../../shared/base/paths.ts";
 import { changeEach, isCounted, type Work } from "./work.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { labelOf, markerLabelOf } from "../../../../shared/files/frozen.ts";
-import { findMixedFolders, folderTaken } from "./data_set_names.ts";
+import { findMixedFolders, findUnmarkedFiles, folderTaken } from "./data_set_names.ts";
 
 /** What to do with which page. */
 export interface TrashPageChange extends TrashSelection {
@@ -70,7 +70,7 @@ export async function changeTrashPage(
   const returning = (file: DeletedFile) => ({
     ...file,
     name: movedName(file.name, { from: prefix, to: change.to ?? prefix }),
-    wholeFolder: wholeFolderOf(change, file.name),
+    wholeFolder: isUnmarked(file) ? undefined : wholeFolderOf(change, file.name),
   });
   const restore = async (file: DeletedFile, allowsClash = false): Promise<boolean> => {
     const { cid, name, wholeFolder } = returning(file);
@@ -112,6 +112,7 @@ export async function changeTrashPage(
     return next;
   }
   requireWhole({ stale });
+  const isUnmarked = await findUnmarkedFiles(pool, due);
   const mixedFolderOf = await findMixedFolders(pool, due.map(returning));
   const mixed = new Map(due.map((file) => [file, mixedFolderOf(returning(file))]));
   // Only a request for that very folder has nothing else to restore.
