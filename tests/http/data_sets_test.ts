@@ -162,7 +162,7 @@ Deno.test("a data set stays frozen through a rename, the trash and an undo", () 
     await order("PUT /api/files/team/paper/other.txt", "in the way");
     const refused = await bob(`POST /api/trash?prefix=${paper.to}`);
     assert.match(refused.json.detail, /another folder has that name/);
-    await order(`POST /api/trash?prefix=${paper.to}&to=team/elsewhere/`);
+    assert.equal((await order(`POST /api/trash?prefix=${paper.to}&to=team/elsewhere/`)).bytes, 14);
     await assertWhole("team/elsewhere/");
     await order("POST /api/moves", { from: "team/paper/other.txt", to: "team/other.txt" });
     await order(`POST /api/trash?prefix=${paper.to}`);

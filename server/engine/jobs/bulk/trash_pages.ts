@@ -18,7 +18,7 @@ import { purgeFiles, type Purger } from "./purges.ts";
 import { isFolder, movedName } from "../../../../shared/base/paths.ts";
 import { changeEach, isCounted, type Work } from "./work.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
-import { labelOf, markerLabelOf } from "../../../../shared/files/frozen.ts";
+import { labelOf, markerLabelOf, shownSizeOf } from "../../../../shared/files/frozen.ts";
 import { findMixedFolders, findUnmarkedFiles, folderTaken } from "./data_set_names.ts";
 
 /** What to do with which page. */
@@ -126,7 +126,7 @@ export async function changeTrashPage(
     }
     if (await isWithheld?.(file) || !await restore(file)) return;
     if (isCounted(file)) tally.files++;
-    tally.bytes += file.size;
+    tally.bytes += shownSizeOf(file);
   };
   const restorePage = (): Promise<void> => changeEach(work, due, restoreAndCount);
   await (change.withResumedAccess?.(restorePage) ?? restorePage());
