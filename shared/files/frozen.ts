@@ -78,6 +78,12 @@ export function frozenRootOf(name: string, { depth }: Pick<FrozenLabel, "depth">
   return `${segments.slice(0, Math.max(0, segments.length - depth)).join("/")}/`;
 }
 
+/** The data set that a file's label names, given the file's name; undefined without a label. */
+export function dataSetOf(name: string, file: Labelled): FrozenFolder | undefined {
+  const label = labelOf(file);
+  return label && { id: label.id, root: frozenRootOf(name, label) };
+}
+
 /**
  * Whether a record belongs to the data set at `root`. The ID alone does not show that, because the
  * trash can restore a data set under several names.

@@ -11,6 +11,7 @@ import type { FileEntry } from "./file_entry.ts";
 import { isImplied, labelsOfContent } from "./file_labels.ts";
 import type { FileLabels, FileRecord } from "./file_record.ts";
 import {
+  dataSetOf,
   type FrozenFolder,
   frozenHeader,
   type FrozenLabel,
@@ -56,14 +57,13 @@ export function guardFrozen(before: FileEntry, after: FileEntry, change: FrozenC
   return { ...after, current: { ...next, headers: withoutLabel(next).headers } };
 }
 
-/** The data set whose label a file keeps when a job restores it, by rule 3. */
+/** The data set that a restored file becomes part of again, if the job restores all of it. */
 export function rejoinedDataSet(
   file: Pick<FileLabels, "headers">,
   change: Pick<FrozenChange, "name" | "wholeFolder">,
 ): FrozenFolder | undefined {
   const label = labelOf(file);
-  if (label === undefined || !isWhole(label, change)) return undefined;
-  return { id: label.id, root: frozenRootOf(change.name, label) };
+  return label && isWhole(label, change) ? dataSetOf(change.name, file) : undefined;
 }
 
 /** Refuses to take a labelled file from its name, by rule 1. @throws {SkyringError} forbidden */

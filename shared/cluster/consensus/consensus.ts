@@ -330,7 +330,8 @@ export function createConsensus(options: ConsensusOptions): Consensus {
   function status(): ConsensusStatus {
     const roster = rosterOf(core);
     const unsettled = settling.unsettled();
-    // After two forces at once, a council member can be alive in the other pool. It votes no more.
+    // Two simultaneous `forget --force` commands can split the council between two pools. A member
+    // that has joined the other pool is alive, but cannot vote here.
     const council = roster?.council ?? [];
     const living = council.filter((id) => core.alive.has(id) && !meeting.isElsewhere(id)).length;
     return {

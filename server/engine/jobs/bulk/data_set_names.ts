@@ -4,11 +4,10 @@
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import {
+  dataSetOf,
   type FrozenFolder,
   type FrozenLabel,
-  frozenRootOf,
   isPartOf,
-  labelOf,
   markerLabelOf,
 } from "../../../../shared/files/frozen.ts";
 import { rejoinedDataSet } from "../../../../shared/files/frozen_rules.ts";
@@ -58,12 +57,10 @@ export async function findUnmarkedFiles(
   const seen = new Set<string>();
   const isHidden = (error: unknown): boolean => hasCode(error, "not_found", "forbidden");
   for (const file of page) {
-    const label = labelOf(file);
-    if (label === undefined) continue;
-    const [id, root] = [label.id, frozenRootOf(file.name, label)];
-    if (seen.has(id + root)) continue;
+    const { id, root } = dataSetOf(file.name, file) ?? {};
+    if (id === undefined || root === undefined || seen.has(id + root)) continue;
     seen.add(id + root);
-    // Whoever may not read the marker can restore only a part of the data set.
+    // A caller who may not read the marker cannot restore it, so their files become ordinary too.
     const markers = await undefinedIf(isHidden, markersAt(pool, root)) ?? [];
     if (!markers.some((label) => label?.id === id)) unmarked.push({ id, root });
   }
@@ -79,7 +76,7 @@ async function markersAt(
   return [await pool.peek(root), ...items, ...deleted].map(markerLabelOf);
 }
 
-/** The failure of a data set whose name is in use. */
+/** The error for a restore that would merge a data set with another folder of the same name. */
 export function folderTaken(name: string): SkyringError {
   const text = `Cannot restore ${name}: another folder has that name now, and one of the two is ` +
     "a data set. Restore it under another name";

@@ -7,7 +7,7 @@ import { foldersAbove, isFolder } from "../../../../shared/base/paths.ts";
 import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import type { FileRecord } from "../../../../shared/files/file_record.ts";
-import { type FrozenFolder, frozenRootOf, labelOf } from "../../../../shared/files/frozen.ts";
+import { dataSetOf, type FrozenFolder } from "../../../../shared/files/frozen.ts";
 import { type IndexTables, kinds, prefixRange, trees } from "./index_tables.ts";
 
 const schema = `CREATE TABLE IF NOT EXISTS frozen (
@@ -100,9 +100,4 @@ function countImplied(tables: IndexTables, folderId: number): number {
 
 function sumsOf(tables: IndexTables, { root, id }: FrozenFolder): Sums | undefined {
   return tables.get("SELECT names, files, bytes FROM frozen WHERE root = ? AND id = ?", root, id);
-}
-
-function dataSetOf(name: string, file: FileRecord | undefined): FrozenFolder | undefined {
-  const label = labelOf(file);
-  return label && { id: label.id, root: frozenRootOf(name, label) };
 }
